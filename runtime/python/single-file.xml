@@ -24,7 +24,7 @@
       <filelist dir="mesh/_replay" files="_parking.py _failed_attempts.py _execution.py _batches.py _handlers.py"/>
       <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _schedules.py _passes.py _handles.py
           _watches.py _memory.py _locks.py _client.py"/>
-      <filelist dir="mesh/_workers" files="_claims.py _slots.py _evictions.py _worker.py"/>
+      <filelist dir="mesh/_workers" files="_load.py _claims.py _slots.py _evictions.py _worker.py"/>
       <filterchain>
         <tokenfilter>
           <filetokenizer/>

@@ -229,6 +229,17 @@ class Plain(unittest.TestCase):
             self.assertEqual(["A"] * 5, [self.client.ask(task.id, "say", "a") for _ in range(5)])
         self.assertEqual(1, self.runs(task))
 
+    def test_a_task_leaves_a_hot_worker_which_then_evicts_its_run(self) -> None:
+        with mock.patch.multiple(internals._Evictions, CHECK_INTERVAL=0.01, SHORTEST_CHECKED_STAY=0), \
+                mock.patch.object(internals._ProcessorLoad, "header", lambda _, slots: f"cpu={100 // slots}"):
+            self.start(self.echo, concurrency=1)
+            task = self.waiting()
+            cold = mesh.Worker(self.client, concurrency=10, lease_process=False)
+            cold.handle(self.kind)(self.handler_of(self.echo))
+            with cold:
+                until(lambda: self.client.ask(task.id, "say", "a") and self.runs(task) == 2)
+                until(lambda: ("end", task.id) in self.events)
+
     def test_a_worker_that_the_mesh_refuses_ends_with_the_reason(self) -> None:
         worker = mesh.Worker(self.client, name="no name", lease_process=False)
         worker.handle(mesh.Kind("refused", keep_alive=1))(self.handler_of(self.echo))

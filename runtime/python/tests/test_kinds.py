@@ -10,9 +10,7 @@ import threading
 import unittest
 from decimal import Decimal
 from typing import Any
-from unittest import mock
 
-import internals
 import mesh
 from test_mesh import PATIENCE, Case, Declined, client, until
 
@@ -175,11 +173,9 @@ class Kinds(Case):
         for _ in range(10):
             self.submit()
         self.addCleanup((lossy := Lossy()).close)
-        with mock.patch.multiple(internals._Claims, BUSY_WAIT=1, SESSION_USE=PATIENCE):
-            self.start(lambda task: self.count(task.id, task.id in lost) or release.wait(), lossy,
-                       concurrency=24, lease=2)
-            self.addCleanup(release.set)
-            until(lambda: lost)
+        self.start(lambda task: self.count(task.id, task.id in lost) or release.wait(), lossy, concurrency=24, lease=2)
+        self.addCleanup(release.set)
+        until(lambda: lost)
         self.assertTrue(client.result(lost[0], PATIENCE))
         self.assertEqual({1}, set(self.calls.values()))
 

@@ -50,6 +50,23 @@ class OwnSlots(Case):
             self.assertEqual(3, client.run(kind, 3, wait=PATIENCE))
 
 
+class Bids(Case):
+    def test_all_claims_tell_the_slots_under_one_session(self) -> None:
+        bids: set[tuple[str | None, str]] = set()
+
+        class Watched(mesh.Client):
+            def _send(self, call: Any) -> Any:
+                if call.path == "/v1/work":
+                    bids.add((call.body.get("session"), call.headers["Mesh-Load"].partition(",")[0]))
+                return super()._send(call)
+
+        self.addCleanup((watched := Watched()).close)
+        self.start(lambda task: None, watched, concurrency=3)
+        for _ in range(5):
+            client.run(self.kind, None, wait=PATIENCE)
+        self.assertEqual([(True, "slots=3")], [(bool(session), slots) for session, slots in bids])
+
+
 class AsyncRuns(Case):
     def test_open_runs_need_no_threads(self) -> None:
         async def main(count: int) -> int:

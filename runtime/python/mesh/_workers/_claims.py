@@ -16,6 +16,7 @@ from .._core._values import Json, _duration_text
 from .._http._routes import _route
 from .._http._transport import _Call
 from .._stored._old_releases import _Feature, _features_of
+from ._load import _ProcessorLoad
 
 
 class _ClaimSession:
@@ -48,19 +49,16 @@ class _Claimed(NamedTuple):
 class _Claims:
     """Each claim asks for many tasks, so that claims grow with the load. Thread-safe.
 
-    Two claims share the slots: one waits at the mesh while the other is on its way. An idle worker's claim
-    has a lease of its own. A busy worker's claims share a session for a second, which saves commits. Only
-    claims and runs renew that session, so it ends by itself.
+    Two claims share the slots: one waits at the mesh while the other is on its way.
 
-    The mesh knows a worker by its name and its session. So once a worker caches a history or keeps runs alive, all
-    these claims share one lasting session.
+    The mesh knows a worker by its name and its session: its load, its failures, and the histories that it has
+    cached. So all claims share one lasting session. Only claims and runs renew that session, so it ends by itself.
+    If the lease or the mesh allows no such session, each claim has a lease of its own.
 
     take: gets each task, and None after the last one
     """
 
     MAX_TASKS = 100
-    BUSY_WAIT = 0.25  # a worker is busy while its claims get tasks in this time
-    SESSION_USE = 1
 
     def __init__(self, client: Client, slots: int, lease: float, stopping: threading.Event,
                  take: Callable[[_Claimed | None], None]) -> None:
@@ -70,7 +68,8 @@ class _Claims:
         self._lease = lease
         self._stopping = stopping
         self._share = min(math.ceil(slots / 2), self.MAX_TASKS)
-        self._free = slots
+        self._slots = self._free = slots
+        self._load = _ProcessorLoad()
         self._claimers = 2
         self._has_warned = False
         self._is_accepted = False
@@ -79,7 +78,8 @@ class _Claims:
         self._polls: set[socket.socket] = set()
         self._take = take
         self._may_have_sessions = 2 <= lease <= 600  # the time-outs that a session may have
-        self._lasting: _ClaimSession | None = None  # without an id until one is opened
+        self._mesh_shares_sessions = True  # as its latest tasks have shown
+        self._lasting = _ClaimSession()  # without an id until one is opened
         self._renewing = threading.Lock()
 
     def start(self, claim: Json) -> None:
@@ -87,18 +87,13 @@ class _Claims:
         for _ in range(self._claimers):
             _start_thread("mesh-claims", self._claim_all)
 
-    def need_lasting_session(self) -> None:
-        if self._may_have_sessions:
-            self._lasting = _ClaimSession()
-        else:
+    def warn_unless_sessions_last(self) -> None:
+        if not self._may_have_sessions:
             _log.warning("a worker with a lease of %g s keeps no run alive; choose 2 s to 10 minutes", self._lease)
 
-    def let_last(self, session: _ClaimSession) -> bool:
-        """Makes later claims share a lasting session, and returns whether that is the given one."""
-        with self._room:
-            if not self._lasting and self._may_have_sessions:
-                self._lasting = session
-            return session is self._lasting and bool(session.id) and not session.is_retired
+    def is_lasting(self, session: _ClaimSession) -> bool:
+        """Returns whether later claims will have this session, too."""
+        return session is self._lasting and bool(session.id) and not session.is_retired
 
     def free(self, slots: int = 1) -> None:
         with self._room:
@@ -113,11 +108,11 @@ class _Claims:
                 socket.socket.shutdown(sock, socket.SHUT_WR)
 
     def _claim_all(self) -> None:
-        pause, is_busy, is_refused, session = 0.05, False, False, _ClaimSession()
+        pause, is_refused = 0.05, False
         while room := self._await_room():
             # Only a claim without a session shows whether the mesh refuses the worker.
-            session = _ClaimSession() if is_refused else self._next_session(session, is_busy)
-            asked_at, tasks = time.monotonic(), []
+            session = _ClaimSession() if is_refused else self._next_session()
+            tasks = []
             try:
                 tasks, pause, is_refused = self._ask(session, max=room), 0.05, False
                 self._note_success()
@@ -126,10 +121,8 @@ class _Claims:
                 self._note_failure(session, error, is_logged=pause == 0.4)  # once, and not for a change of peer
                 self._stopping.wait(pause)
                 pause = min(2 * pause, 1)
-            can_share = any(_Feature.SHARED_SESSIONS in _features_of(it) for it in tasks)
-            is_busy = can_share and time.monotonic() - asked_at < self.BUSY_WAIT
-            if tasks and not can_share:
-                self._lasting = None
+            if tasks:
+                self._mesh_shares_sessions = _Feature.SHARED_SESSIONS in _features_of(tasks[0])
             self.free(room - len(tasks))
         with self._room:
             self._claimers -= 1
@@ -143,18 +136,16 @@ class _Claims:
             self._free -= room
             return room
 
-    def _next_session(self, last: _ClaimSession, is_busy: bool) -> _ClaimSession:
-        if self._lasting:
-            with self._renewing:
-                session = self._lasting = self._renewed(self._lasting) or self._open_session()
-                return session
-        if is_busy and last.id and not last.is_retired and time.monotonic() - last.renewed_at < self.SESSION_USE:
-            return last
-        return self._open_session() if is_busy else _ClaimSession()
+    def _next_session(self) -> _ClaimSession:
+        if not self._may_have_sessions or not self._mesh_shares_sessions:
+            return _ClaimSession()
+        with self._renewing:
+            self._lasting = self._renewed(self._lasting) or self._open_session()
+            return self._lasting
 
-    def _renewed(self, session: _ClaimSession | None) -> _ClaimSession | None:
+    def _renewed(self, session: _ClaimSession) -> _ClaimSession | None:
         """Returns the lasting session once it can outlast a claim and the start of its runs; None if it is over."""
-        if not session or not session.id or session.is_retired:
+        if not session.id or session.is_retired:
             return None
         if (now := time.monotonic()) - session.renewed_at > self._lease / 8:
             try:
@@ -165,19 +156,19 @@ class _Claims:
         return session
 
     def _open_session(self) -> _ClaimSession:
-        if self._may_have_sessions:
-            with contextlib.suppress(MeshError):
-                body = {"timeout": self._claim["lease"], "owner": f"worker {self._claim['worker'] or ''}".strip()}
-                return _ClaimSession(self._client._send(_Call("POST", "/v1/sessions", body, 5)).value["id"])
+        with contextlib.suppress(MeshError):
+            body = {"timeout": self._claim["lease"], "owner": f"worker {self._claim['worker'] or ''}".strip()}
+            return _ClaimSession(self._client._send(_Call("POST", "/v1/sessions", body, 5)).value["id"])
         return _ClaimSession()
 
     def _ask(self, session: _ClaimSession, **fields: object) -> list[Json]:
         """Sends one claim, and hands its tasks to the slots."""
         claim, asked_at = {**self._claim, **fields, "wait": "20s"}, time.monotonic()
         call = _Call("POST", "/v1/work", claim, 25, self._polls)
+        call = call._replace(headers={**call.headers, "Mesh-Load": self._load.header(self._slots)})
         if session.id:
             del claim["lease"]
-            wait = 0 if "task" in claim else min(self._lease / 4, 10) if session is self._lasting else self.BUSY_WAIT
+            wait = 0 if "task" in claim else min(self._lease / 4, 10)
             claim.update(session=session.id, wait=_duration_text(wait))
             call = call._replace(timeout=15, headers={**call.headers, "Mesh-Session": "kept"})
         answer = self._client._send(call).value

@@ -63,7 +63,7 @@ class _Slots:
         for _ in range(self._count if self._has_threads else 0):
             self._add_thread()
         if self.kept_kinds:
-            self.claims.need_lasting_session()
+            self.claims.warn_unless_sessions_last()
         self.claims.start({**claim, "kinds": list(self._handlers)})
 
     def is_busy(self, besides: object) -> bool:
@@ -95,7 +95,7 @@ class _Slots:
 
     def _stays_known(self, run: _Run) -> bool:
         claimed = self.runs.get(run)
-        return claimed is not None and self.claims.let_last(claimed.session)
+        return claimed is not None and self.claims.is_lasting(claimed.session)
 
     def _may_park(self, run: _Run) -> bool:
         """Lets a plain run keep its thread, and gives the slots another."""

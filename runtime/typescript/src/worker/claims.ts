@@ -13,12 +13,14 @@ import { messageOf } from "../values/errors.js";
 import type { Compat } from "../workflow/compat.js";
 import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import { Declarations } from "./declarations.js";
+import { ProcessorLoad } from "./load.js";
 import { type Host, type Registered, RemoteRun } from "./remote-run.js";
 import { Reports } from "./reports.js";
 import { CHECK_MILLIS, Runs } from "./runs.js";
 
 const MAX_CLAIM = 100;
 const STRAY_SEARCH_MILLIS = 5_000;
+const LOAD = new ProcessorLoad();
 
 export interface Settings {
   readonly name: string | undefined;
@@ -125,9 +127,9 @@ export class Claims {
   }
 
   async #ask(session: Session, fields: object, signal: AbortSignal): Promise<Claimed[]> {
-    const { handlers, capabilities } = this.settings;
+    const { handlers, capabilities, concurrency } = this.settings;
     const body = JSON.stringify({ worker: this.#name, kinds: [...handlers.keys()], capabilities, session: session.id, ...fields });
-    const headers = { "mesh-session": "kept" };
+    const headers = { "mesh-session": "kept", "mesh-load": LOAD.header(concurrency) };
     const tasks = await this.api.json<Claimed[]>({ method: "POST", path: "/v1/work", headers, body, signal, once: true, patienceMillis: 0 });
     session.checkAlive();
     return tasks;

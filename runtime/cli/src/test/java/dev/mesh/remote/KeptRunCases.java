@@ -6,8 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.peer.Peer;
+import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.tasks.activity.WorkerView;
+import dev.mesh.task.calls.MeshTasks;
+import dev.mesh.task.calls.WorkerAdmin;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
+import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.time.Duration;
@@ -140,6 +146,44 @@ abstract class KeptRunCases extends RemoteFixture {
     task.cancel();
     assertTrue(left.await(LONG.toSeconds(), TimeUnit.SECONDS));
     node.run(0, "resume " + kind.name());
+  }
+
+  @Test
+  void aWorkerTellsItsSlotsAndDropsItsKeptRunAfterADrain() throws Exception {
+    // No claim asks for so many tasks, so the leader cannot infer this number.
+    Kind<Void, Integer> kind = kind("kept-drained", true).concurrency(137);
+    CountDownLatch left = new CountDownLatch(1);
+    outside.handle(
+        kind,
+        (none, steps) -> {
+          try {
+            return echoForEver(steps);
+          } finally {
+            left.countDown();
+          }
+        });
+    TaskHandle<Integer> task = outside.start(kind.task(null));
+    task.request(ADD, 1);
+    WorkerAdmin admin =
+        ((MeshTasks) Peer.get(node.mesh().system()).lifecycle().tasks().orElseThrow()).workers();
+    WorkerView keeper =
+        Stages.await(admin.list()).workers().stream()
+            .filter(it -> it.slots() == 137 && it.id().isOutside())
+            .findAny()
+            .orElseThrow();
+
+    Stages.await(admin.setDrained(keeper.id().text(), true));
+    door(false).handle(kind, (none, steps) -> echoForEver(steps));
+    assertEquals(2, task.request(ADD, 2));
+    assertTrue(left.await(LONG.toSeconds(), TimeUnit.SECONDS));
+    task.cancel();
+  }
+
+  private static int echoForEver(Steps steps) throws Exception {
+    while (true) {
+      Request.Taken<Integer, Integer> asked = steps.request(ADD);
+      asked.reply(asked.value());
+    }
   }
 
   @Test

@@ -152,6 +152,10 @@ final class Routes {
     String session = session();
     String claim = "{'worker':'w','kinds':['together'],'max':2,'session':'%s'}";
     peer.call("POST /v1/work")
+        .header("Mesh-Load", "cpu=0.4")
+        .json(claim.formatted(session))
+        .expect(400);
+    peer.call("POST /v1/work")
         .header("Mesh-Session", "mine")
         .json(claim.formatted(session))
         .expect(400);
@@ -163,7 +167,12 @@ final class Routes {
     String one =
         "{'worker':'w','kinds':['together'],'wait':'60s','session':'%s'}".formatted(session());
     JsonNode first =
-        peer.call("POST /v1/work").header("Mesh-Session", "kept").json(one).expect(200).get(0);
+        peer.call("POST /v1/work")
+            .header("Mesh-Session", "kept")
+            .header("Mesh-Load", "slots=8, cpu=42")
+            .json(one)
+            .expect(200)
+            .get(0);
     JsonNode second = peer.ok("POST /v1/work", one).get(0);
     String steps =
         "{'id':%s,'token':%s,'steps':[{'name':'a','value':'1'}]}"

@@ -16,6 +16,7 @@ import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.directory.LedgerStall;
@@ -24,6 +25,7 @@ import dev.mesh.protocols.gossip.Load;
 import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.gossip.Version;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.reputation.Reputation;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationRecorder;
@@ -259,11 +261,13 @@ final class TaskService {
   private void updateOffer() {
     boolean takesTasks =
         started.isPresent() && !stopping && peer.state().directory().takesTasks(peer.id());
+    boolean tellsLoad = ledgers.filter(it -> Behaviour.LOAD_IN_BIDS.isAt(it.level())).isPresent();
     actors.offer(
         isWitness() ? Set.of() : handlers.kinds(),
         settings.capabilities(),
         takesTasks,
-        resources.free());
+        resources.free(),
+        tellsLoad ? resources.cpuPercent() : Heat.UNKNOWN_PERCENT);
   }
 
   private boolean isWitness() {

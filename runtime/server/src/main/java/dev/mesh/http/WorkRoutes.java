@@ -22,12 +22,14 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.runs.Claiming;
+import dev.mesh.task.json.runs.LoadHeader;
 import dev.mesh.task.json.runs.NewSteps;
 import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.host.RunOutput;
@@ -93,7 +95,17 @@ final class WorkRoutes {
   private CompletionStage<Response> work(Call call) {
     Claiming.Request request = Wire.parse("a claim", call.json(), Claiming.Request.class);
     Claim claim = claim(call.caller(), request);
-    return recordAll(call, results(request.results()), () -> claim(claim, call));
+    Load load = call.header(LoadHeader.NAME).map(WorkRoutes::load).orElse(Load.UNKNOWN);
+    return recordAll(call, results(request.results()), () -> claim(claim, load, call));
+  }
+
+  private static Load load(String header) {
+    return LoadHeader.parse(header)
+        .orElseThrow(
+            () ->
+                Problem.invalid(
+                    "the header Mesh-Load is '%.60s'; send it like 'slots=8, cpu=42', with 1 to %d slots and a whole percentage of 0 to 100, each at most once"
+                        .formatted(header, LoadHeader.MAX_SLOTS)));
   }
 
   private CompletionStage<Response> reports(Call call) {
@@ -126,7 +138,7 @@ final class WorkRoutes {
                     : CompletableFuture.completedStage(refuse(refusals)));
   }
 
-  private CompletionStage<Response> claim(Claim claim, Call call) {
+  private CompletionStage<Response> claim(Claim claim, Load load, Call call) {
     StepClaims claims = claims();
     // A client that has closed only its half of the connection still gets what is there at once.
     Optional<CompletionStage<?>> abandoned =
@@ -144,8 +156,8 @@ final class WorkRoutes {
             claim,
             it ->
                 session.isPresent()
-                    ? claims.claimRunsUnderKeptSession(it, abandoned)
-                    : claims.claimRuns(it, abandoned))
+                    ? claims.claimRunsUnderKeptSession(it, load, abandoned)
+                    : claims.claimRuns(it, load, abandoned))
         .thenApply(runs -> audited(call, runs))
         .thenCompose(
             runs -> OldJavaWorkers.readable(call, claim, runs, claims, inliner.transfers()))

@@ -11,8 +11,10 @@ import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.json.runs.Claiming;
+import dev.mesh.task.json.runs.LoadHeader;
 import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.task.telemetry.ProcessorLoad;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
@@ -167,6 +169,7 @@ final class Claims {
   }
 
   private JsonNode ask(RemoteSession session, Slots.Room room) {
+    String load = LoadHeader.write(slots.size(), ProcessorLoad.OF_JVM.percent());
     synchronized (this) {
       isAsking = true;
       if (slots.isClosed()) {
@@ -176,7 +179,7 @@ final class Claims {
     try {
       return waitingClient.postOnce(
           WORK,
-          Map.of(Claiming.SESSION_HEADER, Claiming.KEPT),
+          Map.of(Claiming.SESSION_HEADER, Claiming.KEPT, LoadHeader.NAME, load),
           request(session, Optional.empty(), room, WAIT));
     } finally {
       synchronized (this) {

@@ -201,8 +201,9 @@ public final class TaskActors {
   /**
    * Updates the worker's standing bid, see {@link dev.mesh.protocols.tasks.worker.Worker#offer}.
    */
-  public void offer(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
-    router.tellWorker(new WorkerActor.Offer(kinds, capabilities, open, resources));
+  public void offer(
+      Set<String> kinds, Set<String> capabilities, boolean open, double resources, int cpuPercent) {
+    router.tellWorker(new WorkerActor.Offer(kinds, capabilities, open, resources, cpuPercent));
   }
 
   /** Names the shards of hash placement that this peer hosts in the worker's standing bid. */

@@ -20,8 +20,9 @@ final class WorkerActor extends BatchingActor {
   /** The maximum size of all payloads and results that the worker holds. */
   private static final long MAX_HELD_BYTES = 64L << 20;
 
-  /** Updates the standing bid, see {@link Worker#offer}. */
-  record Offer(Set<String> kinds, Set<String> capabilities, boolean open, double resources)
+  /** Updates the standing bid, see {@link Worker#offer} and {@link Worker#updateCpu}. */
+  record Offer(
+      Set<String> kinds, Set<String> capabilities, boolean open, double resources, int cpuPercent)
       implements TaskMessage {}
 
   /** Updates the shards that the standing bid names. */
@@ -83,6 +84,7 @@ final class WorkerActor extends BatchingActor {
       receive(it);
     } else if (message instanceof Offer it) {
       worker.updateOwnSlots(executions.ownSlotsToBid());
+      worker.updateCpu(it.cpuPercent());
       worker.offer(it.kinds(), it.capabilities(), it.open(), it.resources());
     } else if (message instanceof Hosts it) {
       worker.updateShards(it.shards());

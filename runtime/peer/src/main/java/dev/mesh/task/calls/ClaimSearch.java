@@ -2,10 +2,12 @@ package dev.mesh.task.calls;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.TaskClaims.Claim;
@@ -37,6 +39,7 @@ final class ClaimSearch {
 
   private final LedgerClient ledgers;
   private final Claim claim;
+  private final Load load;
   private final String session;
   private final long endMillis;
 
@@ -44,9 +47,10 @@ final class ClaimSearch {
   private final List<Sent> sent = new ArrayList<>();
   private boolean abandoned;
 
-  ClaimSearch(LedgerClient ledgers, Claim claim, String session) {
+  ClaimSearch(LedgerClient ledgers, Claim claim, Load load, String session) {
     this.ledgers = ledgers;
     this.claim = claim;
+    this.load = load;
     this.session = session;
     this.endMillis = MeshClock.monotonicMillis() + claim.maxWait().toMillis();
   }
@@ -121,9 +125,11 @@ final class ClaimSearch {
     long number = ledgers.nextNumber();
     WorkerId worker = workerOf(number);
     Duration limited = abandoned ? Duration.ZERO : wait;
-    Call call =
+    WorkerCall.Claim bare =
         new WorkerCall.Claim(
             number, worker, wanted, limited.toMillis(), claim.session().isEmpty(), false);
+    boolean tellsLoad = !load.equals(Load.UNKNOWN) && Behaviour.LOAD_IN_BIDS.isAt(ledgers.level());
+    Call call = tellsLoad ? new WorkerCall.Bid(bare, load) : bare;
     Sent next =
         new Sent(ledger, worker, ledgers.call(ledger, any -> call, limited).toCompletableFuture());
     sent.removeIf(it -> it.answer().isDone());

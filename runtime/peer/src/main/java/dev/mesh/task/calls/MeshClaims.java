@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.task.InvalidTaskException;
@@ -80,12 +81,12 @@ final class MeshClaims implements StepClaims {
 
   @Override
   public CompletionStage<List<Claimed>> claim(Claim claim) {
-    return claimRuns(claim, Optional.empty()).thenCompose(this::tasksOf);
+    return claimRuns(claim, Load.UNKNOWN, Optional.empty()).thenCompose(this::tasksOf);
   }
 
   @Override
   public CompletionStage<List<Claimed>> claim(Claim claim, CompletionStage<?> abandoned) {
-    return claimRuns(claim, Optional.of(abandoned)).thenCompose(this::tasksOf);
+    return claimRuns(claim, Load.UNKNOWN, Optional.of(abandoned)).thenCompose(this::tasksOf);
   }
 
   private CompletionStage<List<Claimed>> tasksOf(List<Run> runs) {
@@ -93,28 +94,30 @@ final class MeshClaims implements StepClaims {
   }
 
   @Override
-  public CompletionStage<List<Run>> claimRuns(Claim claim, Optional<CompletionStage<?>> gone) {
+  public CompletionStage<List<Run>> claimRuns(
+      Claim claim, Load load, Optional<CompletionStage<?>> gone) {
     Optional<TasksException> refusal = ledgers.refusal();
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
     }
     return claim
         .session()
-        .map(id -> renewNow(id).thenCompose(renewed -> claimUnder(id, claim, gone)))
-        .orElseGet(() -> openSession(claim).thenCompose(kept -> claimUnder(kept, claim, gone)))
+        .map(id -> renewNow(id).thenCompose(renewed -> claimUnder(id, claim, load, gone)))
+        .orElseGet(
+            () -> openSession(claim).thenCompose(kept -> claimUnder(kept, claim, load, gone)))
         .exceptionallyCompose(MeshClaims::translate);
   }
 
   @Override
   public CompletionStage<List<Run>> claimRunsUnderKeptSession(
-      Claim claim, Optional<CompletionStage<?>> gone) {
+      Claim claim, Load load, Optional<CompletionStage<?>> gone) {
     if (claim.session().isEmpty() || ledgers.refusal().isPresent()) {
-      return claimRuns(claim, gone);
+      return claimRuns(claim, load, gone);
     }
     // The renewal only shows whether the session lives, so the search need not wait for it.
     String session = claim.session().get();
     CompletionStage<Void> renewed = renewSession(session);
-    ClaimSearch search = new ClaimSearch(ledgers, claim, session);
+    ClaimSearch search = new ClaimSearch(ledgers, claim, load, session);
     CompletionStage<List<Run>> found = run(search, session, gone);
     return renewed
         .exceptionallyCompose(
@@ -134,8 +137,8 @@ final class MeshClaims implements StepClaims {
    * takes over the session; otherwise the session is closed.
    */
   private CompletionStage<List<Run>> claimUnder(
-      KeptSession session, Claim claim, Optional<CompletionStage<?>> gone) {
-    return claimUnder(session.id(), claim, gone)
+      KeptSession session, Claim claim, Load load, Optional<CompletionStage<?>> gone) {
+    return claimUnder(session.id(), claim, load, gone)
         .whenComplete(
             (tasks, failure) -> {
               if (failure == null && !tasks.isEmpty()) {
@@ -151,8 +154,8 @@ final class MeshClaims implements StepClaims {
    * wait.
    */
   private CompletionStage<List<Run>> claimUnder(
-      String session, Claim claim, Optional<CompletionStage<?>> gone) {
-    ClaimSearch search = new ClaimSearch(ledgers, claim, session);
+      String session, Claim claim, Load load, Optional<CompletionStage<?>> gone) {
+    ClaimSearch search = new ClaimSearch(ledgers, claim, load, session);
     return run(search, session, gone)
         .thenCompose(
             tasks ->

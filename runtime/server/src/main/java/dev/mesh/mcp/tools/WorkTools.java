@@ -7,6 +7,7 @@ import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.ClaimJson;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.host.RunOutput;
@@ -170,7 +171,7 @@ final class WorkTools {
                 call.waitTime(),
                 call.agent.lease(),
                 Optional.of(session)),
-            claim -> claims(call).claimRuns(claim, Optional.of(call.agent.gone())));
+            claim -> claims(call).claimRuns(claim, Load.UNKNOWN, Optional.of(call.agent.gone())));
   }
 
   private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {

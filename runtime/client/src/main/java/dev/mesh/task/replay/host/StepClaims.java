@@ -1,6 +1,7 @@
 package dev.mesh.task.replay.host;
 
 import dev.mesh.protocols.tasks.messages.WorkerCall.Claim;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.Wire;
@@ -29,13 +30,15 @@ public interface StepClaims extends TaskClaims {
   /**
    * Asks for waiting tasks, like {@link #claim(Claim, CompletionStage)}.
    *
+   * @param load what the program says about itself; it counts from feature level 4 on
    * @param abandoned empty if it cannot be known whether the program has gone
    */
-  CompletionStage<List<Run>> claimRuns(Claim claim, Optional<CompletionStage<?>> abandoned);
+  CompletionStage<List<Run>> claimRuns(
+      Claim claim, Load load, Optional<CompletionStage<?>> abandoned);
 
   /** Asks like {@link #claimRuns}, for a program that keeps the claim's session alive by itself. */
   CompletionStage<List<Run>> claimRunsUnderKeptSession(
-      Claim claim, Optional<CompletionStage<?>> abandoned);
+      Claim claim, Load load, Optional<CompletionStage<?>> abandoned);
 
   /**
    * Records the end of a run, or only its requests. Fails with {@code CONFLICT} if the run is over,
