@@ -201,8 +201,10 @@ public final class TaskQueue {
     Market market = markets.of(task.line().requirement());
     Optional<Contender> winner = market.choose(id);
     if (winner.isPresent()) {
-      if (!reservations.keepFrom(winner.get(), market, id, clock.steady())
-          && !awardOrWake(task, winner.get(), BidView.Fate.WON)) {
+      if (reservations.keepFrom(winner.get(), market, id, clock.steady())) {
+        // At once if possible, or later tasks would take each permit of a shared limit first.
+        awardToAny(task, market.bidsOf(caches.holderOf(id).orElseThrow().worker(), id));
+      } else if (!awardOrWake(task, winner.get(), BidView.Fate.WON)) {
         lines.withhold(id);
         promised.put(id, (ProgramBid) winner.get());
       }

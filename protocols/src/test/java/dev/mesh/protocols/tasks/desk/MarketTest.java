@@ -18,6 +18,7 @@ import dev.mesh.protocols.placement.Score;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.protocols.tasks.activity.WorkerView;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
@@ -242,5 +243,23 @@ class MarketTest {
         Answer.Workers.merge(List.of(workers())).demands().stream()
             .map(Demand::neededSlots)
             .toList());
+  }
+
+  @Test
+  void aTaskThatReturnsToItsCacheKeepsItsTurnForAPermit() {
+    Limit one = new Limit("one", 1, 0);
+    AwardedTask run = start("keeper", "cached", spec().limit(one));
+    programs.await(
+        run,
+        "sleep:1",
+        new StepCommand.StartTimer("sleep:1", 100, ""),
+        new StepCommand.Store("note:cached", Bytes.utf8("0")));
+    AwardedTask between = start("other", "between", spec().limit(one));
+    desk.pass(200);
+    desk.submit("later", spec().limit(one).needs("gpu").build(), "");
+    claim("best", 9_000, 0, "gpu");
+    claim("keeper", 9_000);
+    programs.report(between, Outcome.SUCCESS);
+    assertEquals("cached", desk.claimed().get(0).id());
   }
 }
