@@ -135,6 +135,12 @@ export function time(iso) {
 
 const UNITS = [['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1000]];
 
+/** Reads a duration like PT1H2M3.5S, and returns its milliseconds. */
+export function millisOf(iso) {
+  const part = unit => Number(new RegExp(`([\\d.]+)${unit}`).exec(iso)?.[1] ?? 0);
+  return 1000 * (3600 * part('H') + 60 * part('M') + part('S'));
+}
+
 /** Writes a duration in its largest unit, like "3 min" or "1.5 s". */
 export function duration(millis) {
   const [unit, size] = UNITS.find(([, it]) => millis >= it) ?? ['ms', 1];

@@ -1,7 +1,7 @@
 // The kinds of tasks and their largest tenants on the overview, from the answers of /v1/activity and /v1/tenants.
 
 import { call } from './api.js';
-import { badge, duration, el, field, figure, fill, firstLines, form, number, table } from './dom.js';
+import { badge, duration, el, field, figure, fill, firstLines, form, millisOf, number, table } from './dom.js';
 
 const WIDTH = 120;
 const HEIGHT = 26;
@@ -13,12 +13,6 @@ const MAX_AGENT_PAGES = 10;
 
 const sum = values => values.reduce((a, b) => a + b, 0);
 const tasksOf = (filter, content) => el('a', { href: `#/tasks?${new URLSearchParams(filter)}` }, content);
-
-/** Reads a duration like PT1H2M3.5S, and returns its milliseconds. */
-function millisOf(iso) {
-  const part = unit => Number(new RegExp(`([\\d.]+)${unit}`).exec(iso)?.[1] ?? 0);
-  return 1000 * (3600 * part('H') + 60 * part('M') + part('S'));
-}
 
 /** Follows the kinds. A ledger cannot tell agents from other programs, so each new name is looked up in the swarms. */
 export function kinds(live, prefix, renderProblem) {

@@ -20,6 +20,7 @@ const SECTIONS = {
         'task', 'taskapi', 'timeline', 'values', 'votes',
       ],
     },
+    { name: 'workers', label: 'Workers', file: 'workers' },
     { name: 'task-groups', label: 'Groups', file: 'groups', one: 'group', uses: ['paging'] },
     { name: 'keys', label: 'Keys', file: 'keys', one: 'key', uses: ['json', 'paging', 'taskapi'] },
     { name: 'schedules', label: 'Schedules', file: 'schedules', one: 'schedule', uses: ['paging'] },

@@ -95,6 +95,11 @@ class PageIT {
   }
 
   @Test
+  void workers() throws Exception {
+    check(new WorkerViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
   void keys() throws Exception {
     check(new KeyViews(browser, shared.mesh().orElseThrow(), shared.url()));
   }

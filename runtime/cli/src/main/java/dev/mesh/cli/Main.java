@@ -20,6 +20,7 @@ import dev.mesh.cli.operations.DoctorCommand;
 import dev.mesh.cli.operations.RestoreCommand;
 import dev.mesh.cli.operations.UnsealCommand;
 import dev.mesh.cli.operations.UpgradeCommand;
+import dev.mesh.cli.operations.WorkersCommand;
 import dev.mesh.cli.run.RunCommand;
 import dev.mesh.cli.security.KeysCommand;
 import dev.mesh.cli.security.TokenCommand;
@@ -112,6 +113,7 @@ public final class Main implements Runnable {
               VoteCommand.class,
               DecisionCommand.class,
               PeersCommand.class,
+              WorkersCommand.class,
               EventsCommand.class,
               StatusCommand.class,
               ConsensusCommand.class,

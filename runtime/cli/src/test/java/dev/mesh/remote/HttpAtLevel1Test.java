@@ -76,6 +76,13 @@ class HttpAtLevel1Test {
   }
 
   @Test
+  void refusesTheViewOfWorkersAndExplainsATaskWithoutBids() {
+    assertHas("need feature level 4", run(2, "workers"));
+    run(0, "submit --kind same --id explained --wait 30s");
+    assertEquals(1, run(0, "task explained --why").lines().count());
+  }
+
+  @Test
   void ignoresTagsUnlessTheSenderInsists() throws IOException {
     String fields = "kind = same, tags.customer = ada";
     String warning = "'tags' is ignored: peers of 0.3";

@@ -240,6 +240,7 @@ class SecureMeshTest {
             "peers/a/leave",
             "consensus/0/transfer",
             "kinds/a/pause",
+            "workers/a/drain",
             "kinds/a/retention?method=PUT",
             "kinds/a/retention?method=DELETE",
             "tasks/a/repairs")) {

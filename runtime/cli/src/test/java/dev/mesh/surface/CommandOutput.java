@@ -146,6 +146,11 @@ final class CommandOutput {
   private void operations() {
     print("status", samples);
     both("peers", "");
+    print("task", "c2 --why" + peer);
+    String worker = print("workers", peer).at("/workers/0/id").asText();
+    print("workers", "--undo --drain=" + worker + peer);
+    // The fields within the lists depend on earlier tests; the list of routes has all of them.
+    lines.removeIf(it -> it.startsWith("mesh workers | prints ") && it.contains("[]"));
     print("events", "--after=" + beforeEvents + samples);
     print("upgrade", samples);
     print("discard", "a" + samples);

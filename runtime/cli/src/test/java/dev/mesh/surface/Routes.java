@@ -49,6 +49,7 @@ final class Routes {
     FailureRoutes.use(peer, samples);
     new ConversationRoutes(peer).use();
     changeTasks();
+    WorkerRoutes.use(peer);
     schedules();
     memory();
     existingKeys();

@@ -74,6 +74,17 @@ class AuditLogTest {
   }
 
   @Test
+  void aDrainNamesItsWorker() {
+    ada.send("POST", "/v1/work", User.json("worker: lovelace, kinds: [idle]").toString()).ok();
+    peer.takeLines();
+    for (String method : List.of("POST", "DELETE")) {
+      ada.send(method, "/v1/workers/lovelace/drain", "").ok();
+      Line line = assertLine(method + " /v1/workers/{id}/drain", "ok");
+      assertTrue(line.text().contains("[\"lovelace\"]"), line::text);
+    }
+  }
+
+  @Test
   void eachChangeByAnExtraToolHasOneLine() {
     for (String row :
         List.of(

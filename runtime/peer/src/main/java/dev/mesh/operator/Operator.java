@@ -118,6 +118,15 @@ public class Operator {
         .thenApply(done -> Outcomes.drained(peer, isDrained));
   }
 
+  /** Returns the ids of the peers that are drained or leaving. */
+  public List<String> drainedPeers() {
+    Directory directory = directory();
+    return directory.peers().keySet().stream()
+        .filter(directory::isDrained)
+        .map(PeerId::value)
+        .toList();
+  }
+
   /** Lets a peer leave for good. The stage completes when the peer has begun to leave. */
   public CompletionStage<Done.PeerChange> leave(PeerId peer) {
     return propose(new DirectoryCommand.Leave(registered(peer)))

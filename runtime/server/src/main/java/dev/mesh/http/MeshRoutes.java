@@ -13,6 +13,7 @@ import dev.mesh.http.scope.Admission;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.values.Transfers;
 import dev.mesh.http.wire.Exchange;
+import dev.mesh.http.workers.WorkerRoutes;
 import dev.mesh.http.workflows.CompatRoutes;
 import dev.mesh.http.workflows.RepairRoutes;
 import dev.mesh.http.workflows.RetentionRoutes;
@@ -71,6 +72,7 @@ final class MeshRoutes implements AutoCloseable {
                 new CompatRoutes(mesh).routes(),
                 new FailureRoutes(mesh).routes(),
                 new KindRoutes(mesh).routes(),
+                new WorkerRoutes(mesh).routes(),
                 new TurnRoutes(mesh).routes(),
                 new ScheduleRoutes(mesh, admission).routes(),
                 new DecisionRoutes(mesh, settings).routes(),

@@ -41,7 +41,8 @@ public final class TaskCommand implements Callable<Integer> {
 
   @Option(
       names = "--why",
-      description = "Print one line: why the task waits, where it runs, or how it has ended.")
+      description =
+          "Say in one line why the task waits, where it runs, or how it has ended. The workers' bids follow.")
   private boolean why;
 
   @Option(names = "--payload", description = "Print only the bytes of the payload.")
@@ -68,7 +69,7 @@ public final class TaskCommand implements Callable<Integer> {
     TaskCalls tasks = mesh.tasks();
     Reply<TaskView> task = tasks.get(id);
     if (why) {
-      mesh.print(task.json(), TaskText.explain(mesh, task.value()));
+      WhyText.print(mesh, task);
       return ExitCode.DONE;
     } else if (task.value().status() == TaskStatus.RUNNING) {
       try {

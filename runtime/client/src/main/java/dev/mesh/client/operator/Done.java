@@ -17,6 +17,10 @@ public sealed interface Done {
    */
   record PeerChange(String peer, String state, String message) implements Done {}
 
+  /** The start or the end of a worker's drain. {@code outside} is false for a peer. */
+  record WorkerChange(String worker, boolean outside, boolean drained, String message)
+      implements Done {}
+
   /**
    * A change of a Raft group's members or leader.
    *

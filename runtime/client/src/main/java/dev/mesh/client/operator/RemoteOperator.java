@@ -39,6 +39,20 @@ public record RemoteOperator(MeshClient client) {
     return Reply.of(client.post(path("/v1/peers/%s/drain", peer), body), Done.PeerChange.class);
   }
 
+  public Reply<WorkerList> workers() {
+    return Reply.of(client.get("/v1/workers"), WorkerList.class);
+  }
+
+  public Reply<Done.WorkerChange> drainWorker(String worker, boolean isDrained) {
+    String path = path("/v1/workers/%s/drain", worker);
+    return Reply.of(
+        isDrained ? client.post(path, object()) : client.delete(path), Done.WorkerChange.class);
+  }
+
+  public Reply<TaskBids> bids(String task) {
+    return Reply.of(client.get(path("/v1/tasks/%s/bids", task)), TaskBids.class);
+  }
+
   public Reply<Done.PeerChange> leave(String peer) {
     return Reply.of(client.post(path("/v1/peers/%s/leave", peer), object()), Done.PeerChange.class);
   }
