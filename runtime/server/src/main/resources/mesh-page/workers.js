@@ -39,7 +39,7 @@ function failures(list) {
   return section('Failures and rests', rows.filter(it => it.failures > 0), {
     Worker: it => it.worker,
     Kind: it => tasksOf(it.kind),
-    State: it => badge(it.health, TONES[it.health]),
+    State: it => it.health === 'working' ? el('span.quiet', 'not resting') : badge(it.health, TONES[it.health]),
     Failures: it => share(it.failures, it.tries),
     'Last error': it => it.lastError && preview('code', it.lastError),
   });

@@ -27,15 +27,15 @@ final class WorkerViews extends Views {
           (none, steps) -> {
             throw new IllegalStateException("<b>no laser</b>");
           });
-      join(mesh.tasks().enqueue(Task.of("engrave").id("engrave").retries(0)));
+      join(mesh.tasks().enqueue(Task.of("engrave").group("engrave").retries(100)));
       browser.open(page + "workers");
       browser.awaitText("Failures and rests", "<b>no laser</b>");
       toggleDrain();
       browser.awaitText("Undo");
-      join(mesh.tasks().retry("engrave"));
+      join(mesh.tasks().enqueue(Task.of("engrave").group("engrave")));
       browser.awaitText("every worker that can run it is drained");
       browser.takeScreenshots("workers");
-      join(mesh.tasks().cancel("engrave"));
+      join(mesh.tasks().cancelGroup("engrave"));
       toggleDrain();
       await().until(() -> !browser.text().contains("Undo"));
     }

@@ -96,7 +96,7 @@ public final class WorkersCommand implements Runnable {
           table.row(
               worker.id(),
               it.kind(),
-              it.health(),
+              it.health().equals("working") ? "not resting" : it.health(),
               it.failures() + " of " + it.tries(),
               it.lastError().orElse("-"));
         }

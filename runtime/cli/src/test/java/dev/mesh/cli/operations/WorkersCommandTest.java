@@ -73,7 +73,7 @@ class WorkersCommandTest {
 
     client.post("/v1/tasks/m/result", json("error = no relay, token = " + task.get("token")));
     assertHas("smtp mail\n", words("workers"));
-    assertHas("mail mail working 1 of 1 no relay", words("workers"));
+    assertHas("mail mail not resting 1 of 1 no relay", words("workers"));
   }
 
   @Test
@@ -91,7 +91,8 @@ class WorkersCommandTest {
   @Test
   void drainsOneProgramOrAllOfAName() {
     String session = "session = " + client.post("/v1/sessions", json("timeout = 5m")).get("id");
-    claim("pack", session);
+    await()
+        .until(() -> claim("pack", session).isEmpty() && named("pack").get(0).id().contains("@"));
     String one = named("pack").get(0).id();
     peer.run(0, "workers --drain " + one);
     submit("kind = pack");
