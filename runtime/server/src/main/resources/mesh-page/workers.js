@@ -51,7 +51,7 @@ function demand(list) {
     Kind: it => [tasksOf(it.kind), note(it.capabilities.join(', '))],
     Running: it => number(it.running),
     Due: it => [number(it.due), it.due > 0 && note(`oldest ${duration(millisOf(it.oldestWait))}`)],
-    'Needs slots': it => el('strong', number(it.neededSlots), it.atLeast && ' or more'),
+    'Needs slots': it => el('strong', number(it.slotsNeeded), it.atLeast && ' or more'),
     'Has slots': it => number(it.slots),
     'Why tasks wait': it => it.why,
   });

@@ -116,7 +116,7 @@ public final class WorkersCommand implements Runnable {
             some(it.capabilities()),
             it.running(),
             it.due(),
-            it.neededSlots() + (kind.atLeast() ? " or more" : ""),
+            it.slotsNeeded() + (kind.atLeast() ? " or more" : ""),
             it.slots(),
             it.why().orElse("-"));
       }

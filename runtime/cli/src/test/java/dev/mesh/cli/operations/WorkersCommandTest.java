@@ -78,14 +78,14 @@ class WorkersCommandTest {
 
   @Test
   void addsTheDemandOfAllLedgersAndCapabilities() {
-    assertEquals(0, client.get("/v1/demand/scan").path("neededSlots").asInt(-1));
+    assertEquals(0, client.get("/v1/demand/scan").path("slotsNeeded").asInt(-1));
     for (int i = 0; i < 8; i++) {
       submit("id = s%s, kind = scan, capabilities = [%s]".formatted(i, i < 3 ? "gpu" : ""));
     }
     claim("scan", "wait = 30s");
-    assertEquals(8, client.get("/v1/demand/scan").path("neededSlots").asInt());
+    assertEquals(8, client.get("/v1/demand/scan").path("slotsNeeded").asInt());
     assertHas("scan gpu 0 3 3 0", words("workers"));
-    assertHas("{\"kind\":\"echo\",\"neededSlots\":0,", client.get("/v1/demand"));
+    assertHas("{\"kind\":\"echo\",\"slotsNeeded\":0,", client.get("/v1/demand"));
   }
 
   @Test

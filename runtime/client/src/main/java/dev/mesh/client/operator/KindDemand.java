@@ -7,15 +7,15 @@ import java.util.Optional;
 /**
  * The slots that the tasks of one kind need.
  *
- * @param neededSlots the tasks that run, and those that lack only a worker
+ * @param slotsNeeded the tasks that run, and those that lack only a worker
  * @param atLeast whether the ledgers may have more such tasks than they have counted
  */
 public record KindDemand(
-    String kind, long neededSlots, boolean atLeast, List<Part> byCapabilities) {
+    String kind, long slotsNeeded, boolean atLeast, List<Part> byCapabilities) {
   /** The tasks with one set of capabilities, and the workers that can run these tasks. */
   public record Part(
       List<String> capabilities,
-      long neededSlots,
+      long slotsNeeded,
       long running,
       long due,
       Duration oldestWait,

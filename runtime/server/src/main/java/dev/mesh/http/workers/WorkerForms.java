@@ -41,7 +41,7 @@ final class WorkerForms {
                             : drainedPeers.contains(it.id().name())))
             .toList(),
         Stream.concat(drains(all, drainedPeers, false), drains(all, all.drains(), true)).toList(),
-        demand(all, any -> true).kinds().stream().filter(it -> it.neededSlots() > 0).toList(),
+        demand(all, any -> true).kinds().stream().filter(it -> it.slotsNeeded() > 0).toList(),
         all.isCut());
   }
 
