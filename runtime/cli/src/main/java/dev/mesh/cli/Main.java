@@ -84,6 +84,7 @@ public final class Main implements Runnable {
   private static final List<Class<?>> COMMANDS =
       Stream.of(
               inOwnJar("demo.DemoCommand"),
+              inOwnJar("demo.BreakablePeer"),
               NewCommand.class,
               UpCommand.class,
               DevCommand.class,

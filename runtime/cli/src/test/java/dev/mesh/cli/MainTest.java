@@ -75,6 +75,8 @@ class MainTest extends CommandTest {
         "run --each *.none true                 | put -- before",
         "demo --peers 0                         | --peers 0",
         "demo --peers 2 --kill                  | --kill needs 3",
+        "demo --peers 1 --break                 | --break needs 2",
+        "demo --kill --break                    | choose one",
         "demo --dir /no/dir                     | /no/dir",
         "kv get a b                             | kv",
       })

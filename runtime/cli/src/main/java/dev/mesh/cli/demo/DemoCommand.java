@@ -2,6 +2,7 @@ package dev.mesh.cli.demo;
 
 import static dev.mesh.cli.client.CliException.checkRange;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
@@ -15,9 +16,12 @@ import dev.mesh.protocols.Plural;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -34,6 +38,10 @@ public final class DemoCommand implements Callable<Integer> {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(90);
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_PEERS = 9;
+  private static final int BREAK_RETRIES = 3;
+
+  /** With fewer tasks, the job might end before a broken peer has failed often enough to rest. */
+  private static final int BREAK_TASKS_PER_PEER = 200;
 
   /** Turns off the JVM's optimizing compiler, because the demo is too short to benefit from it. */
   private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1";
@@ -59,6 +67,12 @@ public final class DemoCommand implements Callable<Integer> {
   private boolean kill;
 
   @Option(
+      names = "--break",
+      description =
+          "Break one peer's handlers halfway through the job, and show where the work goes.")
+  private boolean breaks;
+
+  @Option(
       names = "--stay",
       description =
           "Then run a pretend shop on the peers until Ctrl-C, to watch on their web page.")
@@ -72,18 +86,17 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    checkRange(spec, "--peers", peers, 1, MAX_PEERS);
-    if (kill && peers < 3) {
-      throw wrongUsage(
-          "--kill needs 3 peers or more: with %d, no majority would remain".formatted(peers));
-    }
+    checkOptions();
     Console console = Console.of(spec);
-    DemoJob job = DemoJob.of(folder == null ? LocalMesh.projectFolder() : folder);
+    DemoJob job =
+        DemoJob.of(folder == null ? LocalMesh.projectFolder() : folder)
+            .withAtLeast(breaks ? BREAK_TASKS_PER_PEER * peers : 0);
+    Path data = Folders.createTemporary("demo");
     LocalMesh mesh =
         new LocalMesh(
-            LocalMesh.upCommand(),
+            breaks ? BreakablePeer.command(data) : LocalMesh.upCommand(),
             JAVA_OPTIONS,
-            Folders.createTemporary("demo"),
+            data,
             peers,
             stay ? SHOP_SETTINGS : "");
     mesh.onSignal(() -> stopAndDelete(mesh));
@@ -105,6 +118,20 @@ public final class DemoCommand implements Callable<Integer> {
       console.status("");
       console.report("mesh: the peers' files are kept in " + mesh.folder());
       throw e;
+    }
+  }
+
+  private void checkOptions() {
+    checkRange(spec, "--peers", peers, 1, MAX_PEERS);
+    if (kill && peers < 3) {
+      throw wrongUsage(
+          "--kill needs 3 peers or more: with %d, no majority would remain".formatted(peers));
+    }
+    if (breaks && kill) {
+      throw wrongUsage("--break and --kill do not go together; choose one");
+    }
+    if (breaks && peers < 2) {
+      throw wrongUsage("--break needs 2 peers or more: with 1, no peer could take over the work");
     }
   }
 
@@ -148,7 +175,9 @@ public final class DemoCommand implements Callable<Integer> {
     int victim = peers - 1;
     Runnable atHalf = () -> console.report("kill -9 " + mesh.kill(victim));
     DemoTally tally = new DemoTally(job.size(), kill ? atHalf : () -> {});
-    double seconds = runTasks(console, mesh, job, tally);
+    long start = System.nanoTime();
+    Optional<BreakReport> broken = runTasks(console, mesh, job, tally);
+    double seconds = (System.nanoTime() - start) / 1e9;
     List<String> notes = new ArrayList<>();
     if (kill) {
       mesh.start(victim);
@@ -168,18 +197,33 @@ public final class DemoCommand implements Callable<Integer> {
         seconds,
         tally.shares(),
         differences.isEmpty() && tally.completed() > 0,
+        broken,
         notes);
   }
 
-  /** Runs all tasks and returns how many seconds that took. */
-  private static double runTasks(Console console, LocalMesh mesh, DemoJob job, DemoTally tally) {
-    long start = System.nanoTime();
+  /** Runs all tasks, and returns a report if it has broken a peer on the way. */
+  private Optional<BreakReport> runTasks(
+      Console console, LocalMesh mesh, DemoJob job, DemoTally tally) {
     MeshClient client = new MeshClient(mesh.urls(), Credentials.NONE, RETRY_TIMEOUT);
     try (DemoProgress progress = new DemoProgress(console, job.size(), tally)) {
       progress.start();
-      new Job(client, RETRY_TIMEOUT, tally).run(job.tasks());
+      if (!breaks) {
+        new Job(client, RETRY_TIMEOUT, tally).run(job.tasks());
+        return Optional.empty();
+      }
+      // The second half waits for the break, since the peers could otherwise be done before it.
+      new Job(client, RETRY_TIMEOUT, tally).run(withRetries(job.firstHalf()));
+      Map<String, Integer> before = tally.shares();
+      String victim = mesh.name(peers - 1);
+      BreakablePeer.breakHandlers(mesh, victim);
+      console.report("The handlers of %s now fail at every try".formatted(victim));
+      new Job(client, RETRY_TIMEOUT, tally).run(withRetries(job.secondHalf()));
+      return Optional.of(BreakReport.read(client, victim, before, tally.shares()));
     }
-    return (System.nanoTime() - start) / 1e9;
+  }
+
+  private static Iterator<ObjectNode> withRetries(Stream<ObjectNode> tasks) {
+    return tasks.map(task -> task.put("retries", BREAK_RETRIES)).iterator();
   }
 
   private void print(Console console, DemoSummary summary) {

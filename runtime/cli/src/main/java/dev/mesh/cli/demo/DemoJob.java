@@ -18,12 +18,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The demo's job: two tasks for every readable file below a folder, one that hashes the file and
  * one that counts its words. Also checks the results of the tasks. Immutable.
  */
 final class DemoJob {
+  private static final String DIGEST = "sha256";
+  private static final String COUNT = "wordcount";
+  static final List<String> KINDS = List.of(DIGEST, COUNT);
+
   private static final Set<String> SKIPPED_FOLDERS = Set.of("target", ".git");
 
   private final List<Path> files;
@@ -56,8 +61,16 @@ final class DemoJob {
     return new DemoJob(files);
   }
 
+  /** Returns a job that repeats its files, if it needs that to have so many tasks. */
+  DemoJob withAtLeast(int tasks) {
+    return new DemoJob(
+        IntStream.range(0, Math.max(files.size(), (tasks + 1) / 2))
+            .mapToObj(i -> files.get(i % files.size()))
+            .toList());
+  }
+
   int files() {
-    return files.size();
+    return Set.copyOf(files).size();
   }
 
   /** Returns the number of tasks. */
@@ -67,11 +80,21 @@ final class DemoJob {
 
   /** Returns the tasks. Each id contains the task's kind and the file's index. */
   Iterator<ObjectNode> tasks() {
-    return IntStream.range(0, files.size())
+    return tasksOf(0, files.size()).iterator();
+  }
+
+  Stream<ObjectNode> firstHalf() {
+    return tasksOf(0, files.size() / 2);
+  }
+
+  Stream<ObjectNode> secondHalf() {
+    return tasksOf(files.size() / 2, files.size());
+  }
+
+  private Stream<ObjectNode> tasksOf(int fromFile, int toFile) {
+    return IntStream.range(fromFile, toFile)
         .boxed()
-        .flatMap(
-            i -> List.of(task(digestId(i), "sha256", i), task(countId(i), "wordcount", i)).stream())
-        .iterator();
+        .flatMap(i -> List.of(task(digestId(i), DIGEST, i), task(countId(i), COUNT, i)).stream());
   }
 
   private ObjectNode task(String id, String kind, int file) {

@@ -8,6 +8,7 @@ import dev.mesh.cli.client.Table;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The outcome of the demo.
@@ -15,6 +16,7 @@ import java.util.Map;
  * @param seconds the time from the first submission to the last result
  * @param shares how many tasks each peer completed
  * @param verified whether every result equals the expected result from {@link PlainCount}
+ * @param broken present after {@code --break}
  * @param notes further lines for the user
  */
 record DemoSummary(
@@ -22,6 +24,7 @@ record DemoSummary(
     double seconds,
     Map<String, Integer> shares,
     boolean verified,
+    Optional<BreakReport> broken,
     List<String> notes) {
 
   /**
@@ -63,6 +66,7 @@ record DemoSummary(
             .put("tasksPerSecond", rounded(tasksPerSecond()));
     ArrayNode peers = json.putArray("peers");
     shares.forEach((id, completed) -> peers.addObject().put("id", id).put("completed", completed));
+    broken.ifPresent(it -> json.set("broken", Console.MAPPER.valueToTree(it)));
     return json.put("verified", verified);
   }
 
@@ -81,6 +85,16 @@ record DemoSummary(
     summary.row("tasks/s", String.format(Locale.ROOT, "%.0f", tasksPerSecond()));
     summary.lines().stream().skip(1).forEach(console::print);
     console.print("");
+    broken.ifPresentOrElse(it -> it.print(console), () -> printShares(console));
+    console.print("");
+    console.print(
+        verified
+            ? "Every result equals a plain single-threaded count in this process."
+            : "Some results differ from a plain single-threaded count in this process.");
+    notes.forEach(console::print);
+  }
+
+  private void printShares(Console console) {
     Table peers = new Table("peer", "completed", "share");
     shares.forEach(
         (id, count) ->
@@ -89,11 +103,5 @@ record DemoSummary(
                 count,
                 String.format(Locale.ROOT, "%.0f%%", 100.0 * count / counts.completed())));
     peers.lines().forEach(console::print);
-    console.print("");
-    console.print(
-        verified
-            ? "Every result equals a plain single-threaded count in this process."
-            : "Some results differ from a plain single-threaded count in this process.");
-    notes.forEach(console::print);
   }
 }

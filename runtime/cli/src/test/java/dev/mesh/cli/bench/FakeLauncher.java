@@ -13,6 +13,10 @@ public final class FakeLauncher {
   public static final String PEER =
       "exec '%s' -XX:TieredStopAtLevel=1 -cp '%s' dev.mesh.cli.demo.FakePeerMain \"$@\"";
 
+  /** The script that starts a real peer from the tests' class path. */
+  public static final String REAL_PEER =
+      "exec '%s' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '%s' dev.mesh.cli.Main \"$@\"";
+
   private static final String PROPERTY = "mesh.launcher";
 
   private FakeLauncher() {}

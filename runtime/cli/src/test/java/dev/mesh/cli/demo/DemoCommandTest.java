@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Runs the demo with fake peers. */
+/** Runs the demo with fake peers, or with real ones where it breaks a handler. */
 @ResourceLock("mesh.launcher")
 @Tag("lane2")
 class DemoCommandTest {
@@ -83,15 +84,28 @@ class DemoCommandTest {
     assertFalse(Files.exists(data));
   }
 
+  @Test
+  void movesTheWorkAwayFromABrokenPeer() throws IOException {
+    FakeLauncher.use(folder, FakeLauncher.REAL_PEER);
+    assertEquals(0, demoWith("--peers=2", "--break"), err.toString());
+    JsonNode summary = Console.MAPPER.readTree(out.toString());
+    assertEquals(400, summary.path("completed").asInt());
+    JsonNode broken = summary.path("broken");
+    assertTrue(broken.at("/shares/1/before").asInt() > 0, out.toString());
+    assertEquals(List.of("200", "0"), broken.findValuesAsText("after"), out.toString());
+    assertEquals(List.of("true", "true"), broken.findValuesAsText("resting"), out.toString());
+    assertTrue(broken.at("/kinds/0/error").asText().contains("has broken"), out.toString());
+  }
+
   private int demo() {
+    return demoWith("--peers=1");
+  }
+
+  private int demoWith(String... options) {
+    List<String> line =
+        new ArrayList<>(List.of("demo", "--json", "--dir=" + folder.resolve("files")));
+    line.addAll(List.of(options));
     return Main.execute(
-        new PrintWriter(out, true),
-        new PrintWriter(err, true),
-        "demo",
-        "--peers",
-        "1",
-        "--json",
-        "--dir",
-        folder.resolve("files").toString());
+        new PrintWriter(out, true), new PrintWriter(err, true), line.toArray(String[]::new));
   }
 }
