@@ -67,16 +67,18 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
   }
 
   /**
-   * Prefers what this leader has seen to hearsay. Until the first try, a bad reputation lowers the
-   * score. A good one does not raise it, because new workers would then get no task.
+   * Lets a bad reputation lower the score, unless the worker has just passed its probes. A good one
+   * does not raise the score, because new workers would then get no task.
    */
   @Override
   public final double pastPerformance(String kind, double fastestMillis) {
     Performance own = performance(kind);
     double score = own.score(Math.min(own.runMillis().orElse(0), EQUALLY_FAST * fastestMillis));
     Optional<KindRecord> seen = record.find(kind);
-    return seen.isPresent()
-        ? 1 - seen.get().freshness(clock.steady()) * (1 - score)
-        : Math.min(1, reputation() / Reputation.NEUTRAL) * score;
+    long now = clock.steady();
+    if (seen.isEmpty() || !seen.get().hasJustHealed(now)) {
+      score *= Math.min(1, reputation() / Reputation.NEUTRAL);
+    }
+    return seen.isPresent() ? 1 - seen.get().freshness(now) * (1 - score) : score;
   }
 }

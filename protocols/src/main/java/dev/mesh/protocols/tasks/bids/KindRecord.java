@@ -34,10 +34,14 @@ final class KindRecord {
   /** Past performance fades over this time or four runs, so that a loser gets another chance. */
   private static final long FADE_MILLIS = 20_000;
 
+  /** The time that a healed worker has to earn its reputation back. */
+  private static final long HEALED_MILLIS = 600_000;
+
   private static final int MAX_ERROR_CHARS = 200;
 
   private Performance performance = Performance.UNTRIED;
   private long triedAt;
+  private long healedUntil;
   private long tries;
   private long failures;
   private String lastError = "";
@@ -59,6 +63,7 @@ final class KindRecord {
       performance = Performance.UNTRIED;
       failureRate = 0;
       latestRate = 0;
+      healedUntil = now + HEALED_MILLIS;
     }
   }
 
@@ -113,6 +118,10 @@ final class KindRecord {
   void endRest() {
     rest = Optional.empty();
     evidence = 0;
+  }
+
+  boolean hasJustHealed(long now) {
+    return now < healedUntil;
   }
 
   Optional<Rest> rest() {

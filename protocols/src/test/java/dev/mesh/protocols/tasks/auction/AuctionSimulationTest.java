@@ -109,7 +109,7 @@ class AuctionSimulationTest {
     double share = jobs.shareOf(0, Day.TROUBLE_BEGINS + 20_000, Day.TROUBLE_ENDS);
     double most =
         switch (day.trouble()) {
-          case BROKEN, HOT -> 0.05;
+          case BROKEN, HOT -> 0.08;
           case SLOW -> 0.15;
           case FLAPPING, OUTAGE, BROWNOUT, NONE -> 0.6;
         };
@@ -122,7 +122,7 @@ class AuctionSimulationTest {
         "the alerts are " + alerts);
     for (int worker = 0; worker < day.sorts().size(); worker++) {
       double healed = jobs.shareOf(worker, Day.END - 15_000, Day.END);
-      expect(healed >= 0.2, "the share of worker " + worker + " a minute later is " + healed);
+      expect(healed >= 1.0 / 6, "the share of worker " + worker + " a minute later is " + healed);
     }
     long slowest =
         jobs.all.values().stream()

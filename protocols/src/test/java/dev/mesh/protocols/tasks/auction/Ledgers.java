@@ -8,6 +8,8 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.reputation.Reputation;
+import dev.mesh.protocols.reputation.ReputationEvent;
+import dev.mesh.protocols.reputation.ReputationSettings;
 import dev.mesh.protocols.simulation.EventQueue;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.bids.WorkerLiveness;
@@ -41,6 +43,8 @@ final class Ledgers {
   private final List<LedgerState> states = new ArrayList<>();
   private final List<Desk> desks = new ArrayList<>();
   private final Map<Long, Open> open = new LinkedHashMap<>();
+  private final Reputation reputation =
+      new Reputation(CALLER, new ReputationSettings(3_600_000, 8));
   private long calls;
 
   private record Open(int ledger, Call call, Consumer<Answer> then) {}
@@ -105,7 +109,12 @@ final class Ledgers {
         1,
         () -> {
           if (leader == desks.get(ledger)) {
-            leader.receive(report, Reputation.NEUTRAL, moment());
+            leader.receive(
+                report,
+                reputation
+                    .scores(events.now())
+                    .getOrDefault(report.worker().peer(), Reputation.NEUTRAL),
+                moment());
             flush(ledger);
           }
         });
@@ -126,6 +135,12 @@ final class Ledgers {
       desk.committed(states.get(ledger).apply(entry.get(), Build.LATEST_LEVEL, List.of()));
     }
     assertEquals(List.of(), desk.takeFaults());
+    desk.takeRuns()
+        .forEach(
+            (peer, runs) -> {
+              reputation.observe(events.now(), peer, ReputationEvent.TASK_DONE, runs.successes());
+              reputation.observe(events.now(), peer, ReputationEvent.TASK_FAILED, runs.failures());
+            });
     Desk.Output output = desk.takeOutput();
     output
         .orders()

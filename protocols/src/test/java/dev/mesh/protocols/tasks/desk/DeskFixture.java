@@ -67,6 +67,9 @@ final class DeskFixture {
   private long monotonic;
   private long calls;
 
+  /** The reputation that goes with the next reports. */
+  double reputation = 0.5;
+
   /** The messages of the last turn. */
   List<Answer> answers = List.of();
 
@@ -287,13 +290,13 @@ final class DeskFixture {
       List<Running> running) {
     desk.receive(
         new WorkerReport(worker, bid, held, Long.MAX_VALUE, results, running, List.of()),
-        0.5,
+        reputation,
         moment());
     turn();
   }
 
   void receive(WorkerReport report) {
-    desk.receive(report, 0.5, moment());
+    desk.receive(report, reputation, moment());
     turn();
   }
 
@@ -303,7 +306,7 @@ final class DeskFixture {
     desk.receive(
         new WorkerReport(
             worker, Optional.empty(), 0, Long.MAX_VALUE, List.of(), List.of(), returned),
-        0.5,
+        reputation,
         moment());
     turn();
   }

@@ -262,4 +262,18 @@ class MarketTest {
     programs.report(between, Outcome.SUCCESS);
     assertEquals("cached", desk.claimed().get(0).id());
   }
+
+  @Test
+  void aPeerWithALowReputationGetsFewerTasks() {
+    desk.reputation = 0.2;
+    desk.offer(A, 4);
+    desk.complete(A, desk.start("first"));
+    desk.reputation = 0.5;
+    desk.offer(B, 4);
+    for (int i = 0; i < 4; i++) {
+      desk.submit("t" + i);
+      assertEquals("b", holderOf("t" + i));
+      desk.complete(B, desk.state.awardOf(desk.view("t" + i).record()));
+    }
+  }
 }
