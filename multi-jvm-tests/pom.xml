@@ -76,6 +76,31 @@
       <build>
         <plugins>
           <plugin>
+            <!-- Users' class paths name only these two jars of the package, so each also gets the classes of its common module. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <delete dir="${project.build.directory}/whole"/>
+                    <zip destfile="${project.build.directory}/whole/mesh-testkit-${project.version}.jar" duplicate="preserve" modificationtime="${project.build.outputTimestamp}">
+                      <zipfileset src="${project.build.directory}/mesh-testkit-${project.version}.jar"/>
+                      <zipfileset src="${mesh.cli}/../testkit/target/mesh-workflow-testkit-${project.version}.jar" excludes="META-INF/maven/**"/>
+                    </zip>
+                    <zip destfile="${project.build.directory}/whole/mesh-spring-boot-starter-${project.version}.jar" duplicate="preserve" modificationtime="${project.build.outputTimestamp}">
+                      <zipfileset src="${mesh.cli}/../spring/peer/target/mesh-spring-boot-starter-${project.version}.jar"/>
+                      <zipfileset src="${mesh.cli}/../spring/target/mesh-spring-${project.version}.jar" excludes="META-INF/maven/**"/>
+                    </zip>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-assembly-plugin</artifactId>
             <version>3.8.0</version>

@@ -9,11 +9,11 @@
     <file><source>${mesh.cli}/../../LICENSE</source></file>
     <!-- With the other jars, mesh new makes a Maven repository of these. -->
     <file><source>${mesh.cli}/../../pom.xml</source><outputDirectory>java</outputDirectory><destName>mesh-parent.pom</destName></file>
-    <file><source>${mesh.cli}/../../multi-jvm-tests/target/mesh-testkit-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
+    <file><source>${project.build.directory}/whole/mesh-testkit-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
     <file><source>${mesh.cli}/../testkit/target/mesh-workflow-testkit-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
     <file><source>${mesh.cli}/../langchain4j/target/mesh-langchain4j-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
     <file><source>${mesh.cli}/../spring/target/mesh-spring-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
-    <file><source>${mesh.cli}/../spring/peer/target/mesh-spring-boot-starter-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
+    <file><source>${project.build.directory}/whole/mesh-spring-boot-starter-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
     <file><source>${mesh.cli}/../spring/client/target/mesh-client-spring-boot-starter-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
   </files>
   <fileSets>

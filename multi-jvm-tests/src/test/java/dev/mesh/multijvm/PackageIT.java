@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.multijvm.support.Programs;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +54,21 @@ class PackageIT {
       Files.delete(
           folder.resolve("lib/mesh-cli-%s-%s.jar".formatted(version.split(" ", 3)[1], part)));
       assertFalse(Programs.run(mesh, "--help").contains("\n  %s ".formatted(part)), part);
+    }
+  }
+
+  @Test
+  void theReleasedJarsKeepTheirClasses(@TempDir Path folder) throws Exception {
+    Programs.unpackMesh(folder);
+    assertJarHas(folder, "mesh-testkit-*", "dev/mesh/testkit/workflow/WorkflowKit.class");
+    assertJarHas(
+        folder, "mesh-spring-boot-starter-*", "dev/mesh/spring/MeshAutoConfiguration.class");
+  }
+
+  private static void assertJarHas(Path folder, String name, String entry) throws Exception {
+    try (DirectoryStream<Path> jars = Files.newDirectoryStream(folder.resolve("java"), name);
+        ZipFile jar = new ZipFile(jars.iterator().next().toFile())) {
+      assertTrue(jar.getEntry(entry) != null, entry);
     }
   }
 }
