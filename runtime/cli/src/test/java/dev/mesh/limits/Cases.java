@@ -74,6 +74,10 @@ final class Cases {
               "kinds that keep the rules of 0.4",
               "NextTasksTest#theKindsOf04HaveABound",
               "each kind takes a write in every ledger"),
+          new HeldBy(
+              "drains of outside workers",
+              "MarketTest#refusesTooManyDrains",
+              "each drain needs a worker"),
           cheap("the reason of a repair; each list of its plan", ValueTrials::repair),
           new Untried("open children that one repair cancels", "the bound depends on their sizes"),
           new HeldBy(

@@ -42,7 +42,7 @@ public final class TaskCommand implements Callable<Integer> {
   @Option(
       names = "--why",
       description =
-          "Say in one line why the task waits, where it runs, or how it has ended. The workers' bids follow.")
+          "Say in one line why the task waits, where it runs, or how it has ended. The workers' bids follow on standard error.")
   private boolean why;
 
   @Option(names = "--payload", description = "Print only the bytes of the payload.")

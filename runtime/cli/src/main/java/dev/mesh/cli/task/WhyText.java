@@ -23,8 +23,9 @@ final class WhyText {
         .ifPresent(
             bids -> {
               ((ObjectNode) task.json()).setAll((ObjectNode) bids.json());
-              if (!bids.value().bids().isEmpty()) {
-                mesh.printUnlessJson(describe(bids.value(), task.value().status()));
+              if (!bids.value().bids().isEmpty() && !mesh.json()) {
+                // Scripts rely on the single line of standard output.
+                mesh.console().report(describe(bids.value(), task.value().status()));
               }
             });
     mesh.printIfJson(task.json());
