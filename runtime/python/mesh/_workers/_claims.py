@@ -70,6 +70,7 @@ class _Claims:
         self._share = min(math.ceil(slots / 2), self.MAX_TASKS)
         self._slots = self._free = slots
         self._load = _ProcessorLoad()
+        self._instance = ""
         self._claimers = 2
         self._has_warned = False
         self._is_accepted = False
@@ -82,7 +83,9 @@ class _Claims:
         self._lasting = _ClaimSession()  # without an id until one is opened
         self._renewing = threading.Lock()
 
-    def start(self, claim: Json) -> None:
+    def start(self, claim: Json, instance: str) -> None:
+        """Starts to claim. The instance tells the worker from others of its name."""
+        self._instance = instance
         self._claim = claim
         for _ in range(self._claimers):
             _start_thread("mesh-claims", self._claim_all)
@@ -165,7 +168,8 @@ class _Claims:
         """Sends one claim, and hands its tasks to the slots."""
         claim, asked_at = {**self._claim, **fields, "wait": "20s"}, time.monotonic()
         call = _Call("POST", "/v1/work", claim, 25, self._polls)
-        call = call._replace(headers={**call.headers, "Mesh-Load": self._load.header(self._slots)})
+        load = f"{self._load.header(self._slots)}, instance={self._instance}"
+        call = call._replace(headers={**call.headers, "Mesh-Load": load})
         if session.id:
             del claim["lease"]
             wait = 0 if "task" in claim else min(self._lease / 4, 10)

@@ -59,12 +59,12 @@ class _Slots:
         self._lent = self._spare_threads = 0
         self._is_claiming = True
 
-    def start(self, claim: Json) -> None:
+    def start(self, claim: Json, instance: str) -> None:
         for _ in range(self._count if self._has_threads else 0):
             self._add_thread()
         if self.kept_kinds:
             self.claims.warn_unless_sessions_last()
-        self.claims.start({**claim, "kinds": list(self._handlers)})
+        self.claims.start({**claim, "kinds": list(self._handlers)}, instance)
 
     def is_busy(self, besides: object) -> bool:
         """Returns whether tasks may still come, or a run other than the given one has a slot."""

@@ -171,8 +171,9 @@ class Worker:
         self._keeper.start()
         self._slots = [_Slots(self.client, count, self._lease, self._stopping, handlers, self._new_run, self._work_on,
                               self._cache, self._kept) for count, handlers in self._shares()]
+        instance = os.urandom(4).hex()
         for slots in self._slots:
-            slots.start({**self._claim, "worker": name})
+            slots.start({**self._claim, "worker": name}, instance)
         _Evictions(self.client, self._kept, self._stopping).start(self._slots)
         _start_thread("mesh-leases", functools.partial(self._keep_leases, self._stopped))
         return self

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setImmediate } from "node:timers/promises";
 import type { TaskView } from "../client/views.js";
@@ -55,9 +54,9 @@ export class Claims {
   #wasAccepted = false;
   #searchedAt = -Infinity;
 
-  constructor(private readonly api: Api, private readonly settings: Settings, waiting: WaitingTasks) {
+  constructor(private readonly api: Api, private readonly settings: Settings, waiting: WaitingTasks, private readonly instance: string) {
     const { signal } = this.#stopped;
-    this.#name = settings.name ?? `${hostname().replace(/[^\w.-]/g, "-").slice(0, 60)}-${randomUUID().slice(0, 8)}`;
+    this.#name = settings.name ?? `${hostname().replace(/[^\w.-]/g, "-").slice(0, 60)}-${instance}`;
     // Parked runs get no slot in a jam, so the mesh will soon give their tasks to other workers.
     this.#runs = new Runs(api, settings.concurrency, () => settings.handlers.forEach((_, kind) => waiting.evictKind(kind)));
     const block: Host["block"] = (run, kind) => (settings.handlers.has(kind) ? this.#runs.block(run, kind) : () => undefined);
@@ -129,7 +128,7 @@ export class Claims {
   async #ask(session: Session, fields: object, signal: AbortSignal): Promise<Claimed[]> {
     const { handlers, capabilities, concurrency } = this.settings;
     const body = JSON.stringify({ worker: this.#name, kinds: [...handlers.keys()], capabilities, session: session.id, ...fields });
-    const headers = { "mesh-session": "kept", "mesh-load": LOAD.header(concurrency) };
+    const headers = { "mesh-session": "kept", "mesh-load": `${LOAD.header(concurrency)}, instance=${this.instance}` };
     const tasks = await this.api.json<Claimed[]>({ method: "POST", path: "/v1/work", headers, body, signal, once: true, patienceMillis: 0 });
     session.checkAlive();
     return tasks;

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { Api } from "../http/api.js";
 import { WaitingTasks } from "../replay/host/waiting-tasks.js";
 import { watchParked } from "./checks.js";
@@ -13,6 +14,8 @@ export class Pools {
   readonly ended: Promise<void>;
   readonly #pools = new Map<string, { readonly claims: Claims; readonly handlers: Map<string, Registered> }>();
   readonly #waiting: WaitingTasks;
+  /** Tells this worker from others of its name. */
+  readonly #instance = randomUUID().slice(0, 8);
   readonly #stopping = new AbortController();
   #watching: Promise<void> | undefined;
   #onStop = (): void => undefined;
@@ -41,7 +44,7 @@ export class Pools {
 
   #open(name: string, concurrency = this.settings.concurrency): { claims: Claims; handlers: Map<string, Registered> } {
     const handlers = new Map<string, Registered>();
-    const pool = { handlers, claims: new Claims(this.api, { ...this.settings, concurrency, handlers }, this.#waiting) };
+    const pool = { handlers, claims: new Claims(this.api, { ...this.settings, concurrency, handlers }, this.#waiting, this.#instance) };
     pool.claims.ended.catch(() => this.stop());
     this.#pools.set(name, pool);
     return pool;

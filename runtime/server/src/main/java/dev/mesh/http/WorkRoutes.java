@@ -104,7 +104,7 @@ final class WorkRoutes {
         .orElseThrow(
             () ->
                 Problem.invalid(
-                    "the header Mesh-Load is '%.60s'; send it like 'slots=8, cpu=42', with 1 to %d slots and a whole percentage of 0 to 100, each at most once"
+                    "the header Mesh-Load is '%.60s'; send it like 'slots=8, cpu=42', with 1 to %d slots, a whole percentage of 0 to 100, and an instance of 8 hexadecimal digits, each at most once"
                         .formatted(header, LoadHeader.MAX_SLOTS)));
   }
 

@@ -11,8 +11,9 @@ import java.util.Optional;
  * apart.
  *
  * @param name the id of a peer, or the name of a program
- * @param instance a digest of the program's session, since the session's id lets anybody end it.
- *     Empty for a peer, and for a program whose session is not known to last
+ * @param instance what the program calls itself, or else a digest of its session, since the
+ *     session's id lets anybody end it. Empty for a peer, and for a program whose session is not
+ *     known to last
  */
 public record WorkerName(String name, String instance, boolean isOutside)
     implements Comparable<WorkerName> {

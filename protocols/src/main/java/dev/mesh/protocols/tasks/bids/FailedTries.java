@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.bids;
 
+import dev.mesh.protocols.tasks.heads.LedgerClock;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -7,16 +8,33 @@ import java.util.Set;
 
 /** The workers at which one task has failed since it last got on. */
 final class FailedTries {
-  /** How long the first retry, and each later one, waits for a busy worker that is new to it. */
-  private static final long FIRST_WAIT_MILLIS = 2_000;
 
-  private static final long LATER_WAIT_MILLIS = 10_000;
+  /** How long a retry waits for a busy worker that is new to it. */
+  private static final long WAIT_MILLIS = 2_000;
+
+  /** How long the first retry, and each later one, waits before it serves as a probe. */
+  private static final long FIRST_PROBE_MILLIS = 10_000;
+
+  private static final long LATER_PROBE_MILLIS = 60_000;
+
+  /** A task whose deadline is this near takes any worker. */
+  private static final long URGENT_MILLIS = 60_000;
+
   private static final int MAX_WORKERS = 16;
 
   private final Set<TrackRecord> workers = new LinkedHashSet<>(2);
   private int count;
   private long token;
   private OptionalLong waitsSince = OptionalLong.empty();
+
+  private final long deadline;
+
+  /**
+   * @param deadline that of the task, by the wall clock
+   */
+  FailedTries(long deadline) {
+    this.deadline = deadline;
+  }
 
   /** Adds a failed run, and returns whether it is the first one at its worker. */
   boolean add(Contender worker, long runToken) {
@@ -48,7 +66,22 @@ final class FailedTries {
     waitsSince = OptionalLong.of(waitsSince.orElse(now));
   }
 
-  boolean mayWait(long now) {
-    return now - waitsSince.orElse(now) < (count == 1 ? FIRST_WAIT_MILLIS : LATER_WAIT_MILLIS);
+  boolean mayWait(LedgerClock clock) {
+    return waited(clock) < WAIT_MILLIS && deadline - clock.wall() > URGENT_MILLIS;
+  }
+
+  /**
+   * Returns whether the task has waited so long that a resting worker is worth one of its retries.
+   */
+  boolean mayProbe(LedgerClock clock) {
+    return waited(clock) >= (count == 1 ? FIRST_PROBE_MILLIS : LATER_PROBE_MILLIS);
+  }
+
+  private long waited(LedgerClock clock) {
+    return clock.steady() - waitsSince.orElse(clock.steady());
+  }
+
+  boolean isAtOneWorker() {
+    return workers.size() == 1;
   }
 }

@@ -41,6 +41,7 @@ final class KindRecord {
 
   private Performance performance = Performance.UNTRIED;
   private long triedAt;
+  private long succeededAt;
   private long healedUntil;
   private long tries;
   private long failures;
@@ -55,6 +56,7 @@ final class KindRecord {
     performance = recent(now).afterSuccess((double) runMillis);
     triedAt = now;
     tries++;
+    succeededAt = now;
     count(0);
     evidence = Math.max(0, evidence + EVIDENCE_OF_SUCCESS);
     rest.ifPresent(it -> it.tried(EVIDENCE_OF_SUCCESS));
@@ -118,6 +120,10 @@ final class KindRecord {
   void endRest() {
     rest = Optional.empty();
     evidence = 0;
+  }
+
+  long succeededAt() {
+    return succeededAt;
   }
 
   boolean hasJustHealed(long now) {

@@ -60,7 +60,10 @@ public final class Learning {
     String kind = task.kind();
     // A task that has failed elsewhere may be bad, so it is no evidence against this worker.
     boolean isFirst = !failed.containsKey(task.id());
-    boolean isNews = failed.computeIfAbsent(task.id(), any -> new FailedTries()).add(worker, token);
+    boolean isNews =
+        failed
+            .computeIfAbsent(task.id(), any -> new FailedTries(task.spec().deadline()))
+            .add(worker, token);
     if (failed.size() > MAX_TASKS) {
       forget(failed.keySet().iterator().next());
     }
@@ -72,24 +75,36 @@ public final class Learning {
       failed.get(task.id()).firstOfTwo().ifPresent(it -> it.of(kind).pardon());
     }
     Requirement requirement = Requirement.fromBytes(task.requirement());
-    if (isOn && isNews && requirement.way() != Requirement.Way.HASH && worker.mayRun(requirement)) {
-      List<Contender> others =
-          workersOf(kind)
-              .filter(
-                  it ->
-                      it.record != worker.record
-                          && it.mayRun(requirement)
-                          && it.rest(kind).isEmpty())
-              .toList();
-      if (isFirst && others.stream().anyMatch(it -> it.isSound(kind))) {
-        record.suspect(
-            others.stream()
-                .mapToDouble(it -> it.record.find(kind).map(KindRecord::failureRate).orElse(0.0))
-                .average()
-                .orElseThrow(),
-            clock.steady());
+    boolean isEvidence =
+        isFirst || (record.rest().isPresent() && failed.get(task.id()).isAtOneWorker());
+    if (isOn
+        && (isNews || isEvidence)
+        && requirement.way() != Requirement.Way.HASH
+        && worker.mayRun(requirement)) {
+      if (isEvidence) {
+        compareWithOthers(worker, requirement);
       }
       endRestsIfAllFail(kind);
+    }
+  }
+
+  private void compareWithOthers(Contender worker, Requirement requirement) {
+    String kind = requirement.kind();
+    List<KindRecord> others =
+        workersOf(kind)
+            .filter(
+                it ->
+                    it.record != worker.record && it.mayRun(requirement) && it.rest(kind).isEmpty())
+            .map(it -> it.record.find(kind).orElseGet(KindRecord::new))
+            .toList();
+    if (others.stream().anyMatch(KindRecord::isSound)) {
+      worker.rest(kind).ifPresent(rest -> others.forEach(it -> rest.compare(it.succeededAt())));
+      worker
+          .record
+          .of(kind)
+          .suspect(
+              others.stream().mapToDouble(KindRecord::failureRate).average().orElseThrow(),
+              clock.steady());
     }
   }
 

@@ -134,17 +134,15 @@ public final class Market {
       return all;
     }
     Optional<FailedTries> failures = learning.failuresOf(id);
-    List<Candidate<Contender>> field = withoutResting(failures.isEmpty());
+    List<Candidate<Contender>> field = withoutResting(failures);
     if (failures.isPresent()) {
       field = withoutFailed(field, failures.get());
     }
     return withoutWorseThanExpected(withoutHot(field));
   }
 
-  /**
-   * @param mayProbe false for a retry, which may be the last one of its task
-   */
-  private List<Candidate<Contender>> withoutResting(boolean mayProbe) {
+  /** A retry may be the last one of its task, so it is a probe only if no other worker is free. */
+  private List<Candidate<Contender>> withoutResting(Optional<FailedTries> failures) {
     if (!any(all, it -> it.rest(kind).isPresent()) || !any(all, it -> it.isSound(kind))) {
       return all;
     }
@@ -154,25 +152,27 @@ public final class Market {
         all.stream()
             .filter(
                 it ->
-                    mayProbe
+                    (failures.isEmpty() || match < 0)
                         && it.match() >= match
                         && isAvailable(it.bidder())
-                        && isProbeDue(it.bidder()))
+                        && isProbeDue(it.bidder(), failures))
             .toList();
     return probes.isEmpty() ? working : probes;
   }
 
-  private boolean isProbeDue(Contender worker) {
-    return worker.rest(kind).filter(it -> it.isProbeDue(clock.steady())).isPresent();
+  private boolean isProbeDue(Contender worker, Optional<FailedTries> failures) {
+    return worker
+        .rest(kind)
+        .filter(it -> it.isProbeDue(clock.steady()))
+        .filter(it -> failures.isEmpty() || it.isHealing() || failures.get().mayProbe(clock))
+        .isPresent();
   }
 
   private List<Candidate<Contender>> withoutFailed(
       List<Candidate<Contender>> field, FailedTries failures) {
     List<Candidate<Contender>> untried =
         only(field, it -> !failures.has(it) && it.wasActiveWithin(RETRY_SILENCE_MILLIS));
-    return any(untried, it -> isAvailable(it) || failures.mayWait(clock.steady()))
-        ? untried
-        : field;
+    return any(untried, it -> isAvailable(it) || failures.mayWait(clock)) ? untried : field;
   }
 
   private List<Candidate<Contender>> withoutHot(List<Candidate<Contender>> field) {

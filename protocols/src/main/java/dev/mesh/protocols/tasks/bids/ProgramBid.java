@@ -43,6 +43,10 @@ public final class ProgramBid extends Contender {
   private int held;
   private long activeAt;
   private long expectedUntil;
+
+  /** The pause before the latest claim, which is long if the program polls. */
+  private long pauseMillis;
+
   private boolean hasLeft;
 
   /**
@@ -66,6 +70,7 @@ public final class ProgramBid extends Contender {
 
   /** Lets a claim take part in auctions. */
   public void add(OpenClaim claim) {
+    pauseMillis = isIdle() ? Math.max(silentMillis(), pauseMillis / 2) : pauseMillis;
     claims.add(claim);
     hasLeft = false;
     if (!claim.isWatch()) {
@@ -174,7 +179,7 @@ public final class ProgramBid extends Contender {
   }
 
   boolean isDrained() {
-    return drains.covers(name);
+    return drains.covers(name) || drains.covers(record.name);
   }
 
   @Override
@@ -194,7 +199,7 @@ public final class ProgramBid extends Contender {
 
   @Override
   boolean wasActiveWithin(long millis) {
-    return !isIdle() || (!hasLeft && silentMillis() < millis);
+    return !isIdle() || (!hasLeft && silentMillis() < millis + pauseMillis);
   }
 
   @Override

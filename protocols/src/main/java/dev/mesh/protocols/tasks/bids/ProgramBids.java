@@ -4,6 +4,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.activity.Minute;
 import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -26,7 +27,8 @@ import java.util.stream.Stream;
  *
  * <p>A program is known by its name and its session, because programs with one token share a name.
  * But some programs take a new session for each claim, or each second. So a session shares the
- * record of its name until it is known to last.
+ * record of its name until it is known to last. A program that names its instance keeps one record
+ * for all its sessions.
  */
 public final class ProgramBids {
   /**
@@ -62,7 +64,7 @@ public final class ProgramBids {
   /** The programs by their names and sessions; the ids have no incarnation. */
   private final Map<WorkerId, Program> programs = new LinkedHashMap<>();
 
-  private final Map<PeerId, TrackRecord> recordsOfNames = new HashMap<>();
+  private final Map<WorkerName, TrackRecord> records = new HashMap<>();
 
   /** The holder of each task that a program has. */
   private final Map<String, ProgramBid> holders = new HashMap<>();
@@ -98,17 +100,33 @@ public final class ProgramBids {
                 ? NOTHING
                 : new WorkerCall.Wanted(
                     wanted.kinds(), wanted.capabilities(), Optional.empty(), 0));
-    Program program = programs.get(id);
-    boolean lasts =
-        load.slots() > 0 || (!claim.repeated() && clock.steady() - program.since > LASTING_MILLIS);
-    if (lasts && id.session().isPresent() && program.record.name.instance().isEmpty()) {
-      program.record = new TrackRecord(WorkerName.of(id.peer(), id.session(), true));
-      program.bids.values().forEach(it -> it.record = program.record);
-    }
+    identify(id, claim, load);
     OpenClaim open = new OpenClaim(caller, claim, bid, until, turns.getAsLong());
     bid.update(load);
     bid.add(open);
     return open;
+  }
+
+  /** Gives a session its own record, once a claim shows whose session it is. */
+  private void identify(WorkerId id, WorkerCall.Claim claim, WorkerCall.Load load) {
+    Program program = programs.get(id);
+    boolean lasts =
+        load.slots() > 0
+            || !load.instance().isEmpty()
+            || (!claim.repeated() && clock.steady() - program.since > LASTING_MILLIS);
+    if (lasts
+        && id.session().isPresent()
+        && (program.record.name.instance().isEmpty()
+            || (!load.instance().isEmpty()
+                && !load.instance().equals(program.record.name.instance())))) {
+      WorkerName name =
+          load.instance().isEmpty()
+              ? WorkerName.of(id.peer(), id.session(), true)
+              : new WorkerName(id.peer().value(), load.instance(), true);
+      program.record = records.computeIfAbsent(name, TrackRecord::new);
+      program.bids.values().forEach(it -> it.record = program.record);
+      onChange.run();
+    }
   }
 
   private ProgramBid bidOf(WorkerId id, WorkerCall.Wanted offer) {
@@ -122,8 +140,7 @@ public final class ProgramBids {
   }
 
   private TrackRecord recordOf(PeerId name) {
-    return recordsOfNames.computeIfAbsent(
-        name, any -> new TrackRecord(WorkerName.of(name, Optional.empty(), true)));
+    return records.computeIfAbsent(WorkerName.of(name, Optional.empty(), true), TrackRecord::new);
   }
 
   /** Notes a committed award. */
@@ -141,8 +158,18 @@ public final class ProgramBids {
     }
   }
 
+  /** Returns whether tasks of a kind are held, also by programs that have not asked this leader. */
+  boolean mayHold(String kind) {
+    return !holders.isEmpty() && state.kinds().get(kind, Counter.HELD) > 0;
+  }
+
   Optional<ProgramBid> holderOf(String task) {
     return Optional.ofNullable(holders.get(task));
+  }
+
+  /** Returns whether a program is drained, and holds no task that may be waiting for another. */
+  public boolean isDrainedAndEmpty(ProgramBid bid) {
+    return bid.isDrained() && holders.values().stream().noneMatch(it -> it.record == bid.record);
   }
 
   /** Returns the bids of the program with this name and session. */
@@ -174,6 +201,6 @@ public final class ProgramBids {
       }
     }
     programs.values().removeIf(it -> it.bids.isEmpty());
-    recordsOfNames.values().retainAll(all().map(it -> it.record).collect(Collectors.toSet()));
+    records.values().retainAll(all().map(it -> it.record).collect(Collectors.toSet()));
   }
 }

@@ -5,6 +5,10 @@ import dev.mesh.protocols.tasks.activity.WorkerView;
 /**
  * The rest of a worker for one kind. The worker gets single tasks as probes, with growing pauses.
  * Each good probe earns two more at once, so a healed worker is back after three rounds.
+ *
+ * <p>While the other workers end no task, a burst of bad tasks explains the failures just as well.
+ * So the pauses grow, and an alert comes, only once another worker has succeeded, or after many
+ * probes.
  */
 final class Rest {
   private static final long FIRST_PAUSE_MILLIS = 1_000;
@@ -19,6 +23,10 @@ final class Rest {
    */
   private static final double EVIDENCE_FOR_ALERT = 6.5;
 
+  private static final int MAX_PROBES_IN_DOUBT = 20;
+
+  private final long since;
+  private int probesInDoubt = MAX_PROBES_IN_DOUBT;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private long probeAt;
   private int earned;
@@ -31,6 +39,7 @@ final class Rest {
   private boolean isConfirmed;
 
   Rest(long now) {
+    since = now;
     probeAt = now + pauseMillis;
   }
 
@@ -42,10 +51,16 @@ final class Rest {
     open++;
     if (earned > 0) {
       earned--;
+    } else if (probesInDoubt > 0) {
+      probesInDoubt--;
     } else {
       pauseMillis = Math.min(LONGEST_PAUSE_MILLIS, 2 * pauseMillis);
     }
     probeAt = now + pauseMillis;
+  }
+
+  boolean isHealing() {
+    return earned > 0;
   }
 
   /** Takes the evidence of a try, which is negative for a success. */
@@ -55,8 +70,13 @@ final class Rest {
       good = more < 0 ? good + 1 : 0;
       earned = more < 0 ? earned + 2 : 0;
       evidence += more;
-      isConfirmed |= evidence >= EVIDENCE_FOR_ALERT;
+      isConfirmed |= probesInDoubt == 0 && evidence >= EVIDENCE_FOR_ALERT;
     }
+  }
+
+  /** Takes the time of another worker's latest success. */
+  void compare(long succeededAt) {
+    probesInDoubt = succeededAt > since ? 0 : probesInDoubt;
   }
 
   boolean isOver() {

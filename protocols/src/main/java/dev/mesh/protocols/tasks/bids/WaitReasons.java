@@ -95,6 +95,13 @@ public final class WaitReasons {
           "every worker that can run it is drained: %s; see 'mesh workers'"
               .formatted(some(drained)));
     }
+    if (code == WaitCode.NO_HANDLER
+        && programs.isEmpty()
+        && markets.programs().mayHold(requirement.kind())) {
+      return new Why(
+          codeOfPrograms(requirement),
+          "the workers that hold tasks of its kind do not ask for more now");
+    }
     return programs.stream()
         .min(Comparator.comparingInt(it -> lacks(it, requirement).size()))
         .filter(it -> code == WaitCode.NO_HANDLER && !lacks(it, requirement).isEmpty())

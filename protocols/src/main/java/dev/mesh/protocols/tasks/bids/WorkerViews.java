@@ -16,13 +16,16 @@ import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -41,6 +44,9 @@ public final class WorkerViews {
 
   /** The lanes of tenants that one answer reads. */
   private static final int MAX_LANES = 1_000;
+
+  /** The tasks with limits that are read in each line. */
+  private static final int MAX_WITH_LIMITS = 1_000;
 
   private final LedgerState state;
   private final LedgerClock clock;
@@ -111,13 +117,7 @@ public final class WorkerViews {
     SortedSet<String> kinds = new TreeSet<>(running.keySet());
     bids.forEach(it -> kinds.addAll(it.kinds()));
     Contender latest = Collections.min(bids, Comparator.comparingLong(WorkerViews::silentMillis));
-    int slots =
-        bids.stream()
-            .mapToInt(
-                it ->
-                    it instanceof WorkerAccount peer ? peer.allSlots() : ((ProgramBid) it).slots())
-            .max()
-            .orElseThrow();
+    int slots = latest instanceof WorkerAccount peer ? peer.allSlots() : slotsOfProgram(bids);
     return new WorkerView(
         record.name,
         bids.stream().flatMap(it -> it.capabilities().stream()).distinct().sorted().toList(),
@@ -138,6 +138,20 @@ public final class WorkerViews {
             .toList());
   }
 
+  /** Adds up the pools of a program. Bids with a kind in common stand for one pool. */
+  private static int slotsOfProgram(List<Contender> bids) {
+    Set<String> kinds = new HashSet<>();
+    int sum = 0;
+    int largest = 0;
+    for (Contender bid : bids) {
+      int slots = ((ProgramBid) bid).slots();
+      sum += !bid.kinds().isEmpty() && Collections.disjoint(kinds, bid.kinds()) ? slots : 0;
+      largest = Math.max(largest, slots);
+      kinds.addAll(bid.kinds());
+    }
+    return Math.max(sum, largest);
+  }
+
   private static long silentMillis(Contender worker) {
     return worker instanceof ProgramBid it ? it.silentMillis() : 0;
   }
@@ -153,13 +167,14 @@ public final class WorkerViews {
                 it -> it.content().readSpec().requirement(), Collectors.counting()))
         .forEach((requirement, count) -> add.accept(demand(requirement, count, List.of(), false)));
     Predicate<Bytes> mayStart = it -> !pauses.isPaused(Requirement.kindOf(it));
+    Map<String, Integer> permits = new HashMap<>();
+    state
+        .heldTasks()
+        .forEach(it -> state.heldTask(it.id()).ifPresent(task -> takePermits(task, permits)));
     int most = Math.max(1, MAX_COUNTED / Math.max(1, lines.due(mayStart).size()));
     lines.due(mayStart, most).stream()
         .collect(Collectors.groupingBy(Place::line))
-        .forEach(
-            (line, due) ->
-                add.accept(
-                    demand(line.requirement(), 0, due, due.size() == most || line.hasRounds())));
+        .forEach((line, due) -> add.accept(demandOf(line, due, due.size() == most, permits)));
     state
         .lanes()
         .backlogs(MAX_LANES)
@@ -170,6 +185,37 @@ public final class WorkerViews {
               }
             });
     return new ArrayList<>(all.values());
+  }
+
+  /**
+   * Counts the due tasks of a line. If its head has limits, the line shows only the first tasks of
+   * each limit, and these may not all get their other permits.
+   */
+  private Demand demandOf(Line line, List<Place> due, boolean isCut, Map<String, Integer> permits) {
+    if (rowOf(due.get(0)).limits().isEmpty()) {
+      return demand(line.requirement(), 0, due, isCut || line.hasRounds());
+    }
+    List<Place> admitted = new ArrayList<>();
+    for (Place place : due.subList(0, Math.min(due.size(), MAX_WITH_LIMITS))) {
+      if (takePermits(rowOf(place), permits)) {
+        admitted.add(place);
+      }
+    }
+    return demand(line.requirement(), 0, admitted, true);
+  }
+
+  private TaskRow rowOf(Place place) {
+    return state.findBrief(place.position().id()).orElseThrow();
+  }
+
+  /** Counts a task against its limits, unless one of them is full. */
+  private static boolean takePermits(TaskRow task, Map<String, Integer> taken) {
+    boolean fits =
+        task.limits().stream().allMatch(it -> taken.getOrDefault(it.key(), 0) < it.max());
+    if (fits) {
+      task.limits().forEach(it -> taken.merge(it.key(), 1, Integer::sum));
+    }
+    return fits;
   }
 
   private Demand demand(Bytes bytes, long running, List<Place> due, boolean isAtLeast) {

@@ -289,7 +289,10 @@ public final class TaskQueue {
                         Requirement.fromBytes(it.requirement()).avoided(), open.claim.worker()))
             .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())
             .filter(it -> it.isDue(clock.stamp()));
-    if (place.isPresent() && hasRoom() && !open.isWatch()) {
+    if (place.isPresent()
+        && hasRoom()
+        && !open.isWatch()
+        && !markets.programs().isDrainedAndEmpty(open.bid)) {
       Position task = place.get().position();
       markets.assigned(task.id());
       award(task, claims.pledge(open, bytesFor(open.bid, task)), !place.get().line().isFair());

@@ -152,9 +152,10 @@ public sealed interface WorkerCall extends Call {
    *
    * @param slots the tasks that it runs at once; 0 lets the leader infer them from the claims
    * @param cpuPercent the load of its machine, or {@link Heat#UNKNOWN_PERCENT}
+   * @param instance tells the program from others of its name, across its sessions; may be empty
    */
-  record Load(int slots, int cpuPercent) {
-    public static final Load UNKNOWN = new Load(0, Heat.UNKNOWN_PERCENT);
+  record Load(int slots, int cpuPercent, String instance) {
+    public static final Load UNKNOWN = new Load(0, Heat.UNKNOWN_PERCENT, "");
   }
 
   /** Asks for the workers, and for the work that there is for them. */

@@ -82,7 +82,8 @@ final class ProgramWorker {
     WorkerCall.Wanted wanted =
         new WorkerCall.Wanted(Set.of(Jobs.KIND), Set.of("number" + number), Optional.empty(), max);
     WorkerCall.Load load =
-        new WorkerCall.Load(day.slots(), day.cpuPercent(number, ledgers.events.now()));
+        new WorkerCall.Load(
+            day.slots(), day.cpuPercent(number, ledgers.events.now()), "0000000" + number);
     return idOf(
         ledgers.call(
             ledger,

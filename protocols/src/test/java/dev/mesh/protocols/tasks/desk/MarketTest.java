@@ -40,6 +40,8 @@ class MarketTest {
   private final ProgramFixture programs = new ProgramFixture();
   private final DeskFixture desk = programs.desk;
 
+  private String session = "of ";
+
   MarketTest() {
     desk.level = Build.LEVEL_4;
   }
@@ -51,13 +53,13 @@ class MarketTest {
 
   private List<AwardedTask> claim(String name, long waitMillis, int cpu, String... capabilities) {
     long number = desk.nextCall();
-    WorkerId id = new WorkerId(new PeerId(name), number, Optional.of("of " + name));
+    WorkerId id = new WorkerId(new PeerId(name), number, Optional.of(session + name));
     WorkerCall.Wanted wanted =
         new WorkerCall.Wanted(Set.of("work"), Set.of(capabilities), Optional.empty(), 1);
     desk.call(
         new WorkerCall.Bid(
             new WorkerCall.Claim(number, id, wanted, waitMillis, false, false),
-            new WorkerCall.Load(1, cpu)));
+            new WorkerCall.Load(1, cpu, "0a1b2c3d")));
     return desk.claimed();
   }
 
@@ -173,10 +175,11 @@ class MarketTest {
   }
 
   @Test
-  void aDrainOutlastsTheLeader() {
+  void aDrainOutlastsTheLeaderAndTheSession() {
     claim("old", 0);
     drain(workers().workers().get(0).id().text(), true);
     desk.restart();
+    session = "next of ";
     desk.submit("t");
     assertEquals(List.of(), claim("old", 9_000));
     assertTrue(desk.view("t").why().orElseThrow().contains("is drained: old@"));
@@ -275,5 +278,82 @@ class MarketTest {
       assertEquals("b", holderOf("t" + i));
       desk.complete(B, desk.state.awardOf(desk.view("t" + i).record()));
     }
+  }
+
+  /** Lets a worker ask twice a second, and returns the seconds until a task has completed. */
+  private int secondsUntilDone(String name, String last) {
+    for (int turn = 0; turn < 200; turn++) {
+      for (List<AwardedTask> got = claim(name, 0); !got.isEmpty(); got = claim(name, 0)) {
+        programs.report(
+            got.get(0), got.get(0).id().startsWith("bad") ? Outcome.FAILURE : Outcome.SUCCESS);
+        assertFalse(workers().toString().contains("FAILING"));
+        if (got.get(0).id().equals(last)) {
+          return turn / 2;
+        }
+      }
+      desk.pass(500);
+    }
+    throw new AssertionError(last + " starves");
+  }
+
+  @Test
+  void retriesBringAHealedWorkerBackWhileTheOtherIsBusy() {
+    start("busy", "long", spec());
+    for (int i = 0; i < 5; i++) {
+      programs.report(start("healed", "t" + i, spec().retries(3)), Outcome.FAILURE);
+    }
+    assertEquals(10, secondsUntilDone("healed", "t4"));
+  }
+
+  @Test
+  void badTasksPassQuicklyAndRaiseNoAlertWhileTheOtherIsBusy() {
+    start("busy", "long", spec());
+    IntStream.range(0, 15).forEach(it -> desk.submit("bad" + it));
+    desk.submit("good");
+    assertEquals(11, secondsUntilDone("sound", "good"));
+  }
+
+  @Test
+  void aRetryNearItsDeadlineTakesAnyWorker() {
+    start("busy", "long", spec());
+    programs.report(
+        start("flaky", "t", spec().retries(1).deadline(desk.now + 1_500)), Outcome.FAILURE);
+    assertEquals(0, secondsUntilDone("flaky", "t"));
+  }
+
+  @Test
+  void aWorkerThatPollsStandsInBetweenItsClaims() {
+    claim("poller", 0);
+    desk.pass(8_000);
+    claim("poller", 0);
+    desk.pass(7_000);
+    failFive("broken", Outcome.FAILURE);
+    assertTrue(workers().toString().contains("RESTING"));
+  }
+
+  @Test
+  void aDrainedProgramWithoutTasksGetsNoneByItsId() {
+    desk.submit("t");
+    drain("program", true);
+    assertEquals(Optional.empty(), programs.tryClaim("t"));
+  }
+
+  @Test
+  void aNewLeaderKnowsOfBusyPrograms() {
+    start("busy", "long", spec());
+    desk.restart();
+    desk.submit("t");
+    assertEquals(WaitCode.BUSY_WORKERS, desk.view("t").waitCode());
+  }
+
+  @Test
+  void theDemandObeysAllLimitsOfATask() {
+    for (int i = 0; i < 20; i++) {
+      desk.submit(
+          "t" + i,
+          spec().firstLimits(new Limit("all", 2, 0)).limit(new Limit("own" + i, 5, 0)).build(),
+          "");
+    }
+    assertEquals(2, workers().demands().get(0).neededSlots());
   }
 }

@@ -128,7 +128,7 @@ final class Programs {
   private Call withLoad(WorkerCall.Claim claim) {
     return world.hasTroubledWorkers()
         ? new WorkerCall.Bid(
-            claim, new WorkerCall.Load(world.draws.below(5), world.draws.below(101)))
+            claim, new WorkerCall.Load(world.draws.below(5), world.draws.below(101), ""))
         : claim;
   }
 

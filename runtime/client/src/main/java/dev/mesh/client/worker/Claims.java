@@ -40,6 +40,7 @@ final class Claims {
 
   private final MeshClient client;
   private final MeshClient waitingClient;
+  private final String instance;
   private final WorkerOptions options;
   private final Slots slots;
   private final Sessions sessions;
@@ -68,6 +69,7 @@ final class Claims {
   Claims(
       MeshClient client,
       String name,
+      String instance,
       WorkerOptions options,
       Slots slots,
       Sessions sessions,
@@ -76,6 +78,7 @@ final class Claims {
     this.client = client;
     this.waitingClient = client.withTimeouts(Duration.ZERO, WAIT.plus(RemoteWorker.ANSWER_TIMEOUT));
     this.name = Optional.of(name);
+    this.instance = instance;
     this.options = options;
     this.slots = slots;
     this.sessions = sessions;
@@ -169,7 +172,7 @@ final class Claims {
   }
 
   private JsonNode ask(RemoteSession session, Slots.Room room) {
-    String load = LoadHeader.write(slots.size(), ProcessorLoad.OF_JVM.percent());
+    String load = LoadHeader.write(slots.size(), ProcessorLoad.OF_JVM.percent(), instance);
     synchronized (this) {
       isAsking = true;
       if (slots.isClosed()) {

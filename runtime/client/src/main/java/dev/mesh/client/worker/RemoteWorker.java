@@ -55,13 +55,18 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
       Executors.newScheduledThreadPool(4, daemons("mesh-worker-checks-"));
 
   RemoteWorker(
-      RemoteMesh mesh, WorkerOptions options, HandlerThreads threads, Instruments instruments) {
+      RemoteMesh mesh,
+      WorkerOptions options,
+      HandlerThreads threads,
+      Instruments instruments,
+      String instance) {
     this.pool = numbered(threads, "mesh-worker-").newExecutor();
-    String name = options.name().orElseGet(RemoteWorker::uniqueName);
+    String name =
+        options.name().orElse("worker-%s-%s".formatted(ProcessHandle.current().pid(), instance));
     MeshClient client = mesh.client().withTimeouts(Duration.ZERO, ANSWER_TIMEOUT).withReferences();
     this.slots = new Slots(options.concurrency());
     this.sessions = new Sessions(client, name, options.sessionTimeout(), slots);
-    this.claims = new Claims(client, name, options, slots, sessions, pool, instruments);
+    this.claims = new Claims(client, name, instance, options, slots, sessions, pool, instruments);
     Supervisor supervisor = new Supervisor(client, slots, sessions, pool);
     repeat(supervisor::askMesh);
     repeat(supervisor::abandonStuck);
@@ -87,11 +92,13 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
    * @throws IllegalArgumentException if this JVM has no such threads
    */
   public static RemoteWorker of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
-    return new RemoteWorker(mesh, options, threads, new Instruments(Optional::empty));
+    return new RemoteWorker(
+        mesh, options, threads, new Instruments(Optional::empty), newInstance());
   }
 
-  private static String uniqueName() {
-    return "worker-%s-%.8s".formatted(ProcessHandle.current().pid(), UUID.randomUUID());
+  /** Returns what tells a program from others of its name. */
+  static String newInstance() {
+    return UUID.randomUUID().toString().substring(0, 8);
   }
 
   static ThreadFactory daemons(String prefix) {

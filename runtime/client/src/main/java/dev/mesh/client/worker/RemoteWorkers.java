@@ -30,6 +30,7 @@ public final class RemoteWorkers implements HandlerRegistry {
   private final WorkerOptions options;
   private final HandlerThreads threads;
   private final Instruments instruments;
+  private final String instance = RemoteWorker.newInstance();
   private final Map<String, OfKind> typed = new ConcurrentHashMap<>();
   private volatile Optional<RemoteWorker> shared = Optional.empty();
   private volatile boolean isClosed;
@@ -85,7 +86,7 @@ public final class RemoteWorkers implements HandlerRegistry {
   }
 
   private RemoteWorker newWorker(int concurrency) {
-    return new RemoteWorker(mesh, options.concurrency(concurrency), threads, instruments);
+    return new RemoteWorker(mesh, options.concurrency(concurrency), threads, instruments, instance);
   }
 
   private Stream<RemoteWorker> all() {

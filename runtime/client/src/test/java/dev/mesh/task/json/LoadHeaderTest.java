@@ -12,11 +12,13 @@ import org.junit.jupiter.api.Test;
 class LoadHeaderTest {
   @Test
   void bothPartsAreOptional() {
-    for (Load load : List.of(new Load(8, 100), new Load(1, Heat.UNKNOWN_PERCENT))) {
+    for (Load load :
+        List.of(new Load(8, 100, "0a1b2c3d"), new Load(1, Heat.UNKNOWN_PERCENT, "ffffffff"))) {
       assertEquals(
-          Optional.of(load), LoadHeader.parse(LoadHeader.write(load.slots(), load.cpuPercent())));
+          Optional.of(load),
+          LoadHeader.parse(LoadHeader.write(load.slots(), load.cpuPercent(), load.instance())));
     }
-    assertEquals(Optional.of(new Load(0, 0)), LoadHeader.parse("cpu=0"));
+    assertEquals(Optional.of(new Load(0, 0, "")), LoadHeader.parse("cpu=0"));
     assertEquals(Optional.of(Load.UNKNOWN), LoadHeader.parse(""));
   }
 

@@ -186,10 +186,12 @@ final class WorkTools {
     return call.reach()
         .readable(call.caller(), TaskTools.id(call))
         .thenCompose(call.tasks()::get)
-        .thenApply(
-            task ->
+        .thenCombine(
+            ClaimHints.whyWithheld(call, Set.of()),
+            (task, drained) ->
                 switch (task.status()) {
-                  case QUEUED -> "the task is not ready: " + task.why().orElse("it waits");
+                  case QUEUED ->
+                      drained.orElse("the task is not ready: " + task.why().orElse("it waits"));
                   case AWARDED, RUNNING ->
                       "'%s' has the task; choose another one".formatted(task.peer().orElseThrow());
                   default -> "the task has ended as " + task.status().text();

@@ -5,7 +5,6 @@ import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The header of a claim like {@code Mesh-Load: slots=8, cpu=42}. Peers of 0.5 ignore it. */
@@ -13,14 +12,15 @@ public final class LoadHeader {
   public static final String NAME = "Mesh-Load";
   public static final int MAX_SLOTS = 1_000_000;
 
-  private static final Pattern PART = Pattern.compile("(slots|cpu)=([0-9]{1,7})");
+  private static final Pattern PART =
+      Pattern.compile("(slots|cpu)=[0-9]{1,7}|instance=[0-9a-f]{8}");
 
   private LoadHeader() {}
 
   /** Returns the value of the header. It leaves out {@link Heat#UNKNOWN_PERCENT}. */
-  public static String write(int slots, int cpuPercent) {
+  public static String write(int slots, int cpuPercent, String instance) {
     String cpu = cpuPercent == Heat.UNKNOWN_PERCENT ? "" : ", cpu=" + cpuPercent;
-    return "slots=" + Math.min(slots, MAX_SLOTS) + cpu;
+    return "slots=" + Math.min(slots, MAX_SLOTS) + cpu + ", instance=" + instance;
   }
 
   /** Returns empty if a part is unknown, is repeated, or is out of its range. */
@@ -28,16 +28,18 @@ public final class LoadHeader {
     if (value.isBlank()) {
       return Optional.of(Load.UNKNOWN);
     }
-    Map<String, Integer> parts = new HashMap<>();
+    Map<String, String> parts = new HashMap<>();
     for (String text : value.split(",", -1)) {
-      Matcher part = PART.matcher(text.strip());
-      if (!part.matches() || parts.put(part.group(1), Integer.valueOf(part.group(2))) != null) {
+      String[] part = text.strip().split("=", 2);
+      if (!PART.matcher(text.strip()).matches() || parts.put(part[0], part[1]) != null) {
         return Optional.empty();
       }
     }
-    int slots = parts.getOrDefault("slots", Load.UNKNOWN.slots());
-    int cpu = parts.getOrDefault("cpu", Heat.UNKNOWN_PERCENT);
+    int slots = Integer.parseInt(parts.getOrDefault("slots", "0"));
+    int cpu = parts.containsKey("cpu") ? Integer.parseInt(parts.get("cpu")) : Heat.UNKNOWN_PERCENT;
     boolean areSlotsValid = !parts.containsKey("slots") || (slots >= 1 && slots <= MAX_SLOTS);
-    return areSlotsValid && cpu <= 100 ? Optional.of(new Load(slots, cpu)) : Optional.empty();
+    return areSlotsValid && cpu <= 100
+        ? Optional.of(new Load(slots, cpu, parts.getOrDefault("instance", "")))
+        : Optional.empty();
   }
 }
