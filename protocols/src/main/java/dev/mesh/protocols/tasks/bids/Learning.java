@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
@@ -53,6 +54,13 @@ public final class Learning {
           .of(task.kind())
           .succeeded(Math.max(0, clock.wall() - startedAt), clock.steady());
       forget(task.id());
+      // Sound and broken programs may share a bare name, and the sound ones must not rest.
+      WorkerName name = worker.record.name;
+      if (name.isOutside()
+          && name.instance().isEmpty()
+          && report.outcome() == WorkerReport.Outcome.SUCCESS) {
+        worker.record.of(task.kind()).endRest();
+      }
     }
   }
 

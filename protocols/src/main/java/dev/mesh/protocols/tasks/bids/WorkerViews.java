@@ -171,7 +171,7 @@ public final class WorkerViews {
     state
         .heldTasks()
         .forEach(it -> state.heldTask(it.id()).ifPresent(task -> takePermits(task, permits)));
-    int most = Math.max(1, MAX_COUNTED / Math.max(1, lines.due(mayStart).size()));
+    int most = shareOfLine(mayStart);
     lines.due(mayStart, most).stream()
         .collect(Collectors.groupingBy(Place::line))
         .forEach((line, due) -> add.accept(demandOf(line, due, due.size() == most, permits)));
@@ -185,6 +185,23 @@ public final class WorkerViews {
               }
             });
     return new ArrayList<>(all.values());
+  }
+
+  /** Returns how many tasks are counted in each line. Long lines get what short ones leave. */
+  private int shareOfLine(Predicate<Bytes> mayStart) {
+    int count = lines.due(mayStart).size();
+    if (count <= 1) {
+      return MAX_COUNTED;
+    }
+    int even = Math.max(1, MAX_COUNTED / count);
+    List<Place> first = lines.due(mayStart, even);
+    int full =
+        Collections.frequency(
+            first.stream()
+                .collect(Collectors.groupingBy(Place::line, Collectors.counting()))
+                .values(),
+            (long) even);
+    return even + Math.max(0, MAX_COUNTED - first.size()) / Math.max(1, full);
   }
 
   /**

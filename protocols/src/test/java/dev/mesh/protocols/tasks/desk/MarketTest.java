@@ -356,4 +356,40 @@ class MarketTest {
     }
     assertEquals(2, workers().demands().get(0).neededSlots());
   }
+
+  @Test
+  void aRestEndsWhenTheOthersFailToo() {
+    claim("second", 0);
+    failFive("first", Outcome.FAILURE);
+    assertTrue(workers().toString().contains("RESTING"));
+    failFive("second", Outcome.FAILURE);
+    assertFalse(workers().toString().contains("RESTING"));
+  }
+
+  @Test
+  void oneResultEndsTheRestOfANameThatProgramsMayShare() {
+    start("busy", "long", spec());
+    IntStream.range(0, 6).forEach(it -> desk.submit("t" + it));
+    long number = desk.nextCall();
+    desk.call(
+        new WorkerCall.Claim(
+            number,
+            new WorkerId(new PeerId("team"), number, Optional.of("once")),
+            new WorkerCall.Wanted(Set.of("work"), Set.of(), Optional.empty(), 6),
+            0,
+            true,
+            false));
+    List<AwardedTask> runs = desk.claimed();
+    runs.subList(0, 5).forEach(it -> programs.report(it, Outcome.FAILURE));
+    assertTrue(workers().toString().contains("RESTING"));
+    programs.report(runs.get(5), Outcome.SUCCESS);
+    assertFalse(workers().toString().contains("RESTING"));
+  }
+
+  @Test
+  void aLongLineIsCountedBesideManyShortOnes() {
+    IntStream.range(0, 300)
+        .forEach(it -> desk.submit("t" + it, spec().kind(it < 200 ? "a" : "k" + it).build(), ""));
+    assertEquals(300, workers().demands().stream().mapToLong(Demand::due).sum());
+  }
 }
