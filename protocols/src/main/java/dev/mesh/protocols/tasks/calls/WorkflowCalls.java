@@ -317,7 +317,8 @@ final class WorkflowCalls {
   /** Takes a task back from a program that no longer works on it, and answers with the task. */
   void giveBack(PeerId caller, WorkerCall.GiveBack call) {
     String id = call.id();
-    Runnable then = () -> results.runEnded(id, call.token(), () -> replies.find(caller, call, id));
+    Runnable then =
+        () -> results.stopped().runEnded(id, call.token(), () -> replies.find(caller, call, id));
     state
         .heldTask(id)
         .map(TaskRow::record)
@@ -332,7 +333,7 @@ final class WorkflowCalls {
             .filter(it -> it.record().history().hasDueTimer(clock.steady()));
     if (task.isPresent()) {
       Draft draft = drafts.latest(task.get(), 0);
-      draft.entry.add(new Change.CarryOut(call.id(), call.token(), results.noEntries()));
+      draft.entry.add(new Change.CarryOut(call.id(), call.token(), results.stopped().noEntries()));
       draft.then(verdict -> answerPage(caller, call));
     } else {
       answerPage(caller, call);

@@ -368,7 +368,7 @@ public final class Desk {
               it.token(),
               false,
               it.why(),
-              () -> dispatch.results().runEnded(it.id(), it.token(), () -> {}));
+              () -> dispatch.results().stopped().runEnded(it.id(), it.token(), () -> {}));
     }
   }
 

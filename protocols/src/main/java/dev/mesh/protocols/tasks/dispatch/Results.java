@@ -3,7 +3,6 @@ package dev.mesh.protocols.tasks.dispatch;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
-import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.bids.Contender;
 import dev.mesh.protocols.tasks.bids.Markets;
@@ -41,7 +40,6 @@ import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
-import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -85,6 +83,7 @@ public final class Results {
   private final LedgerState state;
   private final DeskSettings settings;
   private final ChildRoom room;
+  private final StoppedRuns stopped;
   private final RandomSource random;
   private Map<PeerId, EndedRuns> runs = new LinkedHashMap<>();
 
@@ -105,7 +104,12 @@ public final class Results {
     this.state = books.state();
     this.settings = books.settings();
     this.room = new ChildRoom(state, books.shares(), books.queues());
+    this.stopped = new StoppedRuns(state, drafts, references);
     this.random = random;
+  }
+
+  public StoppedRuns stopped() {
+    return stopped;
   }
 
   /** Returns the number of runs by worker since the last call. */
@@ -134,7 +138,7 @@ public final class Results {
           if (verdict == Verdict.DONE || result.outcome() == Outcome.STEP) {
             then.run(verdict);
           } else {
-            runEnded(result.id(), result.token(), () -> then.run(verdict));
+            stopped.runEnded(result.id(), result.token(), () -> then.run(verdict));
           }
         });
   }
@@ -181,7 +185,7 @@ public final class Results {
     if (task == null && !usesSteps) {
       then.run(Verdict.STALE);
     } else if (task == null) {
-      recordLate(result, then);
+      stopped.recordLate(result, then);
     } else if (missing.isPresent()) {
       conclude(
           task,
@@ -236,57 +240,6 @@ public final class Results {
   private Optional<TaskRow> accepting(Result result) {
     Predicate<TaskRow> accepts = it -> it.record().accepts(result.token());
     return state.findBrief(result.id()).filter(accepts).flatMap(any -> state.find(result.id()));
-  }
-
-  /** Writes the report of a run that is over, because a clean-up may depend on it. */
-  private void recordLate(Result result, AfterCommit then) {
-    long work =
-        state.findBrief(result.id()).map(TaskRow::weight).orElse(state.bounds().pageWeight());
-    long ofCleanup = state.findBrief(Cleanups.idFor(result.id())).map(TaskRow::bytes).orElse(0);
-    List<StepCommand> commands = new ArrayList<>(lateResultsIn(result));
-    Draft draft =
-        drafts.latest(
-            work + ofCleanup + commands.stream().mapToInt(StepCommand::encodedBytes).sum());
-    // A clean-up must not begin because of a report from a run whose steps still work.
-    boolean goesOn =
-        result.outcome() == Outcome.STEP
-            && result.commands().stream().anyMatch(StepCommand::isNote);
-    commands.addAll(goesOn ? noEntries() : List.of());
-    draft.entry.add(new Change.CarryOut(result.id(), result.token(), commands));
-    draft.then(any -> then.run(Verdict.STALE));
-  }
-
-  /** Returns the late results of a report that fit into one change. */
-  private List<StepCommand> lateResultsIn(Result result) {
-    List<StepCommand> late = new ArrayList<>();
-    long room = state.bounds().entryBytes();
-    for (StepCommand.Store it : StepCommand.Store.lateResultsIn(result.commands())) {
-      room -= it.value().length();
-      if (state.has(Behaviour.LATE_RESULTS)
-          && (room >= 0 || late.isEmpty())
-          && references.refusal(it.value()).isEmpty()) {
-        late.add(it);
-      }
-    }
-    return late;
-  }
-
-  /** Returns commands that add nothing, and do not pass for the last report of a stopped run. */
-  public List<StepCommand> noEntries() {
-    return state.has(Behaviour.NOTES) ? List.of(StepCommand.Store.WORKING) : List.of();
-  }
-
-  /** Notes that a run no longer works, if a clean-up may depend on that. Then runs the action. */
-  public void runEnded(String id, long token, Runnable then) {
-    Optional<String> waiter = state.holds().waiterForRun(id, token);
-    if (waiter.isEmpty()) {
-      then.run();
-      return;
-    }
-    long ofCleanup = state.findBrief(Cleanups.idFor(waiter.get())).map(TaskRow::bytes).orElse(0);
-    Draft draft = drafts.latest(LedgerBounds.TOUCH_BYTES + ofCleanup);
-    draft.entry.add(new Change.RunEnded(id, token));
-    draft.then(verdict -> then.run());
   }
 
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
@@ -404,7 +357,7 @@ public final class Results {
       End end = new End(Status.COMPLETED, Bytes.EMPTY, result.startedAt(), clock.wall());
       endings.end(task, result.token(), end, !result.commands().isEmpty(), then);
     } else if (outcome == Outcome.STEP) {
-      record(task, result, noEntries(), then);
+      record(task, result, stopped.noEntries(), then);
     } else if (outcome == Outcome.SUSPENDED) {
       caches.waits(task.record(), result.commands());
       suspend(task, result, Wait.fromBytes(result.output()), then);

@@ -61,7 +61,7 @@ public final class TaskQueue {
   private final Pauses pauses;
 
   private final AttemptTimeouts timeouts;
-  private final KeyBatches batches;
+  private final Winners winners;
   private final LedgerState state;
   private final long maxHeldBytes;
   private final LineHeads lines;
@@ -93,7 +93,7 @@ public final class TaskQueue {
     this.pauses = books.pauses();
 
     this.timeouts = timeouts;
-    this.batches = batches;
+    this.winners = new Winners(books.state(), markets, claims, caches, batches);
     this.state = books.state();
     this.maxHeldBytes = books.settings().maxHeldBytes() / books.ledger().count();
     this.lines = books.queues().of(Line.Purpose.WORKER);
@@ -154,7 +154,7 @@ public final class TaskQueue {
                     || (isForPrograms
                         && it.hasRoom(market.requirement().kind())
                         && !hasTaskFor(it)))
-        .map(it -> sell(market, id, it, bytes, BidView.Fate.WON));
+        .map(it -> winners.sell(market, id, it, bytes, BidView.Fate.WON));
   }
 
   private boolean mayStart(TaskSpec spec) {
@@ -224,7 +224,10 @@ public final class TaskQueue {
     Market market = markets.of(task.line().requirement());
     Position position = task.position();
     if (worker.hasRoom(market.requirement().kind())) {
-      award(position, sell(market, position.id(), worker, bytesFor(worker, position), how), true);
+      award(
+          position,
+          winners.sell(market, position.id(), worker, winners.bytesFor(worker, position), how),
+          true);
       return true;
     } else if (worker instanceof ProgramBid it) {
       claims.wake(it);
@@ -295,7 +298,10 @@ public final class TaskQueue {
         && !markets.programs().isDrainedAndEmpty(open.bid)) {
       Position task = place.get().position();
       markets.assigned(task.id());
-      award(task, claims.pledge(open, bytesFor(open.bid, task)), !place.get().line().isFair());
+      award(
+          task,
+          claims.pledge(open, winners.bytesFor(open.bid, task)),
+          !place.get().line().isFair());
     }
   }
 
@@ -324,7 +330,7 @@ public final class TaskQueue {
     }
     pinned.add(id);
     markets.assigned(id);
-    Winner winner = pledge(worker.get(), task.kind());
+    Winner winner = winners.pledge(worker.get(), task.kind());
     award(
         task.ownTurn().orElseThrow().position(),
         new Winner(winner.worker(), winner.committed().andThen(any -> then.run())),
@@ -350,41 +356,6 @@ public final class TaskQueue {
       long bytes = next.get().record().largeBytes() + position.get().bytes() + stateBytes;
       choose(id, next.get().spec(), bytes, true).ifPresent(it -> award(position.get(), it, true));
     }
-  }
-
-  private Winner sell(Market market, String id, Contender worker, long bytes, BidView.Fate how) {
-    markets.sold(market, id, worker, how);
-    return worker instanceof ProgramBid program
-        ? claims.pledge(program.claimWithRoom().orElseThrow(), bytes)
-        : pledge((WorkerAccount) worker, market.requirement().kind());
-  }
-
-  private Winner pledge(WorkerAccount peer, String kind) {
-    peer.pledge(kind);
-    return new Winner(
-        peer.id(),
-        awarded -> {
-          peer.release(kind);
-          awarded
-              .map(caches::awardOf)
-              .map(it -> batches.offer(it, KeyBatches.MAX_BYTES))
-              .ifPresent(peer::award);
-        });
-  }
-
-  /** Returns the approximate size of an award. A program may get the large values with it. */
-  private long bytesFor(Contender worker, Position task) {
-    long large =
-        worker instanceof ProgramBid && state.attachments().values().mayHaveAny()
-            ? state.openTask(task.id()).map(TaskRecord::largeBytes).orElse(0L)
-            : 0;
-    return large
-        + task.bytes()
-        - caches
-            .holderOf(task.id())
-            .filter(it -> worker.is(it.worker()))
-            .map(WorkerCaches.Holder::savedBytes)
-            .orElse(0);
   }
 
   /**
