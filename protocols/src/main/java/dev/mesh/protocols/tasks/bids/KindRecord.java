@@ -59,7 +59,7 @@ final class KindRecord {
     succeededAt = now;
     count(0);
     evidence = Math.max(0, evidence + EVIDENCE_OF_SUCCESS);
-    rest.ifPresent(it -> it.tried(EVIDENCE_OF_SUCCESS));
+    rest.ifPresent(it -> it.tried(EVIDENCE_OF_SUCCESS, now));
     if (rest.isPresent() && rest.get().isOver()) {
       endRest();
       performance = Performance.UNTRIED;
@@ -111,7 +111,7 @@ final class KindRecord {
     double usual = Math.max(LEAST_FAILURE_RATE, rateOfOthers);
     double more = Math.log((1 + usual) / (2 * usual));
     evidence += more;
-    rest.ifPresent(it -> it.tried(more));
+    rest.ifPresent(it -> it.tried(more, now));
     if (evidence >= ENOUGH_EVIDENCE && rest.isEmpty()) {
       rest = Optional.of(new Rest(now));
     }

@@ -164,7 +164,11 @@ public final class Market {
     return worker
         .rest(kind)
         .filter(it -> it.isProbeDue(clock.steady()))
-        .filter(it -> failures.isEmpty() || it.isHealing() || failures.get().mayProbe(clock))
+        .filter(
+            it ->
+                failures.isEmpty()
+                    || (it.isProbeLeftOver(clock.steady())
+                        && (it.isHealing() || failures.get().mayProbe(clock))))
         .isPresent();
   }
 

@@ -4,6 +4,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.activity.Minute;
 import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
@@ -44,8 +45,10 @@ public final class ProgramBid extends Contender {
   private long activeAt;
   private long expectedUntil;
 
-  /** The pause before the latest claim, which is long if the program polls. */
+  /** The latest long pause between two claims of a program that polls. */
   private long pauseMillis;
+
+  private long pausedAt;
 
   private boolean hasLeft;
 
@@ -70,7 +73,11 @@ public final class ProgramBid extends Contender {
 
   /** Lets a claim take part in auctions. */
   public void add(OpenClaim claim) {
-    pauseMillis = isIdle() ? Math.max(silentMillis(), pauseMillis / 2) : pauseMillis;
+    if (isIdle()
+        && (silentMillis() >= pauseMillis / 2 || clock.steady() - pausedAt > Minute.MILLIS)) {
+      pauseMillis = silentMillis();
+      pausedAt = clock.steady();
+    }
     claims.add(claim);
     hasLeft = false;
     if (!claim.isWatch()) {

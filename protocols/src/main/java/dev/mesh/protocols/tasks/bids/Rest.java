@@ -24,12 +24,14 @@ final class Rest {
   private static final double EVIDENCE_FOR_ALERT = 6.5;
 
   private static final int MAX_PROBES_IN_DOUBT = 20;
+  private static final long NEW_TASKS_FIRST_MILLIS = 500;
 
   private final long since;
   private int probesInDoubt = MAX_PROBES_IN_DOUBT;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private long probeAt;
   private int earned;
+  private long earnedAt;
 
   /** The probes without an outcome. Other outcomes are those of runs from before the rest. */
   private int open;
@@ -45,6 +47,11 @@ final class Rest {
 
   boolean isProbeDue(long now) {
     return earned > 0 || now >= probeAt;
+  }
+
+  /** Returns whether a probe is due, and no new task has come to serve as one. */
+  boolean isProbeLeftOver(long now) {
+    return now >= (earned > 0 ? earnedAt : probeAt) + NEW_TASKS_FIRST_MILLIS;
   }
 
   void probe(long now) {
@@ -64,8 +71,9 @@ final class Rest {
   }
 
   /** Takes the evidence of a try, which is negative for a success. */
-  void tried(double more) {
+  void tried(double more, long now) {
     if (open > 0) {
+      earnedAt = now;
       open--;
       good = more < 0 ? good + 1 : 0;
       earned = more < 0 ? earned + 2 : 0;

@@ -302,13 +302,13 @@ class MarketTest {
     for (int i = 0; i < 5; i++) {
       programs.report(start("healed", "t" + i, spec().retries(3)), Outcome.FAILURE);
     }
-    assertEquals(10, secondsUntilDone("healed", "t4"));
+    assertEquals(12, secondsUntilDone("healed", "t4"));
   }
 
   @Test
   void badTasksPassQuicklyAndRaiseNoAlertWhileTheOtherIsBusy() {
     start("busy", "long", spec());
-    IntStream.range(0, 15).forEach(it -> desk.submit("bad" + it));
+    IntStream.range(0, 15).forEach(it -> desk.submit("bad" + it, spec().retries(3).build(), ""));
     desk.submit("good");
     assertEquals(11, secondsUntilDone("sound", "good"));
   }
@@ -325,7 +325,7 @@ class MarketTest {
   void aWorkerThatPollsStandsInBetweenItsClaims() {
     claim("poller", 0);
     desk.pass(8_000);
-    claim("poller", 0);
+    IntStream.range(0, 5).forEach(it -> claim("poller", 0));
     desk.pass(7_000);
     failFive("broken", Outcome.FAILURE);
     assertTrue(workers().toString().contains("RESTING"));
