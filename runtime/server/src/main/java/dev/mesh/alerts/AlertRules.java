@@ -102,7 +102,7 @@ public final class AlertRules {
   }
 
   private static boolean isUnserved(Demand demand) {
-    return demand.workers() == 0 && demand.running() == 0;
+    return demand.workers() == 0;
   }
 
   private static Alert withReason(Alert alert, Optional<Demand> demand) {

@@ -112,9 +112,8 @@ class AlertRulesTest {
         alerts(kind, demand("arm", 0, 0, 10), demand("gpu", 0, 0, 60)).stream()
             .map(Alert::what)
             .toList());
-    assertEquals(
-        List.of(),
-        alerts(kind, demand("new", 0, 0, 9), demand("runs", 1, 0, 60), demand("busy", 0, 1, 60)));
+    assertEquals(List.of(), alerts(kind, demand("new", 0, 0, 9), demand("busy", 1, 1, 60)));
+    assertEquals(1, alerts(kind, demand("drained", 1, 0, 60)).size());
   }
 
   @Test

@@ -5,6 +5,8 @@ import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.reputation.Reputation;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -13,7 +15,10 @@ import java.util.Optional;
  */
 public abstract sealed class Contender implements Bidder permits WorkerAccount, ProgramBid {
   /** A program without a claim and without tasks still counts as present for so long. */
-  private static final long PRESENT_MILLIS = 5_000;
+  static final long PRESENT_MILLIS = 5_000;
+
+  /** A full worker gets on with a kind if it has won such a task within this time, or two runs. */
+  private static final long GETS_ON_MILLIS = 10_000;
 
   /** Runs may take this much longer than those of the fastest worker, because tasks differ. */
   private static final double EQUALLY_FAST = 1.5;
@@ -22,6 +27,9 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
   TrackRecord record;
 
   final LedgerClock clock;
+
+  /** When the worker has last won a task of each kind. */
+  private final Map<String, Long> wonAt = new HashMap<>();
 
   Contender(TrackRecord record, LedgerClock clock) {
     this.record = record;
@@ -40,6 +48,11 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
   /** Returns whether the worker holds or awaits tasks, or has done so within this time. */
   abstract boolean wasActiveWithin(long millis);
 
+  /**
+   * Returns whether the worker has a slot that it has offered lately, even if it does not ask now.
+   */
+  abstract boolean hasSpareSlot(String kind);
+
   abstract int slots(String kind);
 
   abstract int cpuPercent();
@@ -51,13 +64,25 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
     return wasActiveWithin(PRESENT_MILLIS);
   }
 
+  final void won(String kind) {
+    wonAt.put(kind, clock.steady());
+    rest(kind).ifPresent(it -> it.probe(clock.steady()));
+  }
+
+  /** Returns whether the worker is worth waiting for: it has room, or keeps taking such tasks. */
+  final boolean getsOn(String kind) {
+    double span = Math.max((double) GETS_ON_MILLIS, 2 * performance(kind).runMillis().orElse(0));
+    return hasSpareSlot(kind)
+        || (wonAt.containsKey(kind) && (double) (clock.steady() - wonAt.get(kind)) < span);
+  }
+
   final Optional<Rest> rest(String kind) {
     return record.find(kind).flatMap(KindRecord::rest);
   }
 
   /** Returns whether the worker can stand in for one that rests. */
   final boolean isSound(String kind) {
-    return isPresent() && record.find(kind).map(KindRecord::isSound).orElse(true);
+    return isPresent() && getsOn(kind) && record.find(kind).map(KindRecord::isSound).orElse(true);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -29,11 +30,12 @@ final class FailedTries {
 
   private final long deadline;
 
-  /**
-   * @param deadline that of the task, by the wall clock
-   */
-  FailedTries(long deadline) {
-    this.deadline = deadline;
+  /** A task with a limit stands in front of the others of that limit, so it must not wait. */
+  private final boolean hasLimit;
+
+  FailedTries(TaskSpec task) {
+    this.deadline = task.deadline();
+    this.hasLimit = task.limit().isPresent();
   }
 
   /** Adds a failed run, and returns whether it is the first one at its worker. */
@@ -67,7 +69,7 @@ final class FailedTries {
   }
 
   boolean mayWait(LedgerClock clock) {
-    return waited(clock) < WAIT_MILLIS && deadline - clock.wall() > URGENT_MILLIS;
+    return !hasLimit && waited(clock) < WAIT_MILLIS && deadline - clock.wall() > URGENT_MILLIS;
   }
 
   /**

@@ -54,14 +54,24 @@ public final class Learning {
           .of(task.kind())
           .succeeded(Math.max(0, clock.wall() - startedAt), clock.steady());
       forget(task.id());
-      // Sound and broken programs may share a bare name, and the sound ones must not rest.
-      WorkerName name = worker.record.name;
-      if (name.isOutside()
-          && name.instance().isEmpty()
-          && report.outcome() == WorkerReport.Outcome.SUCCESS) {
+      if (clears(worker, report, Optional.ofNullable(earlier))) {
         worker.record.of(task.kind()).endRest();
       }
     }
+  }
+
+  /**
+   * Returns whether one success is enough to clear a worker. It is if the same task has failed
+   * there, as a step that polls does. It is also for a bare name, which sound and broken programs
+   * may share.
+   */
+  private static boolean clears(
+      Contender worker, WorkerReport.Result success, Optional<FailedTries> earlier) {
+    WorkerName name = worker.record.name;
+    return earlier.filter(it -> it.has(worker)).isPresent()
+        || (name.isOutside()
+            && name.instance().isEmpty()
+            && success.outcome() == WorkerReport.Outcome.SUCCESS);
   }
 
   private void failed(Contender worker, TaskRow task, long token, String error) {
@@ -69,9 +79,7 @@ public final class Learning {
     // A task that has failed elsewhere may be bad, so it is no evidence against this worker.
     boolean isFirst = !failed.containsKey(task.id());
     boolean isNews =
-        failed
-            .computeIfAbsent(task.id(), any -> new FailedTries(task.spec().deadline()))
-            .add(worker, token);
+        failed.computeIfAbsent(task.id(), any -> new FailedTries(task.spec())).add(worker, token);
     if (failed.size() > MAX_TASKS) {
       forget(failed.keySet().iterator().next());
     }
@@ -102,7 +110,10 @@ public final class Learning {
         workersOf(kind)
             .filter(
                 it ->
-                    it.record != worker.record && it.mayRun(requirement) && it.rest(kind).isEmpty())
+                    it.record != worker.record
+                        && it.mayRun(requirement)
+                        && it.rest(kind).isEmpty()
+                        && it.getsOn(kind))
             .map(it -> it.record.find(kind).orElseGet(KindRecord::new))
             .toList();
     if (others.stream().anyMatch(KindRecord::isSound)) {

@@ -176,7 +176,9 @@ public final class Market {
       List<Candidate<Contender>> field, FailedTries failures) {
     List<Candidate<Contender>> untried =
         only(field, it -> !failures.has(it) && it.wasActiveWithin(RETRY_SILENCE_MILLIS));
-    return any(untried, it -> isAvailable(it) || failures.mayWait(clock)) ? untried : field;
+    return any(untried, it -> isAvailable(it) || (it.getsOn(kind) && failures.mayWait(clock)))
+        ? untried
+        : field;
   }
 
   private List<Candidate<Contender>> withoutHot(List<Candidate<Contender>> field) {

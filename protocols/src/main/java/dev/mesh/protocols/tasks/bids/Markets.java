@@ -103,7 +103,7 @@ public final class Markets {
   /** Notes the outcome of an auction. Call this before the winner's load changes. */
   public void sold(Market market, String id, Contender winner, BidView.Fate how) {
     recent.add(id, market.bids(id, Optional.of(winner), how));
-    winner.rest(market.requirement().kind()).ifPresent(it -> it.probe(clock.steady()));
+    winner.won(market.requirement().kind());
   }
 
   /** Notes an award without an auction. */

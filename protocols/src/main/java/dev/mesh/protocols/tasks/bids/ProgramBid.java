@@ -200,6 +200,11 @@ public final class ProgramBid extends Contender {
   }
 
   @Override
+  boolean hasSpareSlot(String kind) {
+    return !claims.isEmpty() || (held < slots() && silentMillis() < PRESENT_MILLIS + pauseMillis);
+  }
+
+  @Override
   boolean isExpected() {
     return isOnItsWay() || watch().isPresent();
   }

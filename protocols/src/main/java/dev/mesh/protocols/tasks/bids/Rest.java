@@ -7,8 +7,7 @@ import dev.mesh.protocols.tasks.activity.WorkerView;
  * Each good probe earns two more at once, so a healed worker is back after three rounds.
  *
  * <p>While the other workers end no task, a burst of bad tasks explains the failures just as well.
- * So the pauses grow, and an alert comes, only once another worker has succeeded, or after many
- * probes.
+ * So the pauses grow, and an alert comes, only once another worker has succeeded.
  */
 final class Rest {
   private static final long FIRST_PAUSE_MILLIS = 1_000;
@@ -23,11 +22,10 @@ final class Rest {
    */
   private static final double EVIDENCE_FOR_ALERT = 6.5;
 
-  private static final int MAX_PROBES_IN_DOUBT = 20;
   private static final long NEW_TASKS_FIRST_MILLIS = 500;
 
   private final long since;
-  private int probesInDoubt = MAX_PROBES_IN_DOUBT;
+  private boolean hasOtherSucceeded;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private long probeAt;
   private int earned;
@@ -58,9 +56,7 @@ final class Rest {
     open++;
     if (earned > 0) {
       earned--;
-    } else if (probesInDoubt > 0) {
-      probesInDoubt--;
-    } else {
+    } else if (hasOtherSucceeded) {
       pauseMillis = Math.min(LONGEST_PAUSE_MILLIS, 2 * pauseMillis);
     }
     probeAt = now + pauseMillis;
@@ -78,13 +74,13 @@ final class Rest {
       good = more < 0 ? good + 1 : 0;
       earned = more < 0 ? earned + 2 : 0;
       evidence += more;
-      isConfirmed |= probesInDoubt == 0 && evidence >= EVIDENCE_FOR_ALERT;
+      isConfirmed |= hasOtherSucceeded && evidence >= EVIDENCE_FOR_ALERT;
     }
   }
 
   /** Takes the time of another worker's latest success. */
   void compare(long succeededAt) {
-    probesInDoubt = succeededAt > since ? 0 : probesInDoubt;
+    hasOtherSucceeded |= succeededAt > since;
   }
 
   boolean isOver() {

@@ -277,6 +277,11 @@ public final class WorkerAccount extends Contender {
   }
 
   @Override
+  boolean hasSpareSlot(String kind) {
+    return hasFreeSlot(kind);
+  }
+
+  @Override
   boolean isExpected() {
     return false;
   }

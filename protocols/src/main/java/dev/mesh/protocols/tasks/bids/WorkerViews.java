@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.activity.Demand;
@@ -163,9 +164,8 @@ public final class WorkerViews {
     Consumer<Demand> add = it -> all.merge(it.key(), it, Demand::plus);
     state.heldTasks().stream()
         .collect(
-            Collectors.groupingBy(
-                it -> it.content().readSpec().requirement(), Collectors.counting()))
-        .forEach((requirement, count) -> add.accept(demand(requirement, count, List.of(), false)));
+            Collectors.groupingBy(it -> it.content().readSpec().requirement(), Collectors.toList()))
+        .forEach((requirement, tasks) -> add.accept(demandOfHeld(requirement, tasks)));
     Predicate<Bytes> mayStart = it -> !pauses.isPaused(Requirement.kindOf(it));
     Map<String, Integer> permits = new HashMap<>();
     state
@@ -185,6 +185,30 @@ public final class WorkerViews {
               }
             });
     return new ArrayList<>(all.values());
+  }
+
+  /** A holder counts as a worker unless it drains, even if it has not bid at this leader yet. */
+  private Demand demandOfHeld(Bytes requirement, List<TaskRecord> tasks) {
+    Demand demand = demand(requirement, tasks.size(), List.of(), false);
+    List<PeerId> holders =
+        tasks.stream()
+            .filter(
+                task -> markets.holderOf(task).filter(it -> it.isDraining(demand.kind())).isEmpty())
+            .map(it -> it.award().orElseThrow().worker().peer())
+            .toList();
+    return demand.workers() > 0
+        ? demand
+        : demand.plus(
+            new Demand(
+                demand.kind(),
+                demand.capabilities(),
+                0,
+                0,
+                false,
+                0,
+                Set.copyOf(holders).size(),
+                holders.size(),
+                ""));
   }
 
   /** Returns how many tasks are counted in each line. Long lines get what short ones leave. */

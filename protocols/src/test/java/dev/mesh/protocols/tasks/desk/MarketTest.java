@@ -302,7 +302,7 @@ class MarketTest {
     for (int i = 0; i < 5; i++) {
       programs.report(start("healed", "t" + i, spec().retries(3)), Outcome.FAILURE);
     }
-    assertEquals(12, secondsUntilDone("healed", "t4"));
+    assertEquals(10, secondsUntilDone("healed", "t4"));
   }
 
   @Test
@@ -310,7 +310,7 @@ class MarketTest {
     start("busy", "long", spec());
     IntStream.range(0, 15).forEach(it -> desk.submit("bad" + it, spec().retries(3).build(), ""));
     desk.submit("good");
-    assertEquals(11, secondsUntilDone("sound", "good"));
+    assertEquals(10, secondsUntilDone("sound", "good"));
   }
 
   @Test
@@ -344,6 +344,9 @@ class MarketTest {
     desk.restart();
     desk.submit("t");
     assertEquals(WaitCode.BUSY_WORKERS, desk.view("t").waitCode());
+    assertEquals(1, workers().demands().get(0).workers());
+    drain("busy", true);
+    assertEquals(0, workers().demands().get(0).workers());
   }
 
   @Test
@@ -391,5 +394,25 @@ class MarketTest {
     IntStream.range(0, 300)
         .forEach(it -> desk.submit("t" + it, spec().kind(it < 200 ? "a" : "k" + it).build(), ""));
     assertEquals(300, workers().demands().stream().mapToLong(Demand::due).sum());
+  }
+
+  @Test
+  void nothingWaitsForAWorkerThatIsStuckInLongTasks() {
+    start("busy", "long", spec());
+    desk.pass(10_000);
+    IntStream.range(0, 40).forEach(it -> desk.submit("bad" + it));
+    desk.submit("good");
+    assertEquals(0, secondsUntilDone("sound", "good"));
+  }
+
+  @Test
+  void aTaskWithALimitRetriesAtOnceAndItsSuccessClearsTheWorker() {
+    start("busy", "long", spec());
+    for (int i = 0; i < 10; i++) {
+      programs.report(
+          start("polls", "t" + i, spec().retries(1).limit(new Limit("one", 1, 0))),
+          Outcome.FAILURE);
+      assertEquals(0, secondsUntilDone("polls", "t" + i));
+    }
   }
 }
