@@ -27,6 +27,11 @@ final class WorkerRoutes {
         .json("{'id':'due','kind':'bid','capabilities':['gpu']}")
         .expect(202);
 
+    // A young peer does not know its own load yet.
+    peer.call("POST /v1/work")
+        .header("Mesh-Load", "cpu=42")
+        .json("{'worker':'measured','kinds':['bid']}")
+        .expect(200);
     peer.ok("POST /v1/workers/{id=bidder}/drain");
     peer.call("POST /v1/workers/{id=unknown}/drain").expect(404);
     peer.ok("GET /v1/workers");
