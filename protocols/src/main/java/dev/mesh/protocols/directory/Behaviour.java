@@ -191,7 +191,13 @@ public enum Behaviour {
   /** Bids tell the slots and the processor load. Before, no work moves from hot to cold. */
   LOAD_IN_BIDS(LEVEL_4),
   /** A leader shows its workers and their bids, and drains programs. Before, that is refused. */
-  WORKER_VIEWS(LEVEL_4);
+  WORKER_VIEWS(LEVEL_4),
+  /** A history can be exact, and its calls have ids. Before, exact kinds run as strict ones. */
+  EXACT_KINDS(LEVEL_4),
+  /** A claimed task has a seed for the idempotency keys of its steps. Before, it has none. */
+  SEEDS(LEVEL_4),
+  /** An entry can say how long its step took. Before, that is refused. */
+  STEP_DURATIONS(LEVEL_4);
 
   private final int level;
 

@@ -4,8 +4,12 @@ import java.util.regex.Pattern;
 
 /** Builds and reads the names of the entries whose subjects have several parts. */
 public final class EntryNames {
+  /** The step by which a library marks the history of an exact run. It is no call of a handler. */
+  public static final String EXACT = "mesh.exact";
+
   private static final Pattern WHOLE_CHUNK =
-      Pattern.compile(EntryKind.CHUNK.entry("[1-9][0-9]{0,17}:[A-Za-z0-9._-]{0,120}"));
+      Pattern.compile(
+          EntryKind.CHUNK.entry("[1-9][0-9]{0,17}:[A-Za-z0-9._-]{0,120}(~[A-Za-z0-9._~-]{0,64})?"));
 
   private EntryNames() {}
 

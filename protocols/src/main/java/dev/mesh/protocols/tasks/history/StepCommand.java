@@ -25,14 +25,30 @@ public sealed interface StepCommand {
   int START_TIMER = 2;
   int START_CHILD = 3;
   int REFUSE_CHILD = 4;
+  int STORE_TIMED = 5;
 
-  /** Stores a value under a name that is {@link EntryKind#isStoredByHandler}. */
-  record Store(String name, Bytes value) implements StepCommand {
+  /**
+   * Stores a value under a name that is {@link EntryKind#isStoredByHandler}.
+   *
+   * @param tookMillis the length of the step's last try; 0 if it is unknown, as below level 4
+   */
+  record Store(String name, Bytes value, long tookMillis) implements StepCommand {
     /** Says that the first step may have had an effect. */
     public static final Store BEGUN = new Store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
 
+    /** Marks a history as exact. An exact run sends it in place of {@link #BEGUN}. */
+    public static final Store EXACT = new Store(EntryNames.EXACT, Bytes.utf8("true"));
+
     /** Says that steps of the run may still work. From level 2 on. */
     public static final Store WORKING = new Store(EntryKind.WORKING.entry(), Bytes.EMPTY);
+
+    public Store(String name, Bytes value) {
+      this(name, value, 0);
+    }
+
+    public Store withValue(Bytes other) {
+      return new Store(name, other, tookMillis);
+    }
 
     /** Returns the requests {@link EntryKind#LATE_RESULT} of a report, each with its value. */
     public static List<Store> lateResultsIn(List<StepCommand> report) {
@@ -186,7 +202,9 @@ public sealed interface StepCommand {
   }
 
   default void writeTo(BinaryWriter out) {
-    if (this instanceof Store it) {
+    if (this instanceof Store it && it.tookMillis() != 0) {
+      out.u8(STORE_TIMED).text(it.name()).bytes(it.value()).i64(it.tookMillis());
+    } else if (this instanceof Store it) {
       out.u8(STORE).text(it.name()).bytes(it.value());
     } else if (this instanceof StartTimer it) {
       out.u8(START_TIMER).text(it.name()).i64(it.millis()).text(it.note());
@@ -205,6 +223,7 @@ public sealed interface StepCommand {
     int code = in.u8();
     return switch (code) {
       case STORE -> new Store(in.text(), in.bytes());
+      case STORE_TIMED -> new Store(in.text(), in.bytes(), in.i64());
       case START_TIMER -> new StartTimer(in.text(), in.i64(), in.text());
       case START_CHILD ->
           new StartChild(

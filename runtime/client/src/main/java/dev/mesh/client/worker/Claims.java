@@ -265,7 +265,8 @@ final class Claims {
         task.metadata(),
         new Claiming.History(run.steps(), run.moreSteps()).toPage(),
         Integer.MAX_VALUE, // only the peers know the largest result, and they refuse a larger one
-        run.batch());
+        run.batch(),
+        Optional.empty());
   }
 
   private void deliverSingly(List<Slots.Result> results) {

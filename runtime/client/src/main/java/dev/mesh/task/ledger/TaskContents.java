@@ -174,7 +174,8 @@ public final class TaskContents {
         metadataOf(award.content()),
         new HistoryPage(award.history(), award.isCut()),
         maxResult,
-        batchOf(award));
+        batchOf(award),
+        Optional.empty());
   }
 
   /** Returns the tasks that the worker of an award may run behind it. */

@@ -9,6 +9,7 @@ import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What a run that goes on adds to its history. {@link dev.mesh.task.replay.host.ReportChecks}
@@ -20,7 +21,10 @@ public record NewSteps(
     @Wire.Required(ResultJson.TOKEN) long token,
     @Wire.Required("[{\"name\":\"charge\",\"value\":\"paid\"}]") List<ObjectNode> steps) {
 
-  private record Entry(@Wire.Required("\"charge\"") String name, @Wire.Base64 Bytes value) {}
+  private record Entry(
+      @Wire.Required("\"charge\"") String name,
+      @Wire.Base64 Bytes value,
+      Optional<Long> tookMillis) {}
 
   private record Timer(
       @Wire.Required("\"charge\"") String name, long timerMillis, @Wire.Note String note) {}
@@ -42,7 +46,12 @@ public record NewSteps(
     StepCommand command = ((StepRequest.Plain) request).command();
     return command instanceof StepCommand.StartTimer timer
         ? new Timer(timer.name(), timer.millis(), timer.note())
-        : new Entry(command.name(), ((StepCommand.Store) command).value());
+        : form((StepCommand.Store) command);
+  }
+
+  private static Entry form(StepCommand.Store step) {
+    return new Entry(
+        step.name(), step.value(), Optional.of(step.tookMillis()).filter(it -> it != 0));
   }
 
   /** Reads the steps. The durations of children count from {@code now}. */
@@ -67,6 +76,7 @@ public record NewSteps(
           new StepCommand.StartTimer(timer.name(), timer.timerMillis(), timer.note()));
     }
     Entry entry = Wire.parse("a step without 'timerMillis' or 'task'", json, Entry.class);
-    return new StepRequest.Plain(new StepCommand.Store(entry.name(), entry.value()));
+    return new StepRequest.Plain(
+        new StepCommand.Store(entry.name(), entry.value(), entry.tookMillis().orElse(0L)));
   }
 }

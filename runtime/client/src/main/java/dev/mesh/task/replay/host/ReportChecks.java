@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.CachedPart;
+import dev.mesh.protocols.tasks.history.CallName;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -106,6 +107,7 @@ public final class ReportChecks {
     int noteBytes = 0;
     for (StepRequest request : report.requests()) {
       bytes += request.bytes();
+      checkExactParts(request, level);
       if (request instanceof StepRequest.Plain plain
           && plain.command() instanceof StepCommand.Store it
           && it.isNote()) {
@@ -138,6 +140,31 @@ public final class ReportChecks {
       Continuation.fromBytes(report.output())
           .lastTaken()
           .forEach(it -> checkName(it, SIGNAL.matcher(it).matches(), SIGNALS));
+    }
+  }
+
+  /** Release 0.5 accepts a '~' in the names of steps and timers, so only others need a level. */
+  private static void checkExactParts(StepRequest request, int level) {
+    String entry = request.entry();
+    require(
+        Behaviour.EXACT_KINDS.isAt(level)
+            || !CallName.hasId(entry)
+            || !(EntryKind.CHUNK.matches(entry) || EntryKind.START.kindOfSubject(entry).isChild()),
+        "'%.270s' has an id, for which all peers need release 0.6; finish the upgrade",
+        entry);
+    if (request instanceof StepRequest.Plain plain
+        && plain.command() instanceof StepCommand.Store it
+        && it.tookMillis() != 0) {
+      require(
+          Behaviour.STEP_DURATIONS.isAt(level),
+          "'%.270s' has 'tookMillis', which peers of 0.5 cannot store; send it only if the claimed task has a 'level' of at least %d",
+          entry,
+          Behaviour.STEP_DURATIONS.level());
+      require(
+          it.tookMillis() > 0 && it.tookMillis() <= MAX_MILLIS,
+          "'%.270s' took %d ms; give 0 to 1,000 years, or leave 'tookMillis' out",
+          entry,
+          it.tookMillis());
     }
   }
 
@@ -206,7 +233,9 @@ public final class ReportChecks {
 
   private static void checkChild(String name, String check) {
     checkName(name, EntryKind.of(name).isChild(), "a child, such as child:pay or run:1");
-    Task.checkStep(name.substring(name.indexOf(':') + 1));
+    String call = name.substring(name.indexOf(':') + 1);
+    Task.checkStep(CallName.nameOf(call));
+    checkName(name, CallName.isValid(call), "a child with an id of at most 64 characters");
     require(
         CHECK.matcher(check).matches(),
         "the check of '%s' is not 1 to 120 letters, digits, '.', '_', '/' or '-'",

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param history the beginning of its history
  * @param maxResult the maximum size of a result, in bytes
  * @param batch the next tasks of its key, see {@code KeyBatch}
+ * @param seed the source of its steps' idempotency keys; empty below feature level 4
  */
 public record RunInput(
     String id,
@@ -23,9 +24,10 @@ public record RunInput(
     TaskMetadata metadata,
     HistoryPage history,
     int maxResult,
-    List<StepClaims.Batched> batch) {
+    List<StepClaims.Batched> batch,
+    Optional<String> seed) {
 
-  /** Creates a task without a batch. */
+  /** Creates a task without a batch and without a seed. */
   public RunInput(
       String id,
       String kind,
@@ -36,11 +38,27 @@ public record RunInput(
       TaskMetadata metadata,
       HistoryPage history,
       int maxResult) {
-    this(id, kind, payload, attempt, token, deadline, metadata, history, maxResult, List.of());
+    this(
+        id,
+        kind,
+        payload,
+        attempt,
+        token,
+        deadline,
+        metadata,
+        history,
+        maxResult,
+        List.of(),
+        Optional.empty());
   }
 
   public RunInput with(HistoryPage other) {
     return new RunInput(
-        id, kind, payload, attempt, token, deadline, metadata, other, maxResult, batch);
+        id, kind, payload, attempt, token, deadline, metadata, other, maxResult, batch, seed);
+  }
+
+  public RunInput withSeed(Optional<String> other) {
+    return new RunInput(
+        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, other);
   }
 }
