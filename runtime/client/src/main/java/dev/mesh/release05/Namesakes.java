@@ -172,7 +172,8 @@ public final class Namesakes implements CallNaming {
 
   private String match(String name, String print, boolean isAtMostOnce) {
     checkThread(name, print);
-    return take(name, print, isAtMostOnce || rules.get().isStrict());
+    boolean wasLenient = rules.get().mayHaveBegunLeniently() && hasLooseUse(name);
+    return take(name, print, isAtMostOnce || (rules.get().isStrict() && !wasLenient));
   }
 
   /** Steps aside where the handler's own name {@code NAME.2} meets the second use of a name. */
@@ -195,7 +196,7 @@ public final class Namesakes implements CallNaming {
         "the handler calls '%s' on several threads, so a later run may swap the results of these calls; give each call a name of its own, or make all calls on one thread"
             .formatted(name);
     if ((before instanceof ForkJoinWorkerThread) != (present instanceof ForkJoinWorkerThread)
-        || rules.get().isStrict()) {
+        || (rules.get().isStrict() && !rules.get().mayHaveBegunLeniently())) {
       throw end.refuse(why);
     }
     warnings.add(why);

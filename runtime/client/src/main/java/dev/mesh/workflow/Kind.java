@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  *
  * <pre>{@code
  * record Order(String customer, int cents) {}
- * Kind<Order, String> order = Kind.of("order", Order.class, String.class).retries(5);
+ * Kind<Order, String> order = Kind.of("order", Order.class, String.class).exact().retries(5);
  * mesh.workflows().handle(order, (it, steps) -> "thanks, " + it.customer());
  * String receipt = mesh.workflows().start(order.task(new Order("Ada", 4200))).result();
  * }</pre>
@@ -37,6 +37,12 @@ public final class Kind<P, R> {
   private static final int CONCURRENCY = 64;
   private static final int MAX_CONCURRENCY = 10_000;
 
+  private enum Rigour {
+    LENIENT,
+    STRICT,
+    EXACT
+  }
+
   final TypeReference<P> payloadType;
   final TypeReference<R> resultType;
 
@@ -46,7 +52,7 @@ public final class Kind<P, R> {
   private final int concurrency;
   private final int keepAlive;
   private final Optional<Duration> retention;
-  private final boolean isStrict;
+  private final Rigour rigour;
   private final boolean isOnlyState;
 
   private Kind(
@@ -56,9 +62,9 @@ public final class Kind<P, R> {
       int concurrency,
       int keepAlive,
       Optional<Duration> retention,
-      boolean isStrict,
+      Rigour rigour,
       boolean isOnlyState) {
-    this.isStrict = isStrict;
+    this.rigour = rigour;
     this.isOnlyState = isOnlyState;
     this.payloadType = Objects.requireNonNull(payloadType);
     this.resultType = Objects.requireNonNull(resultType);
@@ -85,7 +91,8 @@ public final class Kind<P, R> {
         Task.of(Objects.requireNonNull(name, "the kind's name is null"))
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE);
-    return new Kind<>(payload, result, policy, CONCURRENCY, 0, Optional.empty(), false, false);
+    return new Kind<>(
+        payload, result, policy, CONCURRENCY, 0, Optional.empty(), Rigour.LENIENT, false);
   }
 
   /** Sets the retries of a task, and of each step that names none: 0 to 100. */
@@ -111,7 +118,7 @@ public final class Kind<P, R> {
               .formatted(count, name(), MAX_CONCURRENCY));
     }
     return new Kind<>(
-        payloadType, resultType, policy, count, keepAlive, retention, isStrict, isOnlyState);
+        payloadType, resultType, policy, count, keepAlive, retention, rigour, isOnlyState);
   }
 
   /**
@@ -126,7 +133,7 @@ public final class Kind<P, R> {
               .formatted(name(), runs, MAX_CONCURRENCY));
     }
     return new Kind<>(
-        payloadType, resultType, policy, concurrency, runs, retention, isStrict, isOnlyState);
+        payloadType, resultType, policy, concurrency, runs, retention, rigour, isOnlyState);
   }
 
   /**
@@ -147,7 +154,7 @@ public final class Kind<P, R> {
         concurrency,
         keepAlive,
         Optional.of(time),
-        isStrict,
+        rigour,
         isOnlyState);
   }
 
@@ -157,8 +164,19 @@ public final class Kind<P, R> {
    * good.
    */
   public Kind<P, R> strict() {
-    return new Kind<>(
-        payloadType, resultType, policy, concurrency, keepAlive, retention, true, isOnlyState);
+    return isExact() ? this : with(Rigour.STRICT);
+  }
+
+  /**
+   * Lets only names and the history decide a replay. Each step, child and timer needs a name of its
+   * own, or in a loop an {@linkplain Steps#withId id}. The first run gets the same copies of values
+   * and exceptions as a replay. An exact kind is also {@link #strict}.
+   *
+   * <p>A task that has begun before its kind became exact, or below feature level 4, keeps its
+   * rules until it ends or continues as new.
+   */
+  public Kind<P, R> exact() {
+    return with(Rigour.EXACT);
   }
 
   /**
@@ -168,12 +186,17 @@ public final class Kind<P, R> {
    */
   public Kind<P, R> onlyState() {
     return new Kind<>(
-        payloadType, resultType, policy, concurrency, keepAlive, retention, isStrict, true);
+        payloadType, resultType, policy, concurrency, keepAlive, retention, rigour, true);
+  }
+
+  private Kind<P, R> with(Rigour next) {
+    return new Kind<>(
+        payloadType, resultType, policy, concurrency, keepAlive, retention, next, isOnlyState);
   }
 
   private Kind<P, R> with(Task next) {
     return new Kind<>(
-        payloadType, resultType, next, concurrency, keepAlive, retention, isStrict, isOnlyState);
+        payloadType, resultType, next, concurrency, keepAlive, retention, rigour, isOnlyState);
   }
 
   /** Returns a task of this kind with a random id. */
@@ -183,7 +206,7 @@ public final class Kind<P, R> {
     Bytes bytes =
         accept(
             "the payload of kind '%s'".formatted(name()),
-            Values.write(payload, payloadType.getType(), Classes.ofKind(isStrict)),
+            Values.write(payload, payloadType.getType(), Classes.ofKind(isStrict())),
             warnings::add);
     warnings.forEach(ValueLog::log);
     return new TypedTask<>(this, Task.of(name()).payload(bytes), false, warnings);
@@ -192,7 +215,7 @@ public final class Kind<P, R> {
   /** Returns the bytes of a value for a task of this kind, or refuses it because of its loss. */
   Bytes accept(String place, WrittenValue value, Consumer<String> warn) {
     try {
-      return value.accept(place, isStrict, warn);
+      return value.accept(place, isStrict(), warn);
     } catch (IllegalArgumentException e) {
       throw new InvalidTaskException("the mesh " + e.getMessage());
     }
@@ -227,7 +250,11 @@ public final class Kind<P, R> {
   }
 
   public boolean isStrict() {
-    return isStrict;
+    return rigour != Rigour.LENIENT;
+  }
+
+  public boolean isExact() {
+    return rigour == Rigour.EXACT;
   }
 
   public boolean isOnlyState() {

@@ -152,6 +152,7 @@ record HandlerMethod(
     kind = policy.timeout().isEmpty() ? kind : kind.timeout(duration.apply(policy.timeout()));
     kind = policy.retention().isEmpty() ? kind : kind.retention(duration.apply(policy.retention()));
     kind = policy.strict() ? kind.strict() : kind;
+    kind = policy.exact() ? kind.exact() : kind;
     kind = policy.onlyState() ? kind.onlyState() : kind;
     if (policy.backoff().length > 0) {
       Assert.state(

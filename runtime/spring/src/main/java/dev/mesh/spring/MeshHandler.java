@@ -64,6 +64,11 @@ public @interface MeshHandler {
   boolean strict() default false;
 
   /**
+   * Whether only names and the history decide a replay, see {@link dev.mesh.workflow.Kind#exact}.
+   */
+  boolean exact() default false;
+
+  /**
    * Whether the handler changes nothing but the state of its task's key, see {@link
    * dev.mesh.workflow.Kind#onlyState}.
    */

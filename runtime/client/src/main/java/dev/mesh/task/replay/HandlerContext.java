@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.host.Parking;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -18,6 +19,7 @@ import dev.mesh.task.steps.Vote;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.StepsWithId;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
@@ -140,8 +142,17 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   // ---- steps
 
   @Override
+  public StepsWithId withId(String item) {
+    try {
+      return new ContextWithId(this, CallId.of(item));
+    } catch (IllegalArgumentException e) {
+      throw parts.end.refuseAndLeave(e.getMessage());
+    }
+  }
+
+  @Override
   public byte[] step(String name, Callable<byte[]> work) throws Exception {
-    return parts.stepCalls.run(name, work);
+    return parts.stepCalls.run(name, CallId.NONE, work);
   }
 
   @Override
@@ -151,17 +162,19 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
 
   @Override
   public void step(String name, Expression work) throws Exception {
-    step(
-        name,
-        () -> {
-          parts.returned.ofStep(name, work.evaluate());
-          return new byte[0];
-        });
+    step(name, withoutResult(name, work));
+  }
+
+  Callable<byte[]> withoutResult(String name, Expression work) {
+    return () -> {
+      parts.returned.ofStep(name, work.evaluate());
+      return new byte[0];
+    };
   }
 
   @Override
   public <T> Pending<T> start(Step<T> step) {
-    return parts.stepCalls.start(step);
+    return parts.stepCalls.start(step, CallId.NONE);
   }
 
   @Override
@@ -206,7 +219,7 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
 
   @Override
   public Pending<Void> timer(String name, Duration duration) {
-    return parts.waitCalls.timer(name, duration);
+    return parts.waitCalls.timer(name, CallId.NONE, duration);
   }
 
   @Override
@@ -258,27 +271,27 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
 
   @Override
   public Pending<byte[]> start(String name, Task child) {
-    return parts.childCalls.start(name, false, child);
+    return parts.childCalls.start(name, CallId.NONE, false, child);
   }
 
   @Override
   public Pending<byte[]> startDetached(String name, Task child) {
-    return parts.childCalls.start(name, true, child);
+    return parts.childCalls.start(name, CallId.NONE, true, child);
   }
 
   @Override
   public Pending<Vote.Result> startVote(String name, Vote vote) {
-    return parts.childCalls.startVote(name, vote);
+    return parts.childCalls.startVote(name, CallId.NONE, vote);
   }
 
   @Override
   public Pending<byte[]> winner(String name, String other) {
-    return parts.childCalls.winner(name, other);
+    return parts.childCalls.winner(name, CallId.NONE, other);
   }
 
   @Override
   public String childId(String name) {
-    return parts.childCalls.childId(name);
+    return parts.childCalls.childId(name, CallId.NONE);
   }
 
   @Override

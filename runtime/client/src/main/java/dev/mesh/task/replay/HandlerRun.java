@@ -93,7 +93,6 @@ public final class HandlerRun extends HandlerContext {
             parts.warnings.load(parts.history);
             parts.defaults.load();
             parts.steps.load();
-            parts.naming.load();
           });
     }
     parts.end.checkGoesOn();
@@ -221,7 +220,7 @@ public final class HandlerRun extends HandlerContext {
     if (!parts.gate.isClosed()) {
       parts.end.checkGoesOn();
       parts.gate.quietRun(
-          () -> parts.observer.beforeReentry(failure, parts.waitCalls.hasTakenSignal()));
+          () -> parts.observer().beforeReentry(failure, parts.waitCalls.hasTakenSignal()));
     }
   }
 
@@ -233,7 +232,12 @@ public final class HandlerRun extends HandlerContext {
   @Override
   public void follow(Kind<?, ?> kind) {
     KindPolicy policy = new KindPolicy(kind);
-    parts.rules = HandlerRules.typed(policy);
+    parts.follow(HandlerRules.typed(policy, parts.history, parts.host.level()));
+    if (kind.isExact()
+        && !parts.rules.isExact()
+        && !Behaviour.EXACT_KINDS.isAt(parts.host.level())) {
+      policy.warnOfLevel3(parts.host);
+    }
     if (!parts.host.takesNotes()) {
       policy.warnOfLevel1(parts.host);
       return;

@@ -22,9 +22,11 @@ import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.CallNaming;
 import dev.mesh.task.replay.flow.CallObserver;
 import dev.mesh.task.replay.flow.Cancellation;
+import dev.mesh.task.replay.flow.ExactNaming;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.ReadTypes;
 import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.flow.SingleEntry;
 import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.flow.Waits;
 import dev.mesh.task.replay.history.ChildChecks;
@@ -44,14 +46,15 @@ import dev.mesh.task.usercode.ThreadContext;
 import java.util.function.Supplier;
 
 /**
- * The parts of one run, put together. No other class of the engine knows {@code release05}.
+ * The parts of one run, put together. No other class of the engine knows {@code release05}, and an
+ * exact run never loads it.
  *
  * <p>Where to find each rule:
  *
  * <ul>
  *   <li>which entries each call has: {@link StepCalls}, {@link WaitCalls}, {@link ChildCalls},
  *       {@link OutputCalls}; the state of a key: {@link KeyState}, {@link KeyBatch};
- *   <li>which use of a repeated name a call is: {@link CallNames}, with {@link Namesakes};
+ *   <li>the name of each call: {@link CallNames}, with {@link ExactNaming} or {@link Namesakes};
  *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
  *       {@link RunWarnings};
  *   <li>large values: {@link ValueTransfers}, with {@link RunRoom};
@@ -61,7 +64,7 @@ import java.util.function.Supplier;
  *   <li>when a request leaves: {@link UnsentRequests};
  *   <li>parallel steps and their retries: {@link StepRunner}, with {@code UnseenFailures};
  *   <li>the handler's threads: {@link RunThreads}; its futures: {@link ReturnedWork};
- *   <li>retries of the application's own: {@link Repeats};
+ *   <li>retries of the application's own: {@link SingleEntry} or {@link Repeats};
  *   <li>failures that the handler catches: {@link StoredFailures};
  *   <li>interceptors: {@link InterceptedRun};
  *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
@@ -79,7 +82,7 @@ final class RunParts {
   final RunWarnings warnings;
   final StoredDefaults defaults;
   final PayloadCalls payloads;
-  final CallNaming naming;
+
   final Flow flow;
   final CallGate gate;
   final CallChecks checks;
@@ -91,7 +94,7 @@ final class RunParts {
   final RunReport report;
   final ThreadContext context;
   final RunThreads threads;
-  final CallObserver observer;
+
   final ReturnedWork returned;
   final InterceptedRun intercepted;
 
@@ -99,6 +102,14 @@ final class RunParts {
   volatile RunInput task;
 
   volatile HandlerRules rules = HandlerRules.UNTYPED;
+
+  /** The parts that depend on the rules. */
+  private record Plugins(CallNaming naming, CallObserver observer) {}
+
+  private final CallNames names;
+
+  /** Null until the first use, at which the rules are known. */
+  private Plugins plugins;
 
   RunParts(RunInput task, RunHost host, Parking parking, Supplier<String> id) {
     this.task = task;
@@ -118,8 +129,7 @@ final class RunParts {
         new InterceptedRun(() -> this.task, id, context, host.interceptors(), steps.sources);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
-    Namesakes namesakes = new Namesakes(history, host, end, present, warnings);
-    naming = namesakes;
+    Supplier<CallNaming> naming = () -> plugins().naming();
     Waits waits =
         new Waits(
             task,
@@ -141,11 +151,10 @@ final class RunParts {
     RunValues typed = new RunValues(host, warnings, defaults, present);
     keyState = new KeyState(history, gate, typed, end, cancels, Origins::match);
     Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
-    CallNames names = new CallNames(end, present, naming);
+    names = new CallNames(end, present, naming);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
-    observer =
-        new Repeats(history, steps, failures, names, namesakes, host, present, end, warnings);
+    Supplier<CallObserver> observer = this::observer;
     returned =
         new ReturnedWork(
             end, gate, threads, observer, warnings, () -> rules.followsRelease04(host));
@@ -179,6 +188,36 @@ final class RunParts {
             log,
             warnings,
             present);
+  }
+
+  /** Switches to the rules of a typed kind, before the handler's first call. */
+  void follow(HandlerRules typed) {
+    rules = typed;
+    if (typed.isExact()) {
+      history.makeExact();
+    }
+    plugins().naming().load();
+  }
+
+  CallObserver observer() {
+    return plugins().observer();
+  }
+
+  private synchronized Plugins plugins() {
+    if (plugins == null) {
+      plugins =
+          rules.isExact()
+              ? new Plugins(new ExactNaming(), new SingleEntry(names, end, warnings))
+              : guessesOfRelease05();
+    }
+    return plugins;
+  }
+
+  private Plugins guessesOfRelease05() {
+    Namesakes namesakes = new Namesakes(history, host, end, () -> rules, warnings);
+    return new Plugins(
+        namesakes,
+        new Repeats(history, steps, failures, names, namesakes, host, () -> rules, end, warnings));
   }
 
   void awaitRoom() {

@@ -40,8 +40,6 @@ import java.util.stream.Stream;
 
 /** Makes the last report of a run: its outcome, and the requests that go with it. */
 final class RunReport {
-  private static final List<StepRequest> BEGUN =
-      List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
 
   private final Supplier<RunInput> task;
   private final RunHost host;
@@ -283,9 +281,9 @@ final class RunReport {
     List<StepRequest> requests =
         new ArrayList<>(unsent.takeRest(output.length(), outcome != Outcome.SUCCESS));
     if (waits.hasUnknownStep() && requests.stream().noneMatch(StepRequest::showsSteps)) {
-      requests.addAll(0, BEGUN);
+      requests.add(0, unsent.begun());
     }
-    requests.addAll(0, unsent.shielded.marksFor(requests));
+    requests.addAll(requests.indexOf(UnsentRequests.EXACT) + 1, unsent.shielded.marksFor(requests));
     return requests;
   }
 
@@ -294,7 +292,7 @@ final class RunReport {
    */
   private RunOutput lastReport() {
     return unsent.isBegunStored() && !steps.hasThreads() && unsent.shielded.lateResults().isEmpty()
-        ? new RunOutput(Outcome.STEP, Bytes.EMPTY, BEGUN)
+        ? new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of(unsent.begun()))
         : ofStop(false);
   }
 
@@ -304,7 +302,8 @@ final class RunReport {
    * @param isAbandoned whether the handler still runs on another thread
    */
   RunOutput ofStop(boolean isAbandoned) {
-    List<StepRequest> marks = new ArrayList<>(waits.hasUnknownStep() ? BEGUN : List.of());
+    List<StepRequest> marks =
+        new ArrayList<>(waits.hasUnknownStep() ? List.of(unsent.begun()) : List.of());
     if (!marks.isEmpty() && host.takesNotes() && (isAbandoned || steps.hasThreads())) {
       marks.add(new StepRequest.Plain(StepCommand.Store.WORKING)); // the clean-up must still wait
     }

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
+import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.ChildChecks;
@@ -53,31 +54,31 @@ public final class ChildCalls {
             });
   }
 
-  public Pending<byte[]> start(String name, boolean isDetached, Task child) {
-    return calls.handles().of(startNamed(name, isDetached, child), Bytes::toArray);
+  public Pending<byte[]> start(String name, CallId id, boolean isDetached, Task child) {
+    return calls.handles().of(startNamed(name, id, isDetached, child), Bytes::toArray);
   }
 
   /** The application's mapper has no say in a vote, because a peer reads and writes it. */
-  public Pending<Vote.Result> startVote(String name, Vote vote) {
+  public Pending<Vote.Result> startVote(String name, CallId id, Vote vote) {
     calls.checks().requireNotes("asks for a vote");
     Task child = Task.of(Vote.KIND).payload(JsonValues.write(Wire.write(vote.payload())));
     return calls
         .handles()
         .of(
-            startNamed(name, false, child),
+            startNamed(name, id, false, child),
             json -> Wire.read(JsonValues.read(json, JsonNode.class), Vote.Result.class));
   }
 
-  public Pending<byte[]> winner(String name, String id) {
-    calls.checks().requireWinners(id);
-    return start(name, false, Task.of(BuiltInKinds.WINNER).payload(JsonValues.write(id)));
+  public Pending<byte[]> winner(String name, CallId id, String taskId) {
+    calls.checks().requireWinners(taskId);
+    return start(name, id, false, Task.of(BuiltInKinds.WINNER).payload(JsonValues.write(taskId)));
   }
 
-  private Awaitable startNamed(String name, boolean isDetached, Task child) {
+  private Awaitable startNamed(String name, CallId id, boolean isDetached, Task child) {
     return calls
         .gate()
         .quietCall(
-            () -> start(calls.names().ofChild(name, child), child.kind(), isDetached, child));
+            () -> start(calls.names().ofChild(name, id, child), child.kind(), isDetached, child));
   }
 
   private Awaitable start(String entry, String check, boolean isDetached, Task child)
@@ -120,9 +121,9 @@ public final class ChildCalls {
     }
   }
 
-  public String childId(String name) {
+  public String childId(String name, CallId id) {
     Optional<String> start =
-        calls.names().latestUse(EntryKind.CHILD, name).map(EntryKind.START::entry);
+        calls.names().latestUse(EntryKind.CHILD, name, id).map(EntryKind.START::entry);
     return calls
         .gate()
         .quietCall(
@@ -132,7 +133,7 @@ public final class ChildCalls {
                     .end()
                     .refuse(
                         "the handler asks for the id of child '%s'; start that child first"
-                            .formatted(name));
+                            .formatted(name + id.suffix()));
               } else if (history.find(start.get()).orElseThrow().value().isEmpty()) {
                 history.flush();
                 history.refresh();

@@ -13,6 +13,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** Waits for the work that the handler and the steps of one run return. Thread-safe. */
 public final class ReturnedWork {
@@ -22,7 +23,7 @@ public final class ReturnedWork {
   private final RunEnd end;
   private final CallGate gate;
   private final RunThreads threads;
-  private final CallObserver observer;
+  private final Supplier<CallObserver> observer;
   private final RunWarnings warnings;
   private final BooleanSupplier awaitsOnlyStages;
 
@@ -30,7 +31,7 @@ public final class ReturnedWork {
       RunEnd end,
       CallGate gate,
       RunThreads threads,
-      CallObserver observer,
+      Supplier<CallObserver> observer,
       RunWarnings warnings,
       BooleanSupplier awaitsOnlyStages) {
     this.end = end;
@@ -56,7 +57,7 @@ public final class ReturnedWork {
 
     @Override
     public void beforeSubscription(Object work) throws Exception {
-      observer.beforeSubscription(work);
+      observer.get().beforeSubscription(work);
     }
   }
 

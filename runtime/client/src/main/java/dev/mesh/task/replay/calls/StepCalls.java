@@ -5,6 +5,7 @@ import dev.mesh.json.JsonValues;
 import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.flow.CallObserver;
 import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.flow.StepRunner;
@@ -42,7 +43,7 @@ public final class StepCalls {
   private final Supplier<HandlerRules> rules;
   private final Surroundings surroundings;
   private final ReturnedWork returned;
-  private final CallObserver observer;
+  private final Supplier<CallObserver> observer;
 
   public StepCalls(
       Calls calls,
@@ -52,7 +53,7 @@ public final class StepCalls {
       Supplier<HandlerRules> rules,
       Surroundings surroundings,
       ReturnedWork returned,
-      CallObserver observer) {
+      Supplier<CallObserver> observer) {
     this.surroundings = surroundings;
     this.returned = returned;
     this.observer = observer;
@@ -63,24 +64,27 @@ public final class StepCalls {
     this.rules = rules;
   }
 
-  public byte[] run(String name, Callable<byte[]> work) throws Exception {
+  public byte[] run(String name, CallId id, Callable<byte[]> work) throws Exception {
     if (rules.get().policy().isPresent()) {
-      return start(Step.of(name, byte[].class, work)).get();
+      return start(Step.of(name, byte[].class, work), id).get();
     }
     return calls
         .gate()
         .call(
             () ->
                 calls.valueOf(
-                    add(Step.of(name, byte[].class, work), (entry, checkpoint) -> work.call())));
+                    add(
+                        Step.of(name, byte[].class, work),
+                        id,
+                        (entry, checkpoint) -> work.call())));
   }
 
-  public <T> Pending<T> start(Step<T> given) {
+  public <T> Pending<T> start(Step<T> given, CallId id) {
     Step<T> step = rules.get().policy().map(it -> it.withRetries(given)).orElse(given);
     Body work =
         (entry, checkpoint) ->
             bytesOf(entry, returned.ofStep(entry, step.run(checkpoint)), step.type());
-    return calls.handles().typed(calls.gate().quietCall(() -> add(step, work)), step.type());
+    return calls.handles().typed(calls.gate().quietCall(() -> add(step, id, work)), step.type());
   }
 
   private byte[] bytesOf(String step, Object result, Type type) {
@@ -113,19 +117,22 @@ public final class StepCalls {
                 () -> {
                   String name = calls.names().ofDraw(call);
                   return calls.valueOf(
-                      add(Step.of(name, byte[].class, work), (entry, checkpoint) -> work.call()));
+                      add(
+                          Step.of(name, byte[].class, work),
+                          CallId.NONE,
+                          (entry, checkpoint) -> work.call()));
                 });
     return JsonValues.read(Bytes.wrap(json), JsonNode.class);
   }
 
-  private StepWork add(Step<?> given, Body body) {
+  private StepWork add(Step<?> given, CallId id, Body body) {
     cancels.checkMayStart();
     Optional<String> obstacle = rules.get().guardsSteps() ? guard.get() : Optional.empty();
     if (obstacle.isPresent()) {
       throw calls.end().refuse("the step '%s' is %s".formatted(given.name(), obstacle.get()));
     }
-    observer.beforeStep(given);
-    String entry = calls.names().ofStep(given);
+    observer.get().beforeStep(given);
+    String entry = calls.names().ofStep(given, id);
     checkpoints.load();
     Callable<byte[]> work =
         () -> body.run(entry, checkpoints.of(entry, steps.sources.ofThisStep()));
@@ -133,7 +140,7 @@ public final class StepCalls {
         new StepWork(entry, steps.hasResult(entry) ? work : surroundings.wrap(entry, work), given);
     step.isShielded = cancels.isShielded();
     steps.add(step);
-    observer.onStepAdded(given, step);
+    observer.get().onStepAdded(given, step);
     return step;
   }
 

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.task.Task;
 import dev.mesh.task.replay.calls.Handles.Handle;
 import dev.mesh.task.replay.flow.CallGate;
+import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.history.Awaitable;
@@ -63,9 +64,9 @@ public final class WaitCalls {
         });
   }
 
-  public Pending<Void> timer(String name, Duration duration) {
+  public Pending<Void> timer(String name, CallId id, Duration duration) {
     return handles.of(
-        gate.quietCall(() -> startTimer(names.ofWait(EntryKind.TIMER, name), duration)),
+        gate.quietCall(() -> startTimer(names.ofWait(EntryKind.TIMER, name, id), duration)),
         over -> null);
   }
 
@@ -214,6 +215,9 @@ public final class WaitCalls {
     }
     return pending.get(
         gate.quietCall(
-            () -> flow.first(names.ofWait(EntryKind.FIRST, name), handles.awaitablesOf(pending))));
+            () ->
+                flow.first(
+                    names.ofWait(EntryKind.FIRST, name, CallId.NONE),
+                    handles.awaitablesOf(pending))));
   }
 }

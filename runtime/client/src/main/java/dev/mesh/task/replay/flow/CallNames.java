@@ -1,6 +1,7 @@
 package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.task.Task;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,10 +24,10 @@ public final class CallNames {
 
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
-  private final CallNaming naming;
+  private final Supplier<CallNaming> naming;
   private final Set<String> used = new HashSet<>();
 
-  /** The entry of the latest use of each name. */
+  /** The entry of the latest use of each name with its id. */
   private final Map<String, String> latest = new HashMap<>();
 
   /** How many calls without a name each prefix has had. */
@@ -33,28 +35,30 @@ public final class CallNames {
 
   private final List<String> children = new ArrayList<>();
 
-  public CallNames(RunEnd end, Supplier<HandlerRules> rules, CallNaming naming) {
+  public CallNames(RunEnd end, Supplier<HandlerRules> rules, Supplier<CallNaming> naming) {
     this.end = end;
     this.rules = rules;
     this.naming = naming;
   }
 
-  public String ofStep(Step<?> step) {
-    return unique(EntryKind.STEP, step.name(), first -> naming.entryOfStep(first, step, used));
+  public String ofStep(Step<?> step, CallId id) {
+    return unique(
+        EntryKind.STEP, step.name(), id, first -> naming.get().entryOfStep(first, step, used));
   }
 
-  public String ofChild(String name, Task child) {
-    return unique(EntryKind.CHILD, name, first -> naming.entryOfChild(first, child, used));
+  public String ofChild(String name, CallId id, Task child) {
+    return unique(
+        EntryKind.CHILD, name, id, first -> naming.get().entryOfChild(first, child, used));
   }
 
   /** Returns the entry of a timer or of a call of {@code first}. */
-  public String ofWait(EntryKind kind, String name) {
-    return unique(kind, name, first -> naming.entryOfWait(first, used));
+  public String ofWait(EntryKind kind, String name, CallId id) {
+    return unique(kind, name, id, first -> naming.get().entryOfWait(first, used));
   }
 
   /** Returns the name of the step behind a call like {@code now}. */
   public String ofDraw(String call) {
-    naming.checkDraw(call);
+    naming.get().checkDraw(call);
     return next(DRAWN + call + ".");
   }
 
@@ -63,10 +67,13 @@ public final class CallNames {
   }
 
   /** Returns the entry of a call that the handler has named. */
-  private String unique(EntryKind kind, String name, UnaryOperator<String> numbering) {
+  private String unique(EntryKind kind, String name, CallId id, UnaryOperator<String> numbering) {
     String first = kind.entry(Task.checkStep(name));
     String entry = first;
-    if (rules.get().numbersRepeatedNames()) {
+    if (rules.get().namesCallsById()) {
+      entry = numbering.apply(first + id.suffix());
+      checkNew(kind, name, entry);
+    } else if (rules.get().numbersRepeatedNames()) {
       entry = numbering.apply(first);
       Task.checkStep(kind.subjectOf(entry));
     }
@@ -75,8 +82,25 @@ public final class CallNames {
           "the handler uses the step '%s' twice; give each step a name of its own"
               .formatted(entry));
     }
-    latest.put(first, entry);
+    latest.put(first + id.suffix(), entry);
     return noted(kind, entry);
+  }
+
+  private void checkNew(EntryKind kind, String name, String entry) {
+    if (entry.equals(EntryNames.EXACT)) {
+      throw end.refuseAndLeave(
+          "the step '%s' belongs to the library; choose another name".formatted(entry));
+    } else if (used.contains(entry)) {
+      String sort = kind.name().toLowerCase(Locale.ROOT);
+      throw end.refuseAndLeave(
+          "the handler uses the %s '%s' twice, but each call needs a name of its own (rule 4); give each use another id, as in steps.withId(id).%s(\"%s\", ...)"
+              .formatted(sort, kind.subjectOf(entry), kind.isChild() ? "start" : sort, name));
+    }
+  }
+
+  /** Returns whether any call has got a name or a number. */
+  boolean hasNamedCall() {
+    return !used.isEmpty() || !counts.isEmpty();
   }
 
   private String noted(EntryKind kind, String entry) {
@@ -93,13 +117,13 @@ public final class CallNames {
 
   /** Notes that the handler has asked for a timer or a signal. */
   public void countWait() {
-    naming.countWait();
+    naming.get().countWait();
   }
 
   /** Returns the entry of the latest use of a name; empty if the handler has not used it. */
-  public Optional<String> latestUse(EntryKind kind, String name) {
-    return Optional.ofNullable(latest.get(kind.entry(name)))
-        .or(() -> Optional.of(kind.entry(name)).filter(used::contains));
+  public Optional<String> latestUse(EntryKind kind, String name, CallId id) {
+    return Optional.ofNullable(latest.get(kind.entry(name) + id.suffix()))
+        .or(() -> Optional.of(kind.entry(name) + id.suffix()).filter(used::contains));
   }
 
   /** Returns the entry of the next call of a kind that has no name. */

@@ -7,15 +7,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Says which entry a call is, for a kind that may repeat a name. An instance serves one run, and is
- * used by one thread at a time.
+ * Says which entry a call is, for a typed kind. An instance serves one run, and is used by one
+ * thread at a time.
  *
  * <p>Each method that names a call gets the entry of the name's {@code first} use, and the entries
  * that the run has {@code used}.
  */
 public interface CallNaming {
   /** Reads what earlier runs have noted. */
-  void load();
+  default void load() {}
 
   String entryOfStep(String first, Step<?> step, Set<String> used);
 
@@ -24,16 +24,18 @@ public interface CallNaming {
   String entryOfWait(String first, Set<String> used);
 
   /** Checks a call like {@code now}, which only its order tells from others. */
-  void checkDraw(String call);
+  default void checkDraw(String call) {}
 
   /** Notes that the handler has asked for a timer or a signal. */
-  void countWait();
+  default void countWait() {}
 
   /** Notes that the handler has got the outcome of a child. */
-  void countChildWait();
+  default void countChildWait() {}
 
   /**
    * Returns the note for later runs, if it has changed since the last call and the mesh takes it.
    */
-  Optional<Bytes> takeNote();
+  default Optional<Bytes> takeNote() {
+    return Optional.empty();
+  }
 }

@@ -6,14 +6,14 @@ import dev.mesh.task.steps.Step;
 /** Watches the calls of one run. It may warn, or end the attempt by throwing. */
 public interface CallObserver {
   /** Sees a step before that step gets its name. */
-  void beforeStep(Step<?> given);
+  default void beforeStep(Step<?> given) {}
 
-  void onStepAdded(Step<?> given, StepWork step);
+  default void onStepAdded(Step<?> given, StepWork step) {}
 
   /**
    * Sees a {@code Mono} or {@code Flux} that the handler has returned. Any thread may call this.
    */
-  void beforeSubscription(Object work) throws Exception;
+  default void beforeSubscription(Object work) throws Exception {}
 
   /**
    * Sees that a framework calls the handler once more in the same run.

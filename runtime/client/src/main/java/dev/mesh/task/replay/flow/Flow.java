@@ -84,6 +84,7 @@ public final class Flow {
   /** Prepares a call that adds to the history or waits. */
   void beginNew(String call) throws InterruptedException {
     checkReplayed(() -> "asks for '%s'".formatted(RunTexts.plain(call)));
+    history.begin();
     history.forgetWait();
     waits.noteCode();
     cancels.deliver(call);

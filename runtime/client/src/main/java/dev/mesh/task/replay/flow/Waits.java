@@ -16,6 +16,7 @@ import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -42,7 +43,7 @@ public final class Waits {
   private final RunEnd end;
   private final Cancellation cancels;
   private final ReadTypes types;
-  private final CallNaming naming;
+  private final Supplier<CallNaming> naming;
 
   /** The call of the latest note. */
   private String noted = "";
@@ -58,7 +59,7 @@ public final class Waits {
       RunEnd end,
       Cancellation cancels,
       ReadTypes types,
-      CallNaming naming,
+      Supplier<CallNaming> naming,
       Keeper keeper) {
     this.keeper = keeper;
     this.naming = naming;
@@ -84,13 +85,14 @@ public final class Waits {
   /** Notes that the handler has got an outcome, in a replay or for the first time. */
   void got(Awaitable outcome) {
     if (outcome instanceof Awaitable.Event && EntryKind.of(outcome.entry()).isChild()) {
-      naming.countChildWait();
+      naming.get().countChildWait();
     }
   }
 
   /** Notes what later runs must know about this code. */
   void noteCode() {
     naming
+        .get()
         .takeNote()
         .ifPresent(it -> unsent.addRider(UnsentRequests.store(EntryKind.CALLS.entry(), it)));
     if (host.takesNotes()) {
@@ -144,15 +146,12 @@ public final class Waits {
             && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD
             && LargeValue.referredBy(task.payload()).isEmpty();
     if (!isFirst) {
-      if (!hasRunStep && !unsent.isBegunStored()) {
+      if (!hasRunStep && !unsent.isBegunStored() && !history.isExact()) {
         history.store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
       }
       history.note(note);
     } else if (host.takesNotes()) {
-      unsent.addStart(
-          List.of(
-              UnsentRequests.store(EntryKind.BEGUN.entry(), Bytes.EMPTY),
-              UnsentRequests.store(EntryKind.NOTE.entry(), note.toBytes())));
+      unsent.addStart(UnsentRequests.store(EntryKind.NOTE.entry(), note.toBytes()));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.task.replay.history;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.task.replay.host.RunHost;
 import java.util.Optional;
@@ -17,6 +18,9 @@ import java.util.Optional;
  * @param passesExceptions whether a failed child gives its parent its own exception
  * @param hasStickyCancel whether the cancel is sticky although the handler has not asked for that
  * @param warnsOfSpelling whether a field of the payload that its type lacks is logged
+ * @param isExact whether the run is exact, which its kind and its history decide together
+ * @param mayHaveBegunLeniently whether the task has begun before its kind became exact, and so
+ *     perhaps before that kind was strict
  */
 public record HandlerRules(
     Optional<KindPolicy> policy,
@@ -25,12 +29,26 @@ public record HandlerRules(
     boolean guardsSteps,
     boolean passesExceptions,
     boolean hasStickyCancel,
-    boolean warnsOfSpelling) {
+    boolean warnsOfSpelling,
+    boolean isExact,
+    boolean mayHaveBegunLeniently) {
   public static final HandlerRules UNTYPED =
-      new HandlerRules(Optional.empty(), false, false, false, false, false, false);
+      new HandlerRules(Optional.empty(), false, false, false, false, false, false, false, false);
 
-  public static HandlerRules typed(KindPolicy policy) {
-    return new HandlerRules(Optional.of(policy), true, true, true, true, true, true);
+  /** Returns the rules for a run of a typed kind that has loaded its history, and made no call. */
+  public static HandlerRules typed(KindPolicy policy, RunHistory history, int level) {
+    boolean isOld = policy.kind().isExact() && !history.isExact() && history.hasBegun();
+    boolean isExact =
+        policy.kind().isExact()
+            && !isOld
+            && (history.isExact() || Behaviour.EXACT_KINDS.isAt(level));
+    return new HandlerRules(
+        Optional.of(policy), true, true, true, true, true, true, isExact, isOld);
+  }
+
+  /** Returns whether ids tell the calls of one name apart. Otherwise they are ignored. */
+  public boolean namesCallsById() {
+    return isExact;
   }
 
   public boolean isStrict() {

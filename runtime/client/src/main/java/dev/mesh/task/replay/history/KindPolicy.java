@@ -41,6 +41,15 @@ public record KindPolicy(Kind<?, ?> kind) {
     }
   }
 
+  /** Warns once that the new tasks of an exact kind are not exact yet. */
+  public void warnOfLevel3(RunHost host) {
+    if (WARNED.size() < MAX_WARNED && WARNED.add("exact " + kind.name())) {
+      host.warn(
+          "the kind '%s' is exact, but at feature level %d its tasks are only strict, and ignore ids; finish the upgrade to level 4"
+              .formatted(kind.name(), host.level()));
+    }
+  }
+
   public <T> Step<T> withRetries(Step<T> step) {
     return step.withDefaults(kind.retries(), kind.backoff().first(), kind.backoff().longest());
   }

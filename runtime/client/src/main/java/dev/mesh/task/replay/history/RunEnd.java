@@ -148,6 +148,12 @@ public final class RunEnd {
     return thrown;
   }
 
+  /** Works like {@link #refuse}, in a way that the handler does not catch. */
+  public Error refuseAndLeave(String why) {
+    PermanentFailure unused = refuse(why);
+    return left();
+  }
+
   /** Reactor's {@code retry()} repeats after any other error than a {@link LinkageError}. */
   private Error left() {
     String message = "this run of the handler has ended; do not catch this error";

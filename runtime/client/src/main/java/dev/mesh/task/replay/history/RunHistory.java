@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.WaitNote;
@@ -79,6 +80,9 @@ public final class RunHistory {
   private long valueBytes;
   private boolean isCut;
   private boolean hasUndone;
+
+  /** Whether this run has requested {@code mesh.exact}. */
+  private boolean hasOwnMark;
 
   public RunHistory(HistoryPage first, RunHost host, UnsentRequests unsent) {
     this.host = host;
@@ -188,8 +192,22 @@ public final class RunHistory {
         || openSteps.contains(call);
   }
 
+  /** Returns whether there is no entry, apart from this run's own {@code mesh.exact}. */
   public boolean isEmpty() {
-    return entries.isEmpty();
+    return entries.size() == (hasOwnMark ? 1 : 0);
+  }
+
+  public boolean isExact() {
+    return has(EntryNames.EXACT);
+  }
+
+  /** Returns whether an earlier run has left a trace of its rules. */
+  boolean hasBegun() {
+    return has(EntryKind.BEGUN)
+        || has(EntryKind.NOTE)
+        || has(EntryKind.CANCEL)
+        || has(EntryKind.UPGRADED)
+        || entries.keySet().stream().anyMatch(it -> EntryKind.of(it).has(Trait.REPLAYED));
   }
 
   /** Returns the position of an entry; -1 if there is none. */
@@ -338,6 +356,21 @@ public final class RunHistory {
 
   // ---- writing
 
+  /** Meets {@code mesh.exact}, or lets the run {@link #begin} the history with that step. */
+  public void makeExact() {
+    replay(EntryNames.EXACT);
+    unsent.makeExact();
+  }
+
+  /** Requests {@code mesh.exact}, if the run is exact and the history lacks that step. */
+  public void begin() {
+    if (unsent.isExact() && !isExact()) {
+      hasOwnMark = true;
+      entries.put(EntryNames.EXACT, next(Bytes.EMPTY));
+      unsent.addExactMark();
+    }
+  }
+
   public void store(String name, Bytes value) throws InterruptedException {
     add(value, UnsentRequests.store(name, value));
   }
@@ -357,6 +390,9 @@ public final class RunHistory {
 
   private void add(Bytes value, StepRequest request) throws InterruptedException {
     String entry = request.entry();
+    if (EntryKind.of(entry).has(Trait.REPLAYED)) {
+      begin();
+    }
     unsent.add(request);
     Entry replaced = entries.put(entry, next(value));
     valueBytes -= replaced == null ? 0 : replaced.value().length();

@@ -34,6 +34,12 @@ public final class UnsentRequests {
    */
   public static final String ADDITIONS = "mesh.additions";
 
+  /**
+   * The first step of an exact history. It takes the place of {@code begun:} and of {@link
+   * #ADDITIONS}.
+   */
+  public static final StepRequest EXACT = new StepRequest.Plain(StepCommand.Store.EXACT);
+
   /** Requests are sent before they grow beyond this size together. */
   private static final int BATCH_BYTES = 128 * 1024;
 
@@ -81,12 +87,34 @@ public final class UnsentRequests {
   /** Whether the ledger knows that the handler uses steps. */
   private volatile boolean isBegunStored;
 
+  private volatile boolean isExact;
+
+  /** Whether {@link #EXACT} leads the next report. It is not worth a report of its own. */
+  private boolean isExactMarkDue;
+
   public UnsentRequests(RunHost host) {
     this.host = host;
   }
 
   public static StepRequest store(String name, Bytes value) {
     return new StepRequest.Plain(new StepCommand.Store(name, value));
+  }
+
+  void makeExact() {
+    isExact = true;
+  }
+
+  boolean isExact() {
+    return isExact;
+  }
+
+  synchronized void addExactMark() {
+    isExactMarkDue = true;
+  }
+
+  /** Returns the request that tells the ledger that the handler uses steps. */
+  public StepRequest begun() {
+    return isExact ? EXACT : new StepRequest.Plain(StepCommand.Store.BEGUN);
   }
 
   public boolean isBegunStored() {
@@ -124,7 +152,7 @@ public final class UnsentRequests {
   public synchronized void addResult(String step, Bytes value) {
     if (!isClosed) {
       releaseChunks();
-      if (withAdditions.remove(step) && !hasAdditionsStep) {
+      if (withAdditions.remove(step) && !hasAdditionsStep && !isExact) {
         hasAdditionsStep = true;
         results.add(store(ADDITIONS, Bytes.utf8("true")));
         bytes += results.getLast().bytes();
@@ -177,8 +205,8 @@ public final class UnsentRequests {
     host.later(millis, () -> addResult(note, value));
   }
 
-  public synchronized void addStart(List<StepRequest> requests) {
-    start = requests;
+  public synchronized void addStart(StepRequest note) {
+    start = isExact ? List.of(note) : List.of(begun(), note);
     linger(START_LINGER_MILLIS, () -> !start.isEmpty());
   }
 
@@ -308,6 +336,9 @@ public final class UnsentRequests {
       return batch;
     }
     batches++;
+    if (isExactMarkDue) {
+      batch.add(0, EXACT);
+    }
     batch.addAll(riders.values());
     // Without a note, a refused report would pass for the last one, and let a clean-up begin.
     if (!hasNote && start.isEmpty() && host.takesNotes()) {
@@ -336,6 +367,7 @@ public final class UnsentRequests {
         riders.remove(it.entry());
       }
       shielded.confirm(it.entry());
+      isExactMarkDue = isExactMarkDue && it != EXACT;
     }
   }
 
@@ -372,6 +404,9 @@ public final class UnsentRequests {
     }
     synchronized (this) {
       List<StepRequest> rest = queued();
+      if (isExactMarkDue) {
+        rest.add(0, EXACT);
+      }
       riders.values().stream()
           .filter(it -> mayRunAgain || EntryKind.of(it.entry()).has(EntryKind.Trait.SHOWN))
           .forEach(rest::add);
