@@ -28,8 +28,8 @@ export class Guesses implements Plugins {
   readonly branches = new Branches();
   readonly matchParts = matchByResemblance;
 
-  createNaming(host: Host, history: History, warnings: Warnings): CallNaming {
-    return new Names(host, history, warnings, this.branches);
+  createNaming(host: Host, history: History, warnings: Warnings, kind: Kind): CallNaming {
+    return new Names(host, history, warnings, this.branches, kind.exact === true);
   }
 
   createObserver(host: Host, history: History, warnings: Warnings, kind: Kind): CallObserver {

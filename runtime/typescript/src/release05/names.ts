@@ -77,7 +77,8 @@ export class Names implements CallNaming {
   /** The name whose calls have shown a sign of a swap since the latest wait. */
   private suspect: string | undefined;
 
-  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings, private readonly branches: Branches) {}
+  /** @param mayHaveBeenLenient whether the task may have begun before its kind was strict */
+  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings, private readonly branches: Branches, private readonly mayHaveBeenLenient: boolean) {}
 
   load(): void {
     const note = this.history.text(NOTE);
@@ -106,11 +107,12 @@ export class Names implements CallNaming {
 
   /**
    * Returns the entry of a call with a name: the use that an earlier run has made with these arguments, or else the next one.
-   * Unless `isExact`, calls with a wait between them keep their order, as those of a loop must that polls one of a few hosts.
+   * Unless `isStrict`, calls with a wait between them keep their order, as those of a loop must that polls one of a few hosts.
    * Such a loop can also pass for a swap, so its run stops only if a name has a loose use, or at a repeated name that has work to do.
    */
-  named(prefix: string, name: string, args?: unknown, isExact = true): string {
+  named(prefix: string, name: string, _id?: unknown, args?: unknown, isStrict = true): string {
     const base = prefix + checkName(name);
+    const isExact = isStrict && !(prefix === "child:" && this.needsLenience(base));
     const fingerprint = args !== undefined && this.usesFingerprints(base, isExact) ? fingerprintOf(args) : "";
     const uses = this.usesOf(base);
     const previous = this.uncertain.has(base) ? undefined : this.series.get(base)?.last;
@@ -145,6 +147,11 @@ export class Names implements CallNaming {
       if (earlier.length > 0) this.loosen(base, uses.loosened, earlier);
     }
     return entry;
+  }
+
+  /** Returns whether the children of a name have a past that only a kind without `strict` can go on from. */
+  private needsLenience(base: string): boolean {
+    return this.mayHaveBeenLenient && (this.usesOf(base).displaced.size > 0 || this.noted.get(base)?.some((it) => it.startsWith(LOOSE)) === true);
   }
 
   /** Release 0.4 knew children only by their order. A name that has fingerprints from an earlier run keeps its rules. */

@@ -9,20 +9,24 @@ import { Guesses } from "../release05/index.js";
 import { type Data, dataOf, field, needsReference } from "../values/data.js";
 import { encode, soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
+import { isNewToLog } from "../values/losses.js";
 import { Cancelled, describe, PermanentFailure, withCauses } from "../workflow/errors.js";
 import type { Kind } from "../workflow/kinds.js";
 import type { ContextHandler } from "../workflow/task.js";
 import { Calls } from "./calls/calls.js";
+import { EXACT_PLUGINS } from "./flow/exact.js";
 import { Flow } from "./flow/flow.js";
 import { Door } from "./flow/pending.js";
-import type { Plugins } from "./flow/plugins.js";
 import { nextLoop, Turns } from "./flow/turns.js";
 import { PAYLOAD } from "./history/defaults.js";
-import { Host, ignore, LEFT } from "./host/host.js";
-import type { End, Execution, Report, Run } from "./host/run.js";
+import { History } from "./history/history.js";
+import { EXACT, Host, ignore, LEFT } from "./host/host.js";
+import { EXACT_RULES, RULES_OF_05, type RunRules } from "./host/rules.js";
+import type { End, Execution, Report, Run, StepRequest } from "./host/run.js";
 import { scopes, watchRejections } from "./host/scope.js";
-import { type Keepable, Keeping } from "./keeping.js";
+import { type Keepable, Keeping, readHistory } from "./keeping.js";
 import { RunReport } from "./run-report.js";
+import { resting, Stint } from "./stint.js";
 
 const MAX_ERROR = 2000;
 const warnedOfLevel1 = new WeakSet<Kind>();
@@ -30,14 +34,44 @@ const warnedOfLevel1 = new WeakSet<Kind>();
 /** Calls a handler once, or resumes its kept run. Turns what it returns or throws into the run's last report. */
 export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ContextHandler<P, R>): Execution {
   watchRejections();
-  return run.waiting?.resume(run) ?? new HandlerRun(run, kind, handler as ContextHandler, new Guesses()).keeping.stint;
+  return run.waiting?.resume(run) ?? begin(new Host(run, kind), kind, handler as ContextHandler);
+}
+
+/** Reads the history first, because the history decides by which rules the handler runs. */
+function begin(host: Host, kind: Kind, handler: ContextHandler): Execution {
+  const history = new History(host);
+  const reading = readHistory(host, history);
+  const stint = new Stint(resting(host, (reason) => host.lose(reason)));
+  reading.then(() => {
+    host.checkGoesOn();
+    host.rules = rulesOf(host.run, history, kind);
+    const plugins = host.rules.guesses ? new Guesses() : EXACT_PLUGINS;
+    host.branches = plugins.branches;
+    new HandlerRun(new Flow(host, history, kind, plugins), handler, stint);
+  }).catch((error: unknown) => stint.end(host.loss ? undefined : reportOf(host.end ?? { error: describe(error) }, [])));
+  return stint;
+}
+
+/** Lets a task end by the rules that it has begun with. */
+function rulesOf(run: Run, history: History, kind: Kind): RunRules {
+  if (!kind.exact) return RULES_OF_05;
+  if (history.has(EXACT)) return EXACT_RULES;
+  if ((run.claimed.level ?? 0) >= 4) return history.hasBegun ? RULES_OF_05 : EXACT_RULES;
+  const warning = `the exact kind '${kind.name}' needs feature level 4, so its tasks run as those of a strict kind, and ignore the ids of calls; finish the upgrade`;
+  if (isNewToLog(kind, warning)) run.warn(warning);
+  return RULES_OF_05;
+}
+
+function reportOf(end: End | undefined, steps: StepRequest[]): Report {
+  const error = end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
+  return { ...end, ...(error !== undefined && { error: error || "an error without a message" }), steps };
 }
 
 class HandlerRun implements Keepable {
   readonly keeping: Keeping;
   readonly ended: Promise<void>;
   private readonly host: Host;
-  private readonly flow: Flow;
+  private readonly kind: Kind;
   private readonly turns: Turns;
   private readonly report: RunReport;
   private readonly loss = new AbortController();
@@ -47,12 +81,12 @@ class HandlerRun implements Keepable {
   /** Whether the handler had an open wait at the end of the run. */
   private wasAwaited = false;
 
-  constructor(run: Run, private readonly kind: Kind, private readonly handler: ContextHandler, plugins: Plugins) {
-    const host = (this.host = new Host(run, plugins.branches));
-    this.flow = new Flow(host, kind, plugins);
+  constructor(private readonly flow: Flow, private readonly handler: ContextHandler, stint: Stint) {
+    const host = (this.host = flow.host);
+    this.kind = flow.kind;
     this.turns = new Turns(this.flow, (end) => this.keeping.wait(end));
     this.report = new RunReport(this.flow);
-    this.keeping = new Keeping(this.flow, this);
+    this.keeping = new Keeping(this.flow, this, stint);
     host.onLoss = (reason) => {
       scopes.run({ owner: host }, () => this.loss.abort(reason));
       this.flow.steps.tries.abort(() => reason, true);
@@ -62,7 +96,7 @@ class HandlerRun implements Keepable {
   }
 
   get thrown(): unknown {
-    return this.report.thrown;
+    return this.report.shown;
   }
 
   get failedStep(): string | undefined {
@@ -77,6 +111,10 @@ class HandlerRun implements Keepable {
     return this.host.hasRunStep && !this.host.isBegunStored;
   }
 
+  get begunRequest(): StepRequest {
+    return this.host.begunRequest;
+  }
+
   get isBegunStored(): boolean {
     return this.host.isBegunStored;
   }
@@ -89,7 +127,7 @@ class HandlerRun implements Keepable {
     return this.flow.steps.tries.isIdle && !this.flow.interception && (this.wasAwaited || !this.isInHandler);
   }
 
-  abort(reason: Error = new Cancelled("the run was cancelled, has timed out or has lost its lease")): void {
+  abort(reason?: Error): void {
     this.host.lose(reason);
   }
 
@@ -113,9 +151,8 @@ class HandlerRun implements Keepable {
     const { history, interception, steps } = this.flow;
     let own: End | undefined;
     try {
-      await this.keeping.begin();
-      this.flow.names.load();
-      this.flow.values.defaults.load();
+      this.keeping.announcePolicy();
+      this.flow.load();
       if (!host.takesNotes) this.warnOfLevel1();
       const completed = interception ? interception.run(() => this.complete(), this.loss.signal) : this.complete();
       own = await completed.catch((error: unknown) => this.report.fail(error));
@@ -131,9 +168,7 @@ class HandlerRun implements Keepable {
     if (host.end) this.report.addLastRequests(host.end, host.end === own);
     const rest = await history.requests.close(host.end);
     this.leaveHandler();
-    if (host.loss) return undefined;
-    const error = host.end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
-    return { ...host.end, ...(error !== undefined && { error: error || "an error without a message" }), steps: this.keeping.withCache(host.end, rest) };
+    return host.loss ? undefined : reportOf(host.end, this.keeping.withCache(host.end, rest));
   }
 
   /** Release 0.4 aborted the steps at once, but it had neither interceptors nor steps that start at most once. */

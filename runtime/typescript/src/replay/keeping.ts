@@ -1,8 +1,9 @@
 import { policyOf } from "../workflow/policies.js";
 import type { Flow } from "./flow/flow.js";
+import type { History } from "./history/history.js";
 import { storing } from "./history/unsent-requests.js";
 import { CACHED, deltaOf } from "./host/history-cache.js";
-import { LEFT } from "./host/host.js";
+import { type Host, LEFT } from "./host/host.js";
 import type { End, Report, Run, StepRequest } from "./host/run.js";
 import type { Parked, WaitingTasks } from "./host/waiting-tasks.js";
 import { Stint, type Working } from "./stint.js";
@@ -18,6 +19,22 @@ export interface Keepable extends Working {
   unwind(): boolean;
 }
 
+/** Returns undefined if the worker keeps nothing of this task. */
+function waitingOf({ isAtLevel3, run: { waiting } }: Host): WaitingTasks | undefined {
+  return isAtLevel3 && !waiting?.isClosed ? waiting : undefined;
+}
+
+/** Reads the history of the first claim, and lets an earlier run of the task end before this one begins. */
+export async function readHistory(host: Host, history: History): Promise<void> {
+  const { claimed, waiting } = host.run;
+  const evicted = waiting?.evict(claimed.id);
+  await history.load(waitingOf(host)?.histories);
+  const cancelled = history.text("cancel:");
+  const stopped = waiting?.evict(cancelled);
+  waiting?.histories.take(cancelled);
+  if (evicted || stopped) await Promise.all([evicted, stopped]);
+}
+
 /**
  * Takes a handler's run from one claim to the next. See "Cached histories" in docs/histories.md.
  *
@@ -25,37 +42,18 @@ export interface Keepable extends Working {
  * A claim takes that end back. An eviction lets the engine go on to the end of the run.
  */
 export class Keeping {
-  private current: Stint;
   private stopWatching: (() => void) | undefined;
 
-  constructor(private readonly flow: Flow, private readonly run: Keepable) {
+  constructor(private readonly flow: Flow, private readonly run: Keepable, private current: Stint) {
     this.stopWatching = flow.host.branches.watch();
-    this.current = new Stint(run);
+    current.begin(run);
   }
 
   get stint(): Stint {
     return this.current;
   }
 
-  /** Undefined if the worker keeps nothing of this task. */
-  private get waiting(): WaitingTasks | undefined {
-    const { isAtLevel3, run: { waiting } } = this.flow.host;
-    return isAtLevel3 && !waiting?.isClosed ? waiting : undefined;
-  }
-
-  /** Reads the history of the first claim, and lets an earlier run of the task end before this one begins. */
-  async begin(): Promise<void> {
-    const { history, host: { run: { claimed, waiting } } } = this.flow;
-    const evicted = waiting?.evict(claimed.id);
-    await history.load(this.waiting?.histories);
-    const cancelled = history.text("cancel:");
-    const stopped = waiting?.evict(cancelled);
-    waiting?.histories.take(cancelled);
-    if (evicted || stopped) await Promise.all([evicted, stopped]);
-    this.announcePolicy();
-  }
-
-  private announcePolicy(): void {
+  announcePolicy(): void {
     const { history, host, kind } = this.flow;
     const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(kind) : kind.timeout !== undefined;
     if (isNews && host.takesNotes) history.requests.addAhead(storing("note:policy", policyOf(kind)), POLICY_LINGER_MILLIS);
@@ -70,7 +68,7 @@ export class Keeping {
   /** Returns the last requests of a run, with `note:cached` if the worker keeps the history. */
   withCache(end: End | undefined, steps: StepRequest[], isKept = false): StepRequest[] {
     const { history: { raw }, host: { isEvicted, run: { claimed } } } = this.flow;
-    const isCached = end?.waitFor && !isEvicted && this.waiting?.histories.put(claimed.id, claimed.token, raw, isKept);
+    const isCached = end?.waitFor && !isEvicted && waitingOf(this.flow.host)?.histories.put(claimed.id, claimed.token, raw, isKept);
     return isCached ? [...steps, { name: CACHED, value: `${raw.length}${isKept ? " kept" : ""}` }] : steps;
   }
 
@@ -78,7 +76,7 @@ export class Keeping {
   async wait(end: End): Promise<void> {
     const { chunks, history, host, kind, observer, values } = this.flow;
     host.leave(end);
-    if (!kind.keepAlive || !this.waiting) throw LEFT;
+    if (!kind.keepAlive || !waitingOf(host)) throw LEFT;
     if (chunks.hasEmittedOutside) {
       values.warnings.add(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
     }
@@ -86,7 +84,7 @@ export class Keeping {
     history.addTags();
     history.addState();
     const rest = await history.requests.close(end);
-    const { waiting } = this;
+    const waiting = waitingOf(host);
     if (!waiting || !this.isIntact(end)) throw LEFT;
     history.requests.clear();
     observer.rest();

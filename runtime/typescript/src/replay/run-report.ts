@@ -15,9 +15,16 @@ const MAX_FAILURE_BYTES = 8 * 1024;
 export class RunReport {
   thrown: unknown;
   failedStep: string | undefined;
+  /** The error of a step, if the handler has let its copy out. */
+  private original: unknown;
   private hasUndone = false;
 
   constructor(private readonly flow: Flow) {}
+
+  /** The error for the log, and for the stack on the task. */
+  get shown(): unknown {
+    return this.original ?? this.thrown;
+  }
 
   /** Waits for the steps that work, and returns the end that an error of the handler leads to. */
   async fail(error: unknown): Promise<End> {
@@ -30,6 +37,7 @@ export class RunReport {
     const sources = chain.flatMap((it) => this.flow.failedSources.get(it) ?? []);
     const steps = sources.filter((it) => it instanceof Step);
     this.failedStep = steps[0]?.name;
+    if (host.rules.showsOriginalErrors) this.original = steps.find((it) => it.failure?.error === error)?.failure?.original;
     const end = this.endAfter(error, chain, steps);
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
@@ -88,7 +96,7 @@ export class RunReport {
     const isWithdrawn =
       isOwnEnd && !end.wrongVersion && host.takesNotes && lapsed[0] === history.lastCall && history.requests.withdraw(history.lastCall);
     if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.signalsTaken.keys());
-    if (isError) history.noteStack(isOwnEnd ? stackOf(this.thrown) : "");
+    if (isError) history.noteStack(isOwnEnd ? stackOf(this.shown) : "");
     history.addTags();
     history.addState();
     if (nextKeyState !== undefined && !isError && !end.waitFor) {
@@ -106,7 +114,7 @@ export class RunReport {
     const { id, serialKey, token } = this.flow.host.run.claimed;
     requests.add(storing("note:policy", policyOf(this.flow.kind)));
     if (!isThrown || !(id.includes(":") || serialKey)) return;
-    const note = `${token} ${freeze(this.thrown, this.flow.kind, this.flow.host.isAtLevel3).entry}`;
+    const note = `${token} ${freeze(this.thrown, this.flow.kind, this.flow.host.isAtLevel3, this.flow.host.rules.keepsResponses).entry}`;
     if (sizeOf(note) <= MAX_FAILURE_BYTES) requests.add(storing("note:failure", note));
   }
 }

@@ -1,8 +1,25 @@
 import type { Data } from "../values/data.js";
-import type { Execution, Report } from "./host/run.js";
+import type { Execution, Report, StepRequest } from "./host/run.js";
 
 /** The handler's run behind a stint. */
 export type Working = Omit<Execution, "report">;
+
+/** Stands for a handler that does not work: before its history is read, or while it is parked. */
+export function resting(mesh: Pick<Working, "begunRequest" | "isBegunStored">, abort: Working["abort"]): Working {
+  return {
+    thrown: undefined,
+    failedStep: undefined,
+    keyState: undefined,
+    hasUnknownStep: false,
+    begunRequest: mesh.begunRequest,
+    isBegunStored: mesh.isBegunStored,
+    hasSparedWork: false,
+    isIdle: true,
+    abort,
+    abortAll: abort,
+    idle: () => Promise.resolve(),
+  };
+}
 
 /** A handler's run under one claim. A kept run has a stint for each claim, and an earlier stint cannot disturb a later one. */
 export class Stint implements Execution {
@@ -11,6 +28,11 @@ export class Stint implements Execution {
 
   constructor(private working: Working) {
     this.report = new Promise((resolve) => (this.resolve = resolve));
+  }
+
+  /** Takes the run, once its history is read. */
+  begin(working: Working): void {
+    this.working = working;
   }
 
   /** Gives the last report. A later one is dropped. */
@@ -24,21 +46,8 @@ export class Stint implements Execution {
    * @param idle resolves when the work of timed-out steps has returned; undefined if there is none
    */
   endParked(report: Report, idle: Promise<void> | undefined, evict: () => void): void {
-    const { hasUnknownStep, isBegunStored } = this.working;
-    const ignore = (): void => undefined;
-    this.working = {
-      thrown: undefined,
-      failedStep: undefined,
-      keyState: undefined,
-      hasUnknownStep,
-      isBegunStored,
-      hasSparedWork: false,
-      isIdle: !idle,
-      abort: ignore,
-      abortAll: ignore,
-      evict,
-      idle: async () => idle,
-    };
+    const { hasUnknownStep } = this.working;
+    this.working = { ...resting(this.working, () => undefined), hasUnknownStep, isIdle: !idle, evict, idle: async () => idle };
     this.resolve(report);
   }
 
@@ -56,6 +65,10 @@ export class Stint implements Execution {
 
   get hasUnknownStep(): boolean {
     return this.working.hasUnknownStep;
+  }
+
+  get begunRequest(): StepRequest {
+    return this.working.begunRequest;
   }
 
   get isBegunStored(): boolean {

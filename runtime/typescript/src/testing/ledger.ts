@@ -346,6 +346,7 @@ export class Ledger {
     [cleanup.payload, cleanup.timers, cleanup.signals] = [task.payload, task.timers, new Map(task.signals)];
     [cleanup.stopped, cleanup.keyedResults, cleanup.senders] = [task, new Set(task.keyedResults), new Map(task.senders)];
     for (const sender of task.firstSignals) cleanup.firstSignals.add(sender);
+    cleanup.seed = task.seed;
     cleanup.hasInheritedKey = !this.isAs04 && !!task.key && this.queueOf(task.key)[0] === task;
     cleanup.putResultsBeforeCancel();
     for (const child of task.children) child.parent = cleanup;

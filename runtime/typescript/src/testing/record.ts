@@ -1,5 +1,6 @@
 /** A task of the kit: its fields, its history and its stream. */
 
+import { randomUUID } from "node:crypto";
 import type { Claimed, WireEntry } from "../replay/host/run.js";
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import { type Duration, millis } from "../values/durations.js";
@@ -127,7 +128,9 @@ export class TaskRecord {
   /** Whether the run has asked that its failure ends the task. */
   isLastAttempt = false;
   /** Never empty, so that a run announces its very first steps, too. */
-  history = new Map<string, Data>([["note:", ""]]);
+  history = new Map<string, Data>([["note:kit", ""]]);
+  /** The base of the steps' idempotency keys. */
+  seed = randomUUID();
   timers = new Map<string, number>();
   awaited: readonly string[] = [];
   /** Whether a cancel leads to a clean-up. */
@@ -302,7 +305,8 @@ export class TaskRecord {
   startAfresh(payload: Data, lastTaken: readonly string[]): void {
     const { history, senders } = this;
     const taking = new Set(lastTaken.map((it) => partOf(it)));
-    this.history = new Map([["note:", ""]]);
+    this.history = new Map([["note:kit", ""]]);
+    this.seed = randomUUID();
     this.senders = new Map();
     this.timers.clear();
     this.keyedResults.clear();

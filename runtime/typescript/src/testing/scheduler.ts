@@ -128,7 +128,7 @@ export class Scheduler {
   #routesOf(running: Running): Run {
     const { task } = running;
     return {
-      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, steps: task.page() },
+      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, seed: task.seed, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");
       },

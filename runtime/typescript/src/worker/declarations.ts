@@ -29,14 +29,14 @@ export class Declarations {
 
   /** Sends the declarations that are due. Rejects if no peer answers. */
   async send(signal: AbortSignal): Promise<void> {
-    for (const [kind, { kind: { retention } }] of this.handlers) {
+    for (const [kind, { kind: { retention, exact } }] of this.handlers) {
       const path = route`/v1/work/kinds/${kind}`;
       if (this.#isDue(path)) {
         const refusal = await this.#declare({ method: "POST", path, signal }, { retention: retention && durationText(retention) });
         if (refusal && retention) this.api.warn(`the mesh has refused the retention of '${kind}' with the status ${refusal}; set it with 'mesh retention'`);
       }
       if (this.#sendsCompat && this.#isDue(`${path}/compat`)) {
-        const refusal = await this.#declare({ method: "PUT", path: `${path}/compat`, signal }, { release: this.compat });
+        const refusal = await this.#declare({ method: "PUT", path: `${path}/compat`, signal }, { release: exact ? "0.5" : this.compat });
         if (refusal) this.api.warn(`the mesh has refused MESH_COMPAT=${this.compat} for '${kind}' with the status ${refusal}; check the token and any proxy`);
       }
     }

@@ -200,9 +200,9 @@ export class RemoteRun implements Run, Head {
   }
 
   async #return(): Promise<void> {
-    const { hasUnknownStep, isBegunStored } = this.execution;
+    const { hasUnknownStep, begunRequest, isBegunStored } = this.execution;
     // Even a refused report tells a cancelled task to clean up, and a peer of 0.3 that the run is over.
-    if (hasUnknownStep || (isBegunStored && !this.claimed.notes)) await this.#tell("steps", { steps: [{ name: "begun:" }] });
+    if (hasUnknownStep || (isBegunStored && !this.claimed.notes)) await this.#tell("steps", { steps: [begunRequest] });
     this.isDropped = !(this.claimed.notes && (await this.#tell("return", {})));
   }
 

@@ -5,7 +5,7 @@ import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Schema } from "../values/schema.js";
 
-const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict"];
+const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict", "exact"];
 
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
@@ -36,6 +36,8 @@ export interface KindOptions<P, R> {
   readonly errors?: readonly ErrorClass[];
   /** Refuses a value that would not arrive as it was. By default, such a value travels with a warning. */
   readonly strict?: boolean;
+  /** Knows each call by its name and its `id`, and guesses nothing. Implies `strict`. Choose this for each new kind. */
+  readonly exact?: boolean;
 }
 
 /** A kind of task, with the payload P and the result R. */
@@ -69,7 +71,9 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   if (new Set(errors.map((it) => it.name)).size < new Set(errors).size) {
     throw new InvalidValue(`${what} has two classes of errors with one name; rename one`);
   }
-  return { ...options, name, retries, backoff };
+  if (options.exact !== undefined && typeof options.exact !== "boolean") throw new InvalidValue(`'exact' of ${what} is ${inspect(options.exact)}; give true or false`);
+  if (options.exact && options.strict === false) throw new InvalidValue(`${what} is exact, which implies 'strict'; remove { strict: false }`);
+  return { ...options, ...(options.exact && { strict: true }), name, retries, backoff };
 }
 
 /** Declares a signal or a request: `signal<string>("approved")`, or `signal("add", { value: Item, reply: Total })`. */

@@ -25,7 +25,7 @@ export interface Child<R> extends Pending<R> {
 export interface StepContext {
   /** Aborts after a cancel, a time-out or a lost lease, and when the run ends without this step. */
   readonly signal: AbortSignal;
-  /** The step's name in the history. For an idempotency key, add `task.uuid()`, because later runs and tasks can have the same id. */
+  /** The step's name in the history. Give other systems the `idempotencyKey` instead. */
   readonly name: string;
   /** Like `Task.emit`, but also for callbacks that have lost the step's async context. */
   readonly emit: (chunk: string | Uint8Array) => Promise<void>;
@@ -44,14 +44,37 @@ export interface ResumableStep extends StepContext {
   readonly checkpoint: Checkpoint;
 }
 
-export interface StepOptions<T> {
+/** One try of a step, with all that the library tells its work. */
+export interface RunningStep extends ResumableStep {
+  /** A UUID that is the same in each try of this step, and belongs to no other step. Below feature level 4, reading it fails the task. */
+  readonly idempotencyKey: string;
+  /** The number of this try, from 1. A try that a crash has cut off repeats its number. */
+  readonly tryNumber: number;
+}
+
+/** The work of a step: any function that takes a `RunningStep`. */
+export interface StepWork<T> {
+  (step: RunningStep): T | PromiseLike<T>;
+  /** Every function has this. It lets TypeScript accept a test's own `TaskContext` that passes only a `ResumableStep`. */
+  readonly name: string;
+}
+
+/** Any text, or an integer, which counts as its decimal text. */
+export type CallId = string | number | bigint;
+
+export interface CallOptions {
+  /** Tells this call from the others of its name, as the id of an item in a loop does. Only exact kinds use it. */
+  readonly id?: CallId;
+}
+
+export interface StepOptions<T> extends CallOptions {
   /** Those of the kind by default. */
   readonly retries?: number;
   readonly backoff?: Backoff;
   /** Of each try, which then fails with TimedOut, or with OutcomeUnknown if the step has `atMostOnce`. */
   readonly timeout?: Duration;
   readonly result?: Schema<T>;
-  /** Plain data that tells this call from others of its name, such as a user's id. A replay matches the calls by it. */
+  /** The inputs of the work, as plain data. In an exact kind, the test kit compares them. Other kinds match the calls of one name by them. */
   readonly args?: unknown;
   /** Keeps the task's retries from running the step again. The step's own retries are then 0 by default. */
   readonly finalFailure?: boolean;
@@ -98,7 +121,8 @@ export interface Verdict {
  * ```
  *
  * After a failure or a wait, the handler runs again from its top, and its calls return what they have returned
- * before, in the same order. So I/O, clocks and chance belong in steps. A name that is used again becomes NAME.2.
+ * before, in the same order. So I/O, clocks and chance belong in steps.
+ * In an exact kind, a name that is used again needs an `id`. In other kinds, it becomes NAME.2.
  */
 export interface Task {
   readonly id: string;
@@ -118,13 +142,13 @@ export interface Task {
   /** Starts a step, whose work begins at the handler's next wait. A step that has finished does not run again. */
   step<T>(name: string, work: (step: StepContext) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
   /** Starts the task ID:name. Without a result, it rejects with its own error or with NotCompleted. */
-  child<P, R>(name: string, kind: Kind<P, R> | string, payload: NoInfer<P>, options?: ChildOptions): Child<R>;
+  child<P, R>(name: string, kind: Kind<P, R> | string, payload: NoInfer<P>, options?: ChildOptions & CallOptions): Child<R>;
   /** Starts a vote as the child ID:name. */
-  vote(name: string, vote: Vote): Child<Verdict>;
+  vote(name: string, vote: Vote, options?: CallOptions): Child<Verdict>;
   /** Starts a timer that is known by its order. */
   sleep(span: Duration): Pending<void>;
   /** Starts a timer that is known by its name. */
-  timer(name: string, span: Duration): Pending<void>;
+  timer(name: string, span: Duration, options?: CallOptions): Pending<void>;
   /** Returns the next signal of a name, which is taken when it is awaited or comes first. */
   signal<T>(signal: Signal<T> | string): Pending<T>;
   /** Takes the next signal, or rejects with TimedOut and leaves a late signal for the next call. */
@@ -163,8 +187,10 @@ export interface Task {
 export interface TaskContext extends Task {
   /** The headers from the start of the task, and for a child also those of its parent. */
   readonly headers: TaskHeaders;
-  /** Starts a step as `Task.step` does. Its work also gets a `checkpoint`. */
-  step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
+  /** Whether this run follows the rules of exact kinds. A task that has begun before its kind was exact does not. */
+  readonly isExact?: boolean;
+  /** Starts a step as `Task.step` does. Its work also gets a `checkpoint`, its `idempotencyKey` and its `tryNumber`. */
+  step<T>(name: string, work: StepWork<T>, options?: StepOptions<T>): Pending<T>;
   step<T>(name: string, work: (step: StepContext) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
   /** Returns the time of the first run that has come here, as the step `mesh.now.N`. */
   now(): Pending<Date>;

@@ -3,7 +3,7 @@ import type { Duration } from "../../values/durations.js";
 import type { Schema } from "../../values/schema.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import { checkSchemas, type Kind, type Signal } from "../../workflow/kinds.js";
-import type { Child, ChildOptions, Pending, Request, ResumableStep, StepOptions, TaskContext, Verdict, Vote } from "../../workflow/task.js";
+import type { CallOptions, Child, ChildOptions, Pending, Request, RunningStep, StepOptions, TaskContext, Verdict, Vote } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { scopes } from "../host/scope.js";
@@ -28,6 +28,7 @@ export class Calls implements TaskContext {
   readonly #door: Door;
   readonly #flow: Flow;
   readonly #loss: AbortController;
+  #winners = 0;
 
   constructor(door: Door, loss: AbortController) {
     const { claimed } = door.flow.host.run;
@@ -54,11 +55,15 @@ export class Calls implements TaskContext {
     return this.#flow.host.run.claimed.attempt;
   }
 
+  get isExact(): boolean {
+    return !this.#flow.host.rules.guesses;
+  }
+
   get abortSignal(): AbortSignal {
     return this.#loss.signal;
   }
 
-  step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options: StepOptions<T> = {}): Pending<T> {
+  step<T>(name: string, work: (step: RunningStep) => T | PromiseLike<T>, options: StepOptions<T> = {}): Pending<T> {
     const { interception } = this.#flow;
     return startStep(this.#door, name, interception && typeof work === "function" ? interception.step(work) : work, options);
   }
@@ -75,24 +80,25 @@ export class Calls implements TaskContext {
     return startUnnamedStep(this.#door, "mesh.random.", () => Math.random());
   }
 
-  child<P, R>(name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions = {}): Child<R> {
+  child<P, R>(name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions & CallOptions = {}): Child<R> {
     return startChild(this.#door, name, kind, payload, options);
   }
 
-  vote(name: string, vote: Vote): Child<Verdict> {
-    return this.child<unknown, Verdict>(name, VOTE, votePayload(this.#door, name, vote));
+  vote(name: string, vote: Vote, options?: CallOptions): Child<Verdict> {
+    return this.child<unknown, Verdict>(name, VOTE, votePayload(this.#door, name, vote, options), { id: options?.id });
   }
 
   winner<P, R>(kind: Kind<P, R> | string, id: string): Child<R> {
-    return this.child(WINNER, followerKind(this.#door, kind, id) ?? WINNER, id);
+    const use = this.#door.call(() => ++this.#winners);
+    return this.child(WINNER, followerKind(this.#door, kind, id) ?? WINNER, id, { id: use === 1 ? undefined : use });
   }
 
   sleep(span: Duration): Pending<void> {
     return sleep(this.#door, span);
   }
 
-  timer(name: string, span: Duration): Pending<void> {
-    return timer(this.#door, name, span);
+  timer(name: string, span: Duration, options?: CallOptions): Pending<void> {
+    return timer(this.#door, name, span, options);
   }
 
   signal<T>(signal: Signal<T> | string): Pending<T>;

@@ -9,7 +9,7 @@ import { PermanentFailure } from "../../workflow/errors.js";
 import { checkOptions, checkRange, type Kind, kindOf } from "../../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../../workflow/options.js";
 import { checkPolicy } from "../../workflow/policies.js";
-import type { Child, ChildOptions, Pending, Vote } from "../../workflow/task.js";
+import type { CallOptions, Child, ChildOptions, Pending, Vote } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
@@ -22,12 +22,12 @@ export const VOTE = "mesh.vote";
 /** The built-in kind that waits for another task, and ends as that task does. */
 export const WINNER = "mesh.winner";
 
-export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions): Child<R> {
+export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions & CallOptions): Child<R> {
   const child = door.start<R>(() => {
     const its = kindOf(kind);
-    const { detached = false, ...fields } = options;
+    const { detached = false, id, ...fields } = options;
     const { host, names, values } = door.flow;
-    const entry = names.named("child:", name, [its.name, payload], values.rules.isStrict);
+    const entry = names.named("child:", name, id, [its.name, payload], values.rules.isStrict);
     checkPolicy(kind, (it) => host.run.warn(it));
     const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true };
     const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
@@ -77,11 +77,12 @@ async function childId(flow: Flow, name: string): Promise<string> {
 }
 
 /** Checks a vote, and returns the payload of its child. */
-export function votePayload(door: Door, name: string, vote: Vote): object | undefined {
+export function votePayload(door: Door, name: string, vote: Vote, options?: CallOptions): object | undefined {
   return door.call(() => {
     const what = `vote '${name}'`;
     door.flow.host.requireNotes(`the handler asks for the ${what}`);
     checkOptions(what, vote, ["question", "voters", "needed", "within"]);
+    if (door.flow.kind.exact && options !== undefined) checkOptions(what, options, ["id"]);
     const { question, voters, needed, within } = vote;
     if (typeof voters !== "object" || new Set(voters).size !== voters.length) {
       throw new InvalidValue(`${what} has the voters '${String(voters)}'; give an array that names each voter once`);

@@ -5,7 +5,7 @@ import { millis } from "../../values/durations.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
 import { checkBackoff, checkName, checkOptions, checkRange, checkSchemas } from "../../workflow/kinds.js";
-import type { Pending, ResumableStep, StepOptions } from "../../workflow/task.js";
+import type { Pending, RunningStep, StepOptions } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
 import { Step, type StepPlan } from "../history/sources.js";
@@ -18,12 +18,12 @@ const INSTANT: Schema<Date> = {
 };
 
 /** Starts a step that no interceptor sees. */
-export function startStep<T>(door: Door, name: string, work: (step: ResumableStep) => unknown, options: StepOptions<T> = {}): Pending<T> {
+export function startStep<T>(door: Door, name: string, work: (step: RunningStep) => unknown, options: StepOptions<T> = {}): Pending<T> {
   return door.start(() => {
     const { cancels, names, steps } = door.flow;
     const plan = planOf(door.flow, `step '${checkName(name)}'`, work, options);
     cancels.checkMayStart();
-    const step = new Step(names.named("", name, options.args), options.result, plan);
+    const step = new Step(names.named("", name, options.id, options.args), options.result, plan);
     steps.add(step);
     return step;
   });
@@ -49,7 +49,7 @@ export function giveUp(door: Door, step: Pending<unknown>): void {
 /** Checks the options of a step, and fills in those of its kind. Throws InvalidValue. */
 function planOf({ cancels, host, kind }: Flow, what: string, work: StepPlan["work"], options: StepOptions<unknown>): StepPlan {
   if (typeof work !== "function") throw new InvalidValue(`${what} has no function; pass () => work(), not its promise`);
-  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall"]);
+  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall", "id"]);
   checkSchemas(what, options.result);
   const isAtMostOnce = Boolean(options.atMostOnce);
   const isFinal = isAtMostOnce || Boolean(options.finalFailure);

@@ -1,7 +1,8 @@
 /** The calls that start a timer. */
 
 import { type Duration, millis } from "../../values/durations.js";
-import type { Pending } from "../../workflow/task.js";
+import { checkOptions } from "../../workflow/kinds.js";
+import type { CallOptions, Pending } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { Source } from "../history/sources.js";
@@ -11,11 +12,12 @@ export function sleep(door: Door, span: Duration): Pending<void> {
   return door.start(() => startUnnamedTimer(door.flow, "sleep:", millis(span)));
 }
 
-export function timer(door: Door, name: string, span: Duration): Pending<void> {
+export function timer(door: Door, name: string, span: Duration, options?: CallOptions): Pending<void> {
   return door.start(() => {
-    const { names } = door.flow;
+    const { kind, names } = door.flow;
+    if (kind.exact && options !== undefined) checkOptions(`timer '${name}'`, options, ["id"]);
     names.countWait();
-    return startTimer(door.flow, names.named("timer:", name), millis(span));
+    return startTimer(door.flow, names.named("timer:", name, options?.id), millis(span));
   });
 }
 

@@ -3,10 +3,10 @@ import { NotCompleted, type WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
 import { thaw } from "../history/failures.js";
 import { HandlerValues } from "../history/handler-values.js";
-import { History } from "../history/history.js";
+import type { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
 import { type Failure, NextSignal, type Source, Step } from "../history/sources.js";
-import type { Host } from "../host/host.js";
+import { EXACT, type Host } from "../host/host.js";
 import { Cancellation } from "./cancellation.js";
 import { Chunks } from "./chunks.js";
 import { Interception } from "./interception.js";
@@ -23,7 +23,6 @@ function clear(collection: Map<string, unknown> | Set<string>): void {
  * everything that it has done before. `beginNew` is that border. A `call` names a call in the same way in every run.
  */
 export class Flow {
-  readonly history: History;
   readonly values: HandlerValues;
   readonly keyState: KeyState;
   readonly names: CallNaming;
@@ -50,16 +49,22 @@ export class Flow {
   private readonly caught = new Map<string, Failure>();
   private readonly counts = new Map<string, number>();
 
-  constructor(readonly host: Host, readonly kind: Kind, plugins: Plugins) {
-    this.history = new History(host);
+  constructor(readonly host: Host, readonly history: History, readonly kind: Kind, plugins: Plugins) {
     this.values = new HandlerValues(host, this.history, kind);
     this.keyState = new KeyState(host, this.history, this.values, plugins.matchParts);
-    this.names = plugins.createNaming(host, this.history, this.values.warnings);
+    this.names = plugins.createNaming(host, this.history, this.values.warnings, kind);
     this.observer = plugins.createObserver(host, this.history, this.values.warnings, kind);
     this.chunks = new Chunks(host, this.history);
     this.steps = new Steps(host, this.history, kind, this.values, this.chunks, this.observer);
     this.cancels = new Cancellation(host, this.history, this.steps);
     this.interception = host.run.interceptors && new Interception(host.run.interceptors, host, this.history);
+  }
+
+  /** Meets the entries that belong to no call, and reads the notes of earlier runs. */
+  load(): void {
+    if (this.host.rules.marksHistory) this.history.meet(EXACT);
+    this.names.load();
+    this.values.defaults.load();
   }
 
   /** Returns the next of the names PREFIX1, PREFIX2 and so on. */
@@ -99,6 +104,7 @@ export class Flow {
 
   beginNew(call: string): void {
     this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`);
+    this.history.markExact();
     this.values.defaults.markNote();
     clear(this.history.waitAhead);
     this.cancels.deliver(call);
@@ -112,7 +118,7 @@ export class Flow {
     this.names.store();
     this.values.defaults.store();
     for (const [name, failure] of this.caught) {
-      history.store(`failed:${name}`, failure.frozen);
+      history.store(`failed:${name}`, failure.frozen, failure.tookMillis);
       this.stored.set(name, failure.error);
     }
     clear(this.caught);

@@ -1,12 +1,16 @@
-/** The parts of a run that the engine does not implement itself. ../execution.ts chooses them. */
+/** The parts of a run that the engine does not implement itself. ../execution.ts chooses them, once the history is read. */
 
 import type { PartMatcher } from "../../values/part-matcher.js";
 import type { Kind } from "../../workflow/kinds.js";
+import type { CallId } from "../../workflow/task.js";
 import type { History } from "../history/history.js";
 import type { Source } from "../history/sources.js";
 import type { Warnings } from "../history/warnings.js";
 import type { BranchObserver } from "../host/branch-observer.js";
 import type { Host } from "../host/host.js";
+
+/** Begins the entry of a call with a name. A step has no prefix. */
+export type CallPrefix = "" | "child:" | "timer:" | "first:";
 
 /** Decides which entry of the history belongs to a call. A method may end the run, and then throws LEFT. */
 export interface CallNaming {
@@ -17,9 +21,9 @@ export interface CallNaming {
   /**
    * Returns the entry of a call with a name.
    *
-   * @param isExact whether `args` must be the same in every run
+   * @param isStrict whether `args` must be the same in every run
    */
-  named(prefix: string, name: string, args?: unknown, isExact?: boolean): string;
+  named(prefix: CallPrefix, name: string, id?: CallId, args?: unknown, isStrict?: boolean): string;
   /** Notes that a call without a name has got the next entry of its prefix. */
   noteUnnamed(prefix: string, entry: string): void;
   /** Notes that the handler takes the next signal of a name. */
@@ -53,6 +57,6 @@ export interface CallObserver {
 export interface Plugins {
   readonly branches: BranchObserver;
   readonly matchParts: PartMatcher;
-  createNaming(host: Host, history: History, warnings: Warnings): CallNaming;
+  createNaming(host: Host, history: History, warnings: Warnings, kind: Kind): CallNaming;
   createObserver(host: Host, history: History, warnings: Warnings, kind: Kind): CallObserver;
 }

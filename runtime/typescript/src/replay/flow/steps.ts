@@ -50,7 +50,10 @@ export class Steps implements TryListener {
       if (history.position(`start:${step.retryTimer()}`) < history.position("retried:")) step.forgiven++;
       history.meet(step.retryTimer());
     }
-    for (; history.has(step.unseenEntry(1)); step.unseen++) history.meet(step.unseenEntry(1));
+    for (; history.has(step.unseenEntry(1)); step.unseen++) {
+      history.meet(step.unseenEntry(1));
+      if (history.value(step.unseenEntry(1)).length === 0) step.dropped++;
+    }
     const unseen = this.unseenFailure(step);
     if (unseen) {
       const frozen = textOf(unseen.value);
@@ -71,9 +74,9 @@ export class Steps implements TryListener {
 
   /** Copies an error, and warns if the copy lacks something. */
   failure(name: string, position: number, thrown: unknown): Failure {
-    const { entry, losses, hasNamelessClass } = freeze(thrown, this.kind, this.host.isAtLevel3);
+    const { entry, losses, hasNamelessClass } = freeze(thrown, this.kind, this.host.isAtLevel3, this.host.rules.keepsResponses);
     const { add: warn } = this.values.warnings;
-    if (losses.length > 0) {
+    if (losses.length > 0 && this.host.rules.warnsOfCopies) {
       warn(
         `the handler of '${this.kind.name}' gets a copy of the error of '${name}' that lacks ${losses.slice(0, 5).join(", ")};` +
           " list your classes in the 'errors' of the kind, and decide by fields that are plain data",
@@ -95,7 +98,7 @@ export class Steps implements TryListener {
 
   private storeUnseen(step: Step, frozen: string): void {
     step.unseen++;
-    this.history.store(step.unseenEntry(), frozen);
+    this.history.store(step.unseenEntry(), frozen, frozen ? step.tookMillis : 0);
   }
 
   /** Stores the failures that the handler has not got, so that no wait lets their steps run again. */
@@ -112,7 +115,8 @@ export class Steps implements TryListener {
       const { failure } = step;
       if (step.plan.isAtMostOnce) continue;
       const kept = failure && this.hasFinalFailure(step) && stays(failure.error) ? failure.frozen : "";
-      if ((kept !== "") !== (this.unseenFailure(step) !== undefined)) this.storeUnseen(step, kept);
+      const countsTry = step.hasAskedForTry && Boolean(failure?.frozen) && kept === "" && !this.isSettled(step);
+      if (countsTry || (kept !== "") !== (this.unseenFailure(step) !== undefined)) this.storeUnseen(step, kept);
     }
   }
 
@@ -233,7 +237,7 @@ export class Steps implements TryListener {
       step.failure = { position: history.nextPosition(), error: this.thaw(step.name, frozen), frozen };
       this.storeUnseen(step, frozen);
     } else {
-      step.failure = this.failure(step.name, history.nextPosition(), outcome.error);
+      step.failure = { ...this.failure(step.name, history.nextPosition(), outcome.error), original: outcome.error, tookMillis: step.tookMillis };
       if (step.plan.isAtMostOnce) this.storeUnseen(step, step.failure.frozen);
       else this.failed.push(step);
     }

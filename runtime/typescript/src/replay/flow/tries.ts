@@ -2,11 +2,12 @@ import type { Data } from "../../values/data.js";
 import { soon, type Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { hasTags } from "../../values/tags.js";
-import { TimedOut } from "../../workflow/errors.js";
-import type { Checkpoint, ResumableStep, StepContext } from "../../workflow/task.js";
+import { PermanentFailure, TimedOut } from "../../workflow/errors.js";
+import type { Checkpoint, RunningStep, StepContext } from "../../workflow/task.js";
 import { Checkpoints } from "../history/checkpoints.js";
 import type { HandlerValues } from "../history/handler-values.js";
 import type { History } from "../history/history.js";
+import { idempotencyKeyOf } from "../history/identities.js";
 import type { Step } from "../history/sources.js";
 import { ADDITIONS, storing } from "../history/unsent-requests.js";
 import { type Host, LEFT } from "../host/host.js";
@@ -24,13 +25,29 @@ export interface TryListener {
 }
 
 /** One call of a step's work. */
-class Try implements ResumableStep {
+class Try implements RunningStep {
+  readonly name: string;
   private readonly controller = new AbortController();
   isOver = false;
   private readonly halves = new Halves();
+  readonly #step: Step;
+  readonly #number: number;
 
   /** @param isSpared whether the work goes on when the mesh stops the run */
-  constructor(readonly name: string, readonly isSpared: boolean, private readonly tries: Tries) {}
+  constructor(step: Step, readonly isSpared: boolean, private readonly tries: Tries) {
+    this.name = step.name;
+    this.#step = step;
+    this.#number = 1 + step.retried + step.dropped;
+  }
+
+  get idempotencyKey(): string {
+    return this.tries.keyOf(this.name);
+  }
+
+  get tryNumber(): number {
+    this.#step.hasAskedForTry = true;
+    return this.#number;
+  }
 
   get signal(): AbortSignal {
     return this.controller.signal;
@@ -92,12 +109,17 @@ export class Tries {
 
   private work(source: Step): Promise<void> {
     const { name, plan: { work, timeoutMillis, context, isAtMostOnce, onTaskCall } } = source;
-    const { run } = this.host;
-    const step = new Try(name, isAtMostOnce && this.mayEndLate(source), this);
+    const { rules, run } = this.host;
+    const step = new Try(source, isAtMostOnce && this.mayEndLate(source), this);
+    const beganAt = rules.timesSteps ? performance.now() : 0;
+    const noteLength = (): void => {
+      if (rules.timesSteps) source.tookMillis = Math.floor(performance.now() - beganAt);
+    };
     let hasExpired = false;
     const expire = (): void => {
       const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
       hasExpired = true;
+      noteLength();
       this.listener.finish(source, { error });
       step.abort(error);
     };
@@ -107,6 +129,7 @@ export class Tries {
       step.isOver = true;
       this.working.delete(step);
       this.observer.endTry(name);
+      if (!hasExpired) noteLength();
       return !hasExpired;
     };
     const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
@@ -139,11 +162,20 @@ export class Tries {
 
   private addResult(step: Step, result: Data): void {
     const { requests } = this.history;
-    const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
+    const isTagged = !this.host.rules.marksHistory && typeof step.fresh === "string" && hasTags(step.fresh);
     if (isTagged) this.history.markAdditions();
     if (this.mayEndLate(step)) requests.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
-    requests.addAhead(storing(step.name, result));
+    requests.addAhead(storing(step.name, result, step.tookMillis));
     this.listener.finish(step, { result });
+  }
+
+  /** Returns the idempotency key of a step. Fails the task for good if the mesh has sent no seed. */
+  keyOf(step: string): string {
+    const { seed } = this.host.run.claimed;
+    if (seed) return idempotencyKeyOf(seed, step);
+    const why = `step '${step}' asks for its idempotency key, for which all peers need release 0.6; finish the upgrade, and retry this task`;
+    if (!this.host.isOver) this.host.refuse(why);
+    throw new PermanentFailure(why);
   }
 
   /** Returns a rejection that belongs to a step, whichever callback drops it. */

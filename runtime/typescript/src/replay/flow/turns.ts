@@ -300,8 +300,10 @@ export class Turns {
     const { history, host, steps } = this.flow;
     const payload = host.hasRunStep ? "" : dataOf(host.run.claimed, "payload");
     if (host.hasRunStep || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
-      if (!host.hasRunStep && !host.isBegunStored) history.store("begun:");
+      if (!host.hasRunStep && !host.isBegunStored && !host.rules.marksHistory) history.store("begun:");
       history.note(steps.running);
+    } else if (host.rules.marksHistory) {
+      history.requests.addStart([history.noteOf(steps.running)]);
     } else {
       history.requests.addStart([storing("begun:"), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);
     }

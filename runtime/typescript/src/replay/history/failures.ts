@@ -10,6 +10,7 @@ import { write } from "../../values/writer.js";
 import { NotCompleted, OutcomeUnknown, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
 import { ErrorClasses } from "./error-classes.js";
+import { freezeHeaders, type StoredHeaders, thawHeaders } from "./http-headers.js";
 
 const LANGUAGE = "typescript:";
 const MAX_ERRORS = 20;
@@ -20,6 +21,7 @@ const MAX_BYTES = 64 * 1024;
 const HIDDEN_FIELDS = ["code", "cause", "errors", "issues", "response"];
 /** The kept fields of the response in an HTTP client's error. The rest has sockets, and the request's credentials. */
 const OF_A_RESPONSE = ["status", "statusCode", "statusText", "data"];
+const OF_A_WHOLE_RESPONSE = [...OF_A_RESPONSE, "statusMessage", "ok", "body", "text"];
 
 type Listing = Pick<Kind, "name" | "errors">;
 
@@ -31,6 +33,9 @@ interface Stored {
   listed?: string;
   stack?: string;
   fields?: Record<string, unknown>;
+  /** The fields `headers` and `response.headers`, where `fields` cannot hold them. */
+  headers?: StoredHeaders;
+  responseHeaders?: StoredHeaders;
   cause?: Stored;
   errors?: Stored[];
 }
@@ -57,7 +62,7 @@ class Writer {
   private errors = 0;
   private room = MAX_BYTES;
 
-  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean) {}
+  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean, private readonly keepsResponses: boolean) {}
 
   write(thrown: unknown): Stored {
     const whole = messageOf(thrown);
@@ -75,8 +80,10 @@ class Writer {
     }
     const keys = [...new Set([...Object.keys(source), ...HIDDEN_FIELDS])].filter((it) => it === "type" || !Object.hasOwn(stored, it));
     stored.fields = this.fields(source, keys, "");
+    if (!("headers" in stored.fields)) Object.assign(stored, this.headers("headers", source));
     if (!("response" in stored.fields) && isObject(source["response"])) {
-      stored.fields["response"] = this.fields(source["response"], OF_A_RESPONSE, "response.");
+      Object.assign(stored, this.headers("responseHeaders", source["response"]));
+      stored.fields["response"] = this.fields(source["response"], this.keepsResponses ? OF_A_WHOLE_RESPONSE : OF_A_RESPONSE, "response.");
       this.losses.delete("the field 'response'");
       this.losses.add("the rest of the field 'response' besides its status and data");
     }
@@ -88,6 +95,11 @@ class Writer {
   private fields(source: Record<string, unknown>, keys: string[], prefix: string): Record<string, unknown> {
     const kept = keys.filter((it) => this.fits(`the field '${prefix}${it}'`, () => ({ [it]: source[it] })));
     return Object.fromEntries(kept.map((it) => [it, source[it]]));
+  }
+
+  private headers(key: "headers" | "responseHeaders", source: Record<string, unknown>): Partial<Stored> {
+    const headers = this.keepsResponses && freezeHeaders(source["headers"]);
+    return headers && this.fits("its headers", () => headers) ? { [key]: headers } : {};
   }
 
   private admits(count: number): boolean {
@@ -106,9 +118,9 @@ class Writer {
   }
 }
 
-export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false): Frozen {
+export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, keepsResponses = false): Frozen {
   try {
-    const writer = new Writer(new ErrorClasses(kind), isAtLevel3);
+    const writer = new Writer(new ErrorClasses(kind), isAtLevel3, keepsResponses);
     const entry = write("the error", writer.write(thrown), isAtLevel3).text;
     return { entry, losses: [...writer.losses], hasNamelessClass: writer.hasNamelessClass };
   } catch {
@@ -144,6 +156,8 @@ function build(stored: Stored, classes: ErrorClasses): Error {
   define("cause", stored.cause && build(stored.cause, classes));
   define("errors", stored.errors?.map((it) => build(it, classes)));
   for (const [key, value] of Object.entries(stored.fields ?? {})) define(key, value, true);
+  define("headers", stored.headers && thawHeaders(stored.headers), true);
+  if (stored.responseHeaders) define("response", { ...(stored.fields?.["response"] as object), headers: thawHeaders(stored.responseHeaders) }, true);
   return error;
 }
 

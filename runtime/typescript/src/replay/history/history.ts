@@ -1,7 +1,7 @@
 import { type Data, dataOf, field, textOf } from "../../values/data.js";
 import type { Soon } from "../../values/encoding.js";
 import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/history-cache.js";
-import type { Host } from "../host/host.js";
+import { EXACT, type Host } from "../host/host.js";
 import type { HistoryPage, WireEntry } from "../host/run.js";
 import { STACK_NOTE } from "./stacks.js";
 import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, UnsentRequests } from "./unsent-requests.js";
@@ -9,6 +9,7 @@ import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, Unsent
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry):/;
 const OF_A_CALL = /^((taken|first|version|reply|cancelled):|start:(?!retry:))/;
+const OF_A_BEGUN_TASK = ["begun:", "note:", "cancel:", "upgraded:"];
 
 export interface Entry {
   readonly position: number;
@@ -43,6 +44,7 @@ export class History {
   private reached = -1;
   /** The entry ADDITIONS is not in the copy, so it has no position, and every run has met it. */
   private hasAdditions = false;
+  private hasRequestedExact = false;
   private hasSentStack = false;
 
   constructor(private readonly host: Host) {
@@ -132,6 +134,11 @@ export class History {
     }
   }
 
+  /** Whether an earlier run has made a call. This holds only before the replay. */
+  get hasBegun(): boolean {
+    return this.unmet.size > 0 || OF_A_BEGUN_TASK.some((it) => this.has(it));
+  }
+
   get isReplayed(): boolean {
     return this.unmet.size + this.openSteps.size + this.moved.size === 0;
   }
@@ -143,6 +150,7 @@ export class History {
 
   /** Says that the handler does something although the history is not replayed. */
   leftOut(what: string): string {
+    if (this.unmet.has(EXACT)) return `the task has begun under an exact kind ('${EXACT}'); keep { exact: true } in the kind, and retry this task`;
     const [missing] = this.unmet.size > 0 ? this.unmet : this.openSteps;
     const [signal] = this.moved.keys();
     return missing
@@ -207,9 +215,16 @@ export class History {
     return isLate;
   }
 
+  /** Requests the mark of an exact run once. The copy lacks that entry, so the very first steps still find an empty history. */
+  markExact(): void {
+    if (this.hasRequestedExact || !this.host.rules.marksHistory) return;
+    this.hasRequestedExact = true;
+    if (!this.has(EXACT)) this.requests.setOpening(unsent(EXACT, this.host.begunRequest));
+  }
+
   /** Keeps workers of release 0.4 from going on with this task. A result that has tags must follow at once. */
   markAdditions(): void {
-    if (!this.hasAdditions) this.requests.addAhead(storing(ADDITIONS, "true"));
+    if (!this.hasAdditions && !this.host.rules.marksHistory) this.requests.addAhead(storing(ADDITIONS, "true"));
     this.hasAdditions = true;
   }
 
@@ -221,12 +236,13 @@ export class History {
   }
 
   /** The copy lacks a value that is still being checked. */
-  store(name: string, value: Soon<Data> = ""): void {
+  store(name: string, value: Soon<Data> = "", tookMillis?: number): void {
     if (value instanceof Promise) this.add(unsent(name, value.then((it) => ({ name, ...field("value", it) }))));
-    else this.add(storing(name, value), value);
+    else this.add(storing(name, value, tookMillis), value);
   }
 
   add(request: Unsent, value: Data = ""): void {
+    if (request.entry !== "state:") this.markExact();
     this.requests.add(request);
     this.append(request.entry, value);
     if (OF_A_CALL.test(request.entry)) {

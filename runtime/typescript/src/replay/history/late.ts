@@ -34,7 +34,7 @@ export class LateResults {
   sendIfLost(): void {
     const { host } = this;
     if (!host.loss) return;
-    const begun: StepRequest[] = host.isBegunStored ? [] : [{ name: "begun:" }];
+    const begun: StepRequest[] = host.isBegunStored ? [] : [host.begunRequest];
     for (const results of this.unconfirmed.values()) {
       // Without the last request, the report would let the clean-up begin.
       const report = [...begun, ...results, { name: "note:working" }];

@@ -3,7 +3,7 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { Data } from "../../values/data.js";
 import type { Schema } from "../../values/schema.js";
-import type { ResumableStep } from "../../workflow/task.js";
+import type { RunningStep } from "../../workflow/task.js";
 
 /** A timer, a child or a predecessor, and the base of steps and signals. */
 export class Source {
@@ -47,10 +47,13 @@ export interface Failure {
   readonly error: Error;
   /** Empty for the cancel of the task, which is not stored as a failure. */
   readonly frozen: string;
+  /** The error of which `error` is a copy, if a step of this run has thrown it. */
+  readonly original?: unknown;
+  readonly tookMillis?: number;
 }
 
 export interface StepPlan {
-  readonly work: (step: ResumableStep) => unknown;
+  readonly work: (step: RunningStep) => unknown;
   readonly retries: number;
   readonly firstPauseMillis: number;
   readonly longestPauseMillis: number;
@@ -76,6 +79,11 @@ export class Step extends Source {
   forgiven = 0;
   /** The number of its entries `unseen:`. */
   unseen = 0;
+  /** The number of those that are empty. Each stands for a failed try. */
+  dropped = 0;
+  hasAskedForTry = false;
+  /** The length of the latest try, if this run has timed one. */
+  tookMillis = 0;
   failure: Failure | undefined;
   /** A result of this run until the handler gets it, which saves a download. */
   fresh: Data | undefined;

@@ -28,7 +28,8 @@ export function unsent(entry: string, body: Unsent["body"], valueBytes = 0): Uns
   return request;
 }
 
-export function storing(name: string, value: Data = ""): Unsent {
+export function storing(name: string, value: Data = "", tookMillis = 0): Unsent {
+  if (tookMillis > 0) return unsent(name, { name, ...field("value", value), tookMillis }, sizeOf(value));
   return unsent(name, typeof value === "string" ? { name, value } : { name, ...field("value", value) }, sizeOf(value));
 }
 
@@ -68,6 +69,8 @@ async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
  */
 export class UnsentRequests {
   readonly late: LateResults;
+  /** Goes in front of each report, until the mesh has confirmed one. */
+  private opening: Unsent[] = [];
   private ahead: Unsent[] = [];
   private others: Unsent[] = [];
   /** Says that the very first steps have begun. */
@@ -87,6 +90,11 @@ export class UnsentRequests {
 
   add(request: Unsent): void {
     this.others.push(request);
+  }
+
+  /** Lets a request go in front of all others. It causes no report. */
+  setOpening(request: Unsent): void {
+    this.opening = [request];
   }
 
   /** Lets a note go with the next report, in place of one of its name that has not left. It causes no report. */
@@ -163,7 +171,7 @@ export class UnsentRequests {
     if (round.some(isPromised)) await sized(round);
     while (round.length > 0 || (!isFlush && this.start.length > 0)) {
       const own = round.splice(0, batchLength(round));
-      const batch = [...this.riders.splice(0), ...this.framed(own, isFlush)];
+      const batch = [...this.opening, ...this.riders.splice(0), ...this.framed(own, isFlush)];
       try {
         const bodies = batch.some(isPromised) ? await bodiesOf(batch) : batch.map((it) => it.body as StepRequest);
         await host.ask(() => host.run.store(bodies));
@@ -172,6 +180,7 @@ export class UnsentRequests {
         this.others = own.slice(0, Math.max(0, own.findIndex((it) => it.entry.startsWith("start:child:"))));
         throw error;
       }
+      if (batch[0] === this.opening[0]) this.opening = [];
       for (const { entry } of own) this.late.confirm(entry);
       host.isBegunStored ||= batch.some((it) => showsSteps(it.entry));
       if (host.isBegunStored || batch.some((it) => it.entry === "note:")) this.start = [];
@@ -197,7 +206,7 @@ export class UnsentRequests {
     const size = left.reduce((sum, it) => sum + it.size, sizeOf(JSON.stringify(end ?? {})));
     if (size > 2 * BATCH_BYTES) await this.flush()?.catch(ignore);
     this.stopLinger();
-    const rest = [...this.riders, ...this.ahead, ...this.others];
+    const rest = [...this.opening, ...this.riders, ...this.ahead, ...this.others];
     const bodies: StepRequest[] = [];
     for (const { body } of rest) {
       const ready = body instanceof Promise ? await body.catch(ignore) : body;
@@ -210,7 +219,7 @@ export class UnsentRequests {
 
   /** Forgets the requests that `close` has returned. */
   clear(): void {
-    [this.ahead, this.others, this.start, this.riders] = [[], [], [], []];
+    [this.opening, this.ahead, this.others, this.start, this.riders] = [[], [], [], [], []];
   }
 
   /** Takes the requests of a kept run's next claim. */

@@ -1,7 +1,7 @@
 /** Watches the branches of one run's handler. The engine tells it which promises and turns are the library's own. */
 export interface BranchObserver {
   /** Begins to watch, at the start of the run or after a wait. Returns what stops that. */
-  watch(): () => void;
+  watch(): (() => void) | undefined;
   /** Begins a turn that the library has caused, and that delivers these signals. */
   beginTurn(signals?: readonly string[]): void;
   /** Notes that the present code calls its task. */
@@ -13,3 +13,12 @@ export interface BranchObserver {
   /** Skips the promise in which Promise.race has just wrapped a thenable. */
   skipWrapper(): void;
 }
+
+export const UNWATCHED: BranchObserver = {
+  watch: () => undefined,
+  beginTurn() {},
+  addCall() {},
+  noteStart() {},
+  skipWatcher() {},
+  skipWrapper() {},
+};

@@ -3,8 +3,10 @@ import type { Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { Cancelled, MeshError, withCauses } from "../../workflow/errors.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
-import type { BranchObserver } from "./branch-observer.js";
-import type { End, Run } from "./run.js";
+import type { Kind } from "../../workflow/kinds.js";
+import { UNWATCHED } from "./branch-observer.js";
+import { RULES_OF_05 } from "./rules.js";
+import type { End, Run, StepRequest } from "./run.js";
 import { type Owner, type Scope, scopes } from "./scope.js";
 
 /** Unwinds the engine when the run is over. A handler never gets it: its promise stays pending instead. */
@@ -14,6 +16,9 @@ export const LEFT = new Error("the run is over");
 export class RunEnded extends Error {
   override name = "RunEnded";
 }
+
+/** The first entry of an exact task. Code whose kind is not exact does not meet it. */
+export const EXACT = "mesh.exact";
 
 export function ignore(): void {}
 
@@ -25,6 +30,9 @@ export class Host implements Owner {
   readonly isAs04: boolean;
   readonly headers: TaskHeaders;
   readonly unhandled = new Map<object, unknown>();
+  /** The run sets these two, once the history is read. */
+  rules = RULES_OF_05;
+  branches = UNWATCHED;
   end: End | undefined;
   /** Why the run is lost. */
   loss: Error | undefined;
@@ -44,10 +52,10 @@ export class Host implements Owner {
   /** Ends the engine's `pause`. */
   wake: () => void = ignore;
 
-  constructor(public run: Run, readonly branches: BranchObserver) {
+  constructor(public run: Run, kind: Kind) {
     this.takesNotes = run.claimed.notes === true;
     this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
-    this.isAs04 = run.isAs04 === true;
+    this.isAs04 = run.isAs04 === true && !kind.exact;
     this.headers = Object.freeze({ ...run.claimed.taskHeaders });
   }
 
@@ -58,6 +66,11 @@ export class Host implements Owner {
     this.end = undefined;
     this.hasRunStep = false;
     this.onResume();
+  }
+
+  /** The request that tells the mesh that the handler uses steps. */
+  get begunRequest(): StepRequest {
+    return this.rules.marksHistory ? { name: EXACT, value: "true" } : { name: "begun:" };
   }
 
   get isOver(): boolean {
@@ -146,7 +159,7 @@ export class Host implements Owner {
     if (!this.takesWork) throw LEFT;
   }
 
-  lose(reason: Error): void {
+  lose(reason: Error = new Cancelled("the run was cancelled, has timed out or has lost its lease")): void {
     if (this.loss) return;
     this.loss = reason;
     this.onLoss(reason);

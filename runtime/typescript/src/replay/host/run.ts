@@ -16,6 +16,8 @@ export interface WireEntry {
 /** A request that stores an entry, or starts a timer or a child. */
 export interface StepRequest extends WireEntry {
   readonly timerMillis?: number;
+  /** With the outcome of a step: the length of its last try. */
+  readonly tookMillis?: number;
   readonly note?: string;
   readonly task?: Readonly<Record<string, unknown>>;
   readonly check?: string;
@@ -38,6 +40,8 @@ export interface Claimed extends HistoryPage {
   readonly notes?: boolean;
   /** The feature level of the mesh; peers of 0.3 and 0.4 send none. */
   readonly level?: number;
+  /** The base of the steps' idempotency keys, from level 4 on. */
+  readonly seed?: string;
   readonly serialKey?: string;
   readonly fairTenant?: string;
   readonly traceparent?: string;
@@ -121,8 +125,9 @@ export interface Execution {
   readonly failedStep: string | undefined;
   /** The state of the task's key after a report with a result; undefined without a key. */
   readonly keyState: Data | undefined;
-  /** Whether a step has run that the mesh knows nothing of. Send `begun:` before such a task is returned. */
+  /** Whether a step has run that the mesh knows nothing of. Send `begunRequest` before such a task is returned. */
   readonly hasUnknownStep: boolean;
+  readonly begunRequest: StepRequest;
   /** Whether the mesh knows that the handler uses steps. */
   readonly isBegunStored: boolean;
   /** Whether a step works that `abort` spares: one inside `uncancellable` that starts at most once. */
