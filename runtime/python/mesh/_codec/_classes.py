@@ -26,7 +26,7 @@ from typing import Any, Callable, Iterable
 from .._core._errors import _GROUP
 from .._core._values import Json
 
-_UNSET = object()
+_UNSET: Any = object()
 
 # The types that are made from their text.
 _TEXTUAL: dict[str, Any] = {it.__name__: it for it in (

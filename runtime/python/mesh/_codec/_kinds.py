@@ -30,11 +30,12 @@ def _valid_name(name: str) -> str:
 class Kind(Generic[P, R]):
     """A kind of tasks: its name, the types of its payloads and results, and its policy.
 
-        ORDER = mesh.Kind("order", Order, Receipt, retries=5)
+        ORDER = mesh.Kind("order", Order, Receipt, exact=True, retries=5)
 
-    The policy is that of the handler's kind, whoever has submitted the task. Cancels are sticky, and a
-    name of a step that is used again becomes NAME.2.
+    The policy is that of the handler's kind, whoever has submitted the task. Cancels are sticky.
 
+    exact: whether runs decide by names and the history alone; it implies strict. A step, a child or a timer in a loop
+        then takes an `id`. In other kinds, a name that is used again becomes NAME.2
     retries: of a task, and of each step that names none; 0 to 100
     backoff: the pause before the first retry, and the longest one
     timeout: for one run of the handler; its waits do not count
@@ -48,29 +49,30 @@ class Kind(Generic[P, R]):
     """
 
     __module__ = _flat_name(__name__)
+    exact = False  # for a pickle of release 0.5
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...) -> None: ...
 
     def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
                  retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
-                 keep_alive: int = 0, only_state: bool = False) -> None:
+                 keep_alive: int = 0, only_state: bool = False, exact: bool = False) -> None:
         first, longest = map(_millis, backoff)
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
@@ -90,7 +92,8 @@ class Kind(Generic[P, R]):
         self.backoff = backoff
         self.timeout = timeout
         self.retention = retention
-        self.strict = strict
+        self.strict = strict or exact
+        self.exact = exact
         self.concurrency = concurrency
         self.keep_alive = keep_alive
         self.only_state = only_state

@@ -110,13 +110,13 @@ class _GuessedNames(_CallNaming):
             self._suspect = None
 
     def of_step(self, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
-                is_at_most_once: bool) -> str:
-        is_strict = self._rules.is_strict or is_at_most_once
+                is_at_most_once: bool, call_id: object) -> str:
+        is_strict = self._rules.reads_strictly or is_at_most_once
         call = _fingerprint((work, *args, *sorted(keywords.items()))) if self._wants_fingerprint(is_strict) else None
         return self.unique(_EntryKind.STEP, name, call, is_strict)
 
-    def of_child(self, name: str, kind: object, payload: Any) -> str:
-        is_strict = self._rules.is_strict
+    def of_child(self, name: str, kind: object, payload: Any, call_id: object) -> str:
+        is_strict = self._rules.reads_strictly
         call = _fingerprint((kind, payload), is_copied=True) if self._wants_fingerprint(is_strict) else None
         return self.unique(_EntryKind.CHILD, name, call, is_strict)
 
@@ -195,7 +195,7 @@ class _GuessedNames(_CallNaming):
                 self.store_note()
         return entry
 
-    def latest_use(self, kind: _EntryKind, name: str) -> str:
+    def latest_use(self, kind: _EntryKind, name: str, call_id: object = None) -> str:
         """Returns the name that the latest call with this name has got, such as NAME.2."""
         number = self._uses_of(kind.entry(f"{name}")).latest
         return f"{name}.{number}" if number > 1 else name

@@ -11,7 +11,7 @@ from .._core._values import Json, _field
 from .._core._waiting import _Outcome
 from .._http._interceptors import TaskRun, _Around
 from .._stored._entries import _EntryKind
-from .._stored._old_releases import _Feature, _warn_of_ignored_policy
+from .._stored._old_releases import _Feature, _warn_of_ignored_policy, _warn_of_inexact_runs
 from ._failed_attempts import _AttemptFailure
 from ._parking import _cache_history, _Parking
 from .calls._key_state import _KeyState
@@ -78,7 +78,8 @@ class _Execution:
     async def _begin(self) -> None:
         flow, run, home = self.flow, self.run, self._home
         flow.cancels.shields = 0
-        await self.history.load(home.cache if home else None)
+        if not self.history.is_loaded:
+            raise _Left()
         if home:
             await home.kept.make_way(run, run.id)
             if cancelled := self.history.text(_EntryKind.CANCEL.entry()):
@@ -89,6 +90,8 @@ class _Execution:
         self._announce_policy()
         if flow.rules.policy and not run.has(_Feature.POLICIES):
             _warn_of_ignored_policy(flow.rules.policy)
+        if flow.rules.policy and flow.rules.policy.exact and not run.has(_Feature.EXACT_RUNS):
+            _warn_of_inexact_runs(flow.rules.policy)
 
     async def _last_report(self, is_own_end: bool) -> Json | None:
         run, unsent = self.run, self.history.unsent

@@ -1,4 +1,4 @@
-"""Calls a user's function as its signature asks, and plugs the guesses of release 0.5 into its run."""
+"""Calls a user's function as its signature asks, and plugs the guesses of release 0.5 into inexact runs."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import Any, Callable
 
 from .._codec._hints import _function_in, _hint_of, _signature_of
 from .._codec._kinds import Kind
+from .._core._errors import _Left
 from .._core._values import Json
 from .._core._waiting import _Outcome
 from .._http._interceptors import _NO_INTERCEPTORS, _Interceptors
@@ -23,7 +24,9 @@ from .calls._checkpoints import _Checkpoints
 from .calls._key_state import _KeyState
 from .calls._task import Task
 from .flow._flow import _Flow
+from .flow._names import _ExactNames
 from .flow._tries import _value_of
+from .history._history import _History
 from .history._rules import _rules_for
 from .host._kept import _Home
 from .host._run import _Run
@@ -46,7 +49,7 @@ class _Handler:
         inner, parameters = _positional(function, True), _positional(function, False)
         self.is_async = (inspect.iscoroutinefunction(_function_in(function))
                          or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
-        if self.is_async:
+        if self.is_async and not (kind and kind.exact):
             _fix_start_order()
         # A plain handler without a Kind may have further parameters, which a default or a decorator fills.
         expects_payload = bool(kind) or self.is_async
@@ -59,6 +62,7 @@ class _Handler:
         if self._takes_payload and self._payload is Any:
             self._payload = _hint_of(function, needed[1])
         self.rules = _rules_for(kind, sticky_cancel, self.is_async or self._takes_payload)
+        self._exact_rules = self.rules.for_exact_run() if self.rules.has_exact_kind else None
 
     async def execute(self, run: _Run, home: _Home | None = None) -> Json | None:
         """Returns the report of the handler's end; None if none is left. Give each run a context of its own.
@@ -66,7 +70,10 @@ class _Handler:
         For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
         Without a home, each wait ends the run, nothing is cached, and no other task of the key runs.
         """
-        flow = _Flow(run, self.rules, self._payload, self.interceptors, _GuessedNames, _match_by_resemblance)
+        history = _History(run)
+        with contextlib.suppress(_Left):  # the execution reports that end
+            await history.load(home.cache if home and run.has(_Feature.CACHES) else None)
+        flow = self._flow_for(history)
         key_state = _KeyState(flow.history, flow.values, flow.cancels)
         call = self._call_async if self.is_async else self._call_plain
         kind = self.rules.policy
@@ -75,6 +82,15 @@ class _Handler:
         if batch and end and _has_result(end) and (state := key_state.after_result()) is not None:
             end["steps"] += [_BATCH_NOTE, *await batch.requests_after(end, state)]
         return end
+
+    def _flow_for(self, history: _History) -> _Flow:
+        if rules := self._exact_rules:
+            history.run.acts_as_0_4 = False  # also in the kit
+            if history.try_exact():
+                return _Flow(history, rules, self._payload, self.interceptors, _ExactNames, _match_by_resemblance)
+            if self.is_async:
+                _fix_start_order()
+        return _Flow(history, self.rules, self._payload, self.interceptors, _GuessedNames, _match_by_resemblance)
 
     def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
         return (task, task.payload) if self._takes_payload else (task,)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import hashlib
 import re
 from typing import Literal, NamedTuple, Sequence
 
@@ -116,6 +117,8 @@ class _EntryKind(enum.Enum):
 
 
 _KINDS_BY_PREFIX = {it.prefix: it for it in _EntryKind}
+_EXACT_STEP = "mesh.exact"  # marks the history of exact runs
+_ESCAPED_IN_ID = re.compile(rb"[^A-Za-z0-9.-]")
 
 
 def _kind_of(entry: str) -> _EntryKind:
@@ -140,6 +143,20 @@ def _starts_pause(entry: str) -> bool:
 def _shows_steps(entry: str) -> bool:
     """Returns whether an entry tells the mesh that the handler uses steps."""
     return entry == _EntryKind.BEGUN.entry() or _kind_of(entry).is_by_handler
+
+
+def _shows_run(entry: str, value: bytes) -> bool:
+    """Returns whether an entry shows that a history has begun, and so keeps the rules of its first run."""
+    if entry == _EntryKind.NOTE.entry():
+        return bool(value)  # a task that continues as new begins with an empty note
+    return (kind := _kind_of(entry)).is_replayed or kind in (_EntryKind.BEGUN, _EntryKind.CANCEL, _EntryKind.UPGRADED)
+
+
+def _name_with_id(name: str, call_id: str) -> str:
+    """Returns NAME~ID. Raises UnicodeEncodeError for a lone surrogate."""
+    data = call_id.encode()
+    text = _ESCAPED_IN_ID.sub(lambda it: b"_%02X" % it[0][0], data).decode()
+    return name + "~" + (text if len(text) <= 64 else f"{text[:31]}~{hashlib.sha256(data).hexdigest()[:32]}")
 
 
 def _is_of_timed_wait(entry: str, signal: str) -> bool:

@@ -59,10 +59,11 @@ class _Feature(enum.Enum):
     # From level 4 on.
     COMPAT_KINDS = enum.auto()  # does not tell the mesh its MESH_COMPAT
     TIMERS_AROUND_LOCKS = enum.auto()  # leaves a time-out around a lock, an event or a queue to the loop's clock
+    EXACT_RUNS = enum.auto()  # runs the new tasks of an exact kind like those of a strict one
 
 
 _OF_LEVEL_4 = frozenset(_Feature)
-_OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS}
+_OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
                              _Feature.LAST_ATTEMPTS, _Feature.LATE_RESULTS, _Feature.UNKNOWN_OUTCOMES,
                              _Feature.STATES_OF_CLEANUPS, _Feature.MARKS, _Feature.WINNERS, _Feature.HEADERS,
@@ -85,6 +86,17 @@ def _warn_of_ignored_policy(kind: Kind[Any, Any]) -> None:
         _warned_of_policies.add(kind)
         _log.warning("peers of 0.3 ignore the retries, the time-out and the retention of the kind '%s'; give"
                      " each task its own retries and time-out until the upgrade is finished", kind.name)
+
+
+_warned_of_inexact_runs: weakref.WeakSet[Kind[Any, Any]] = weakref.WeakSet()
+
+
+def _warn_of_inexact_runs(kind: Kind[Any, Any]) -> None:
+    """Warns once for each kind."""
+    if kind not in _warned_of_inexact_runs:
+        _warned_of_inexact_runs.add(kind)
+        _log.warning("the kind '%s' is exact, but the mesh is below feature level 4, so its tasks follow the rules of a"
+                     " strict kind and ignore each id; finish the upgrade", kind.name)
 
 
 # -- programs of release 0.4

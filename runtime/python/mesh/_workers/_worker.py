@@ -240,7 +240,7 @@ class Worker:
     def _new_run(self, claimed: Json, asked_at: float) -> _Run:
         run = _Run(self.client, claimed, self._keeper, asked_at)
         run.line, run.loop_line, run.loop = self._line, self._loop_line, self._loop
-        run.acts_as_0_4 = self._compat.is_0_4
+        run.acts_as_0_4 = self._compat.is_0_4 and not self._handlers[claimed["kind"]].rules.has_exact_kind
         self._keeper.hold(run)
         return run
 
@@ -253,7 +253,8 @@ class Worker:
         if self._compat is _Compat.UNSET or (kind, "MESH_COMPAT") in self._declared:
             return
         if run.has(_Feature.COMPAT_KINDS):
-            call = _Call("PUT", f"/v1/work/kinds/{kind}/compat", {"release": self._compat.value})
+            release = _Compat.RELEASE_0_5 if policy and policy.exact else self._compat
+            call = _Call("PUT", f"/v1/work/kinds/{kind}/compat", {"release": release.value})
             await run.aside(self._declare, kind, "MESH_COMPAT", call)
         elif run.acts_as_0_4 and run.has(_Feature.STATES_OF_CLEANUPS):  # an older ledger has the rules of 0.4 anyway
             _log_once("MESH_COMPAT is 0.4, but the ledger's rules of 0.4 need feature level 4; finish the upgrade of"

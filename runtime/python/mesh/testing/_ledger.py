@@ -369,7 +369,7 @@ class _Ledger:
         cleanup.history = {**dict(seen), _EntryKind.CANCEL.entry(): task.id.encode(), **task.history}
         cleanup.payload, cleanup.timers, cleanup.signals = task.payload, task.timers, dict(task.signals)
         cleanup.stopped, cleanup.keyed_results, cleanup.senders = task, set(task.keyed_results), dict(task.senders)
-        cleanup.first_signals = task.first_signals
+        cleanup.first_signals, cleanup.seed = task.first_signals, task.seed
         cleanup.has_inherited_key = bool(task.key and self.keys.queues[task.key][:1] == [task] and not self.acts_as_0_4)
         cleanup.put_results_before_cancel()
         for child in task.children:

@@ -6,6 +6,7 @@ import itertools
 import json
 import math
 import re
+import uuid
 from datetime import datetime
 from typing import Any, Iterable
 
@@ -143,6 +144,7 @@ class _Record:
         if fields.keys() & {"traceparent", "tracestate"}:
             _check_name("traceparent", fields.get("traceparent"), "00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}")
 
+        self.seed = uuid.uuid4().hex  # of the idempotency keys
         self.end = ""  # the status, once the task has ended
         self.result = b""
         self.error = ""  # of the latest failed attempt
@@ -276,6 +278,7 @@ class _Record:
         old, senders, taking = self.history, self.senders, set(map(_signal_in, last_taken))
         self.history, self.senders, self.timers = {_EntryKind.NOTE.entry(): b""}, {}, {}
         self.payload, self.error, self.failures, self.has_begun = payload, "", 0, True
+        self.seed = uuid.uuid4().hex
         self.keyed_results.clear()
         for entry, value in old.items():
             if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry()):

@@ -86,7 +86,8 @@ class _Scheduler:
             while task.token:
                 if replays:
                     replays.begin()
-                end = self._execute({**task.summary(), "token": token, "notes": True, "level": 4, "steps": task.page()})
+                end = self._execute({**task.summary(), "token": token, "notes": True, "level": 4, "seed": task.seed,
+                                     "steps": task.page()})
                 if end and self._takes(task, token, end.get("steps", []), end):
                     self._ledger.end_run(task, end)
                 if self.fault:

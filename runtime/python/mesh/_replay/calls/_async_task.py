@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, overload
 from uuid import UUID
 
+from ..._codec._classes import _UNSET
 from ..._codec._kinds import Kind, P, R, Signal
 from ..._core._background import _running_loop
 from ..._core._errors import _flat_name
@@ -15,6 +16,7 @@ from ..._core._waiting import _uncut
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
+from ..flow._names import _CallId
 from ..flow._pending import Pending
 from ..flow._signals import _Signal
 from ._awaiting import AsyncPending, _AsyncDriver
@@ -191,15 +193,15 @@ class AsyncTask(_BaseTask):
         return self._begun(self._plain._start_winner(kind, task_id))
 
     def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
-             within: Seconds) -> AsyncPending[Verdict]:
+             within: Seconds, id: _CallId = _UNSET) -> AsyncPending[Verdict]:
         """Starts a vote, which ends when `needed` voters approve, too many reject, or the time is over."""
-        return self._begun(self._plain.start_vote(name, question, voters, needed=needed, within=within))
+        return self._begun(self._plain.start_vote(name, question, voters, needed=needed, within=within, id=id))
 
     start_vote = vote
 
-    def child_id(self, name: str) -> AsyncPending[str]:
+    def child_id(self, name: str, *, id: _CallId = _UNSET) -> AsyncPending[str]:
         """Returns the id of a child that was started."""
-        return self._later(f"the id of child '{name}'", lambda: _child_id(self._flow, name))
+        return self._later(f"the id of child '{name}'", lambda: _child_id(self._flow, name, id))
 
     def sleep(self, span: Seconds) -> AsyncPending[None]:
         """Waits without a slot, unlike asyncio.sleep(). Sleeps are known by their order."""
@@ -209,9 +211,9 @@ class AsyncTask(_BaseTask):
 
         return self._later("a sleep", lambda: _sleep(self._flow, span), start)
 
-    def timer(self, name: str, span: Seconds) -> AsyncPending[None]:
+    def timer(self, name: str, span: Seconds, *, id: _CallId = _UNSET) -> AsyncPending[None]:
         """Starts a timer, for example as a time-out in first()."""
-        return self._begun(self._plain.timer(name, span))
+        return self._begun(self._plain.timer(name, span, id=id))
 
     @overload
     def signal(self, name: Signal[T], timeout: Seconds | None = None) -> AsyncPending[T]: ...

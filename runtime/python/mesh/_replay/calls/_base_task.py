@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import inspect
 import re
 import threading
@@ -164,6 +165,25 @@ class _BaseTask:
         The arguments are those of key_state().
         """
         return self._checkpoints.load(*_default_and_hint(default, type))
+
+    def idempotency_key(self) -> str:
+        """Returns a UUID for the calling step, by which another system can drop a repeated request.
+
+        All tries of the step get the same key. It changes with continue_as_new(), a reused task id and a rerun.
+        """
+        run, step = self._flow.run, self._flow.own_try("idempotency_key()").step.name
+        if not (seed := run.claimed.get("seed")):
+            raise run.refuse(f"step '{step}' asks for its idempotency key, for which all peers need release 0.6;"
+                             " finish the upgrade, and retry this task")
+        key = bytearray(hashlib.sha256(f"{seed} {step}".encode()).digest()[:16])
+        key[6], key[8] = key[6] & 0x0F | 0x80, key[8] & 0x3F | 0x80  # version 8 and the variant of RFC 9562
+        return str(uuid.UUID(bytes=bytes(key)))
+
+    def try_number(self) -> int:
+        """Returns the number of the calling step's try, from 1. A try that a crash cuts off repeats its number."""
+        current = self._flow.own_try("try_number()")
+        current.step.knows_try_number = True
+        return current.number
 
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""

@@ -6,14 +6,13 @@ import json
 import threading
 from typing import Any
 
-from ..._codec._additions import _ADDITIONS_STEP, _changes_value, _split_additions
+from ..._codec._additions import _changes_value, _split_additions
 from ..._codec._packing import _Place
 from ..._codec._tagger import _Undeclared
 from ..._core._errors import PermanentFailure, WrongVersion, _Left
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
-from ..flow._tries import _current_try, _Try
 from ._chunks import _is_spared, _sparing
 
 
@@ -35,7 +34,7 @@ class _Checkpoints:
 
     def load(self, default: Any, hint: Any) -> Any:
         """Returns the checkpoint of the step whose work calls this."""
-        step = self._own_try().step.name
+        step = self._flow.own_try("a checkpoint").step.name
         with self._lock:
             text = self._of_open_steps().get(step)
         if text is None:
@@ -48,7 +47,7 @@ class _Checkpoints:
 
     def save(self, value: Any) -> None:
         """Adds the checkpoint of the step whose work calls this."""
-        run, current = self._run, self._own_try()
+        run, current = self._run, self._flow.own_try("a checkpoint")
         if run.is_forked():
             raise RuntimeError("a forked process cannot save a checkpoint; hand it to the worker's process")
         if run.is_lost and _is_spared():
@@ -60,20 +59,12 @@ class _Checkpoints:
                 raise RuntimeError(f"step '{current.step.name}' has ended; save its checkpoint before its work returns")
             self._add(current.step.name, value)
 
-    def _own_try(self) -> _Try:
-        """Returns the try whose work uses its checkpoint."""
-        current = _current_try.get()
-        if not (current and current.step._flow is self._flow):
-            raise self._run.refuse("the handler uses a checkpoint outside a step; use it in the step's work, and start"
-                                   " a thread of that work with contextvars.copy_context().run")
-        return current
-
     def _add(self, step: str, value: Any) -> None:
         """Adds the request, which the caller then sends. Raises PermanentFailure for a value that cannot be stored."""
         history = self._history
         data = self._values.checked(value, _Place(f"the checkpoint of step '{step}'", is_own=True,
                                                   undeclared=_Undeclared.VALUES, is_known_to_0_4=False))
-        needs_additions = (not isinstance(value, bytes) and _ADDITIONS_STEP not in history
+        needs_additions = (not isinstance(value, bytes) and history.admits_workers_of_0_4()
                            and _changes_value(_split_additions(data)[1]))
         with self._lock:
             by_step = {**self._of_open_steps(), step: data.decode(errors="surrogateescape")}

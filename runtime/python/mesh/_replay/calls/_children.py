@@ -15,6 +15,7 @@ from ..._http._routes import _has_tags, _task_fields
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
+from ..flow._names import _CallId
 from ..flow._pending import Pending
 from ..flow._variables import _context_without_steps
 from ..history._history import _OLD_WAY
@@ -23,8 +24,8 @@ from ._votes import _VOTE_KIND
 
 
 def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: Any, is_detached: bool,
-                 fields: Json) -> Pending[Any]:
-    entry = flow.names.of_child(name, getattr(kind, "name", kind), payload)
+                 fields: Json, call_id: _CallId) -> Pending[Any]:
+    entry = flow.names.of_child(name, getattr(kind, "name", kind), payload, call_id)
     place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
     is_started = _EntryKind.START.entry(entry) in flow.history
     data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))
@@ -45,8 +46,8 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
     return Pending(flow, entry, hint)
 
 
-async def _child_id(flow: _Flow, name: str) -> str:
-    name = flow.names.latest_use(_EntryKind.CHILD, name)
+async def _child_id(flow: _Flow, name: str, call_id: _CallId) -> str:
+    name = flow.names.latest_use(_EntryKind.CHILD, name, call_id)
     child = _EntryKind.CHILD.entry(f"{name}")
     start = _EntryKind.START.entry(child)
     if child not in flow.names.used or start not in flow.history:

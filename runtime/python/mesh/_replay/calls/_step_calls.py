@@ -15,18 +15,31 @@ from ..._core._values import Json, Seconds, T, _seconds
 from ..._http._interceptors import _Around
 from ..._stored._old_releases import _Feature, _LooseAnnotation
 from ..flow._flow import _Flow
+from ..flow._names import _CallId
 from ..flow._tries import _result_hint, _Step
 
 _Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
 
 
 class _StepOptions(TypedDict, total=False):
+    id: _CallId
     retries: int | None
     backoff: tuple[Seconds, Seconds] | None
     returns: Any
     timeout: Seconds | None
     final_failure: bool
     at_most_once: bool
+
+
+def _is_id_of_step(flow: _Flow, work: Callable[..., Any], args: tuple[Any, ...]) -> bool:
+    """Returns False if the keyword `id` goes to the work. It does outside exact kinds, if the work takes it."""
+    if flow.rules.has_exact_kind:
+        return True
+    try:
+        _signature_of(work, False).bind_partial(*args, id=None)
+    except (TypeError, ValueError) as error:  # the second: a built-in function has no signature
+        return isinstance(error, TypeError)
+    return False
 
 
 def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
@@ -48,12 +61,13 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
         raise flow.run.refuse(f"step '{name}' starts at most once, and has {retries} retries; choose one of the two")
     if timeout is not None and not _seconds(timeout) > 0:
         raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
+    call_id = keywords.pop("id") if "id" in keywords and _is_id_of_step(flow, work, args) else _UNSET
     if keywords:
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
             _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
     flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
-    entry = flow.names.of_step(name, work, args, keywords, is_at_most_once)
+    entry = flow.names.of_step(name, work, args, keywords, is_at_most_once, call_id)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     if returns is _UNSET and not flow.rules.trusts_annotations:
         step.loose = _LooseAnnotation(entry, work, hint, flow.run.acts_as_0_4)

@@ -16,6 +16,7 @@ from ..._core._waiting import _Outcome
 from ..._http._streams import _MAX_CHUNK_BYTES
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
+from ..flow._names import _CallId
 from ..flow._pending import Pending
 from ..flow._signals import _Signal
 from ..flow._tries import _Step
@@ -106,6 +107,8 @@ class Task(_BaseTask):
         """Returns a copy of work(*args, **keywords). A step that has finished does not run again.
 
         work: may return a concurrent.futures.Future or a coroutine, which the step waits for
+        id: in an exact kind, tells the steps of one name apart: a text, an integer or a UUID. Other kinds pass it to
+            work that takes it, and else ignore it
         retries: how often the work is repeated after a failure, without using the task's retries;
             by default those of a Kind, or else none
         backoff: the pause before the first retry, and the longest one; each retry doubles it. RetryAfter overrides it
@@ -180,14 +183,15 @@ class Task(_BaseTask):
     def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> Pending[Any]: ...
 
     def child(self, name: str, kind: Kind[Any, Any] | str, payload: Any = None, *, detached: bool = False,
-              **fields: Any) -> Pending[Any]:
+              id: _CallId = _UNSET, **fields: Any) -> Pending[Any]:
         """Starts the task ID:name, which is cancelled with this one unless it is detached.
 
         The fields are those of Client.submit(). get() raises NotCompleted if there is no result.
         For a child with a key, ID:name is a proxy that ends as the real task does.
+        id: in an exact kind, tells the children of one name apart; the task is then ID:name~id
         """
         with self._flow.call() as flow:
-            return _start_child(flow, name, kind, payload, detached, fields)
+            return _start_child(flow, name, kind, payload, detached, fields, id)
 
     @overload
     def winner(self, kind: Kind[Any, R], task_id: str) -> R: ...
@@ -210,15 +214,18 @@ class Task(_BaseTask):
         if not run.has(_Feature.WINNERS):
             raise run.refuse(f"the handler waits for the winner '{task_id}', for which all peers need release 0.5;"
                              " finish the upgrade, and retry this task")
-        name = _WINNER_KIND if self._flow.rules.numbers_repeated_names else self._flow.names.next_step(_WINNER_KIND)
-        return Pending(self._flow, self.child(name, _WINNER_KIND, task_id)._entry(), getattr(kind, "result", Any))
+        names = self._flow.names
+        name = _WINNER_KIND if self._flow.rules.policy else names.next_step(_WINNER_KIND)
+        child = self.child(name, _WINNER_KIND, task_id, id=names.next_id(_EntryKind.CHILD, name))
+        return Pending(self._flow, child._entry(), getattr(kind, "result", Any))
 
-    def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int, within: Seconds) -> Verdict:
+    def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int, within: Seconds,
+             id: _CallId = _UNSET) -> Verdict:
         """Waits without a slot until `needed` voters approve, too many reject, or the time is over."""
-        return self.start_vote(name, question, voters, needed=needed, within=within).get()
+        return self.start_vote(name, question, voters, needed=needed, within=within, id=id).get()
 
     def start_vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
-                   within: Seconds) -> Pending[Verdict]:
+                   within: Seconds, id: _CallId = _UNSET) -> Pending[Verdict]:
         """Starts a vote as the child ID:name, which publishes the id of its decision as {"decision": ID}."""
         run = self._flow.run
         run.require(_Feature.NOTES, f"the handler asks for the vote '{name}'")
@@ -226,21 +233,21 @@ class Task(_BaseTask):
             payload = _vote_payload(question, voters, needed, within)
         except (TypeError, ValueError) as error:
             raise run.refuse(f"vote '{name}' is invalid: {error}") from None
-        return _PendingVote(self._flow, self.child(name, _VOTE_KIND, payload)._entry())
+        return _PendingVote(self._flow, self.child(name, _VOTE_KIND, payload, id=id)._entry())
 
-    def child_id(self, name: str) -> str:
+    def child_id(self, name: str, *, id: _CallId = _UNSET) -> str:
         """Returns the id of a child that was started. It is ID:name, unless another task has that id."""
-        return self._flow.block(_child_id, self._flow, name)
+        return self._flow.block(_child_id, self._flow, name, id)
 
     def sleep(self, span: Seconds) -> None:
         """Waits without a thread or a slot. Sleeps are known by their order."""
         self._flow.block(_sleep, self._flow, span)
 
-    def timer(self, name: str, span: Seconds) -> Pending[None]:
+    def timer(self, name: str, span: Seconds, *, id: _CallId = _UNSET) -> Pending[None]:
         """Starts a timer, for example as a time-out in first()."""
         with self._flow.call() as flow:
             flow.names.note_pause()
-            return _start_timer(flow, flow.names.unique(_EntryKind.TIMER, name), span)
+            return _start_timer(flow, flow.names.identified(_EntryKind.TIMER, name, id), span)
 
     @overload
     def signal(self, name: Signal[T], timeout: Seconds | None = None) -> T: ...
@@ -310,7 +317,8 @@ class Task(_BaseTask):
         flow.check_own(listed)
         if not 1 <= len(listed) <= _MAX_AWAITED:
             raise flow.run.refuse(f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
-        return await _first_of(flow, flow.names.unique(_EntryKind.FIRST, name), listed)
+        entry = flow.names.identified(_EntryKind.FIRST, name, flow.names.next_id(_EntryKind.FIRST, name))
+        return await _first_of(flow, entry, listed)
 
     def give_up(self, pending: Pending[Any]) -> None:
         """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.

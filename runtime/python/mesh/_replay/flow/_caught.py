@@ -32,7 +32,7 @@ class _CaughtFailures:
 
     def store(self) -> None:
         for name, failure in self._caught.items():
-            self._history.store(_EntryKind.FAILED.entry(name), failure.frozen)
+            self._history.store(_EntryKind.FAILED.entry(name), failure.frozen, failure.took_millis)
             self.stored[name] = failure.error
         self._caught.clear()
 

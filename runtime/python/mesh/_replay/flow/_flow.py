@@ -17,14 +17,13 @@ from ..._stored._entries import _EntryKind, _WaitNote
 from ..history._history import _History
 from ..history._rules import _HandlerRules
 from ..history._run_values import _RunValues
-from ..host._run import _Run
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._names import _CallNaming
 from ._pending import Pending
 from ._signals import _Signals
 from ._steps import _Steps
-from ._tries import _current_try
+from ._tries import _current_try, _Try
 from ._turns import _Host, _Turns, _Wait
 
 
@@ -41,16 +40,16 @@ class _Flow:
     _RunValues. The room `calls` has the rules of each family of calls.
     """
 
-    def __init__(self, run: _Run, rules: _HandlerRules, payload_type: Any, interceptors: _Interceptors,
+    def __init__(self, history: _History, rules: _HandlerRules, payload_type: Any, interceptors: _Interceptors,
                  naming: type[_CallNaming], match_parts: _PartMatcher) -> None:
-        self.run = run
+        self.run = run = history.run
         self.rules = rules
         self.payload_type = payload_type
         self.interceptors = interceptors
         self.task_run = TaskRun(run.claimed) if interceptors.all else None
-        self.history = _History(run)
-        self.values = _RunValues(self.history, rules.is_strict, match_parts)
-        self.steps = _Steps(run, self.history)
+        self.history = history
+        self.values = _RunValues(self.history, rules, match_parts)
+        self.steps = _Steps(run, self.history, rules.times_steps)
         self.signals = _Signals(self.history)
         self.names = naming(self.history, rules, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
@@ -140,6 +139,14 @@ class _Flow:
             return False
         return threading.current_thread() is self._thread or self.is_handler()
 
+    def own_try(self, what: str) -> _Try:
+        """Returns the try whose work is the caller, or fails the task. what: the thing that only a step may use"""
+        current = _current_try.get()
+        if not (current and current.step._flow is self):
+            raise self.run.refuse(f"the handler uses {what} outside a step; use it in the step's work, and start"
+                                  " a thread of that work with contextvars.copy_context().run")
+        return current
+
     # -- the end of the handler
 
     async def await_end(self) -> _Outcome:
@@ -183,6 +190,7 @@ class _Flow:
         return True
 
     def begin_new(self, call: str) -> None:
+        self.history.add_exact_mark()
         self.values.choices.bar_old_workers()
         self.check_replayed(call)
         self.history.wait_ahead.clear()

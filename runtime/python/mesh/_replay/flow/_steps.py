@@ -11,7 +11,7 @@ import queue
 import threading
 from typing import Any, Callable
 
-from ..._codec._additions import _ADDITIONS_STEP, _changes_value, _split_additions
+from ..._codec._additions import _changes_value, _split_additions
 from ..._core._errors import Cancelled, PermanentFailure, RetryAfter, WrongVersion, _describe
 from ..._core._modes import _finish
 from ..._core._values import _millis
@@ -30,7 +30,7 @@ class _Steps:
 
     MAX_PARALLEL = 32
 
-    def __init__(self, run: _Run, history: _History) -> None:
+    def __init__(self, run: _Run, history: _History, times_steps: bool) -> None:
         self.run = run
         self.history = history
         self.stacks = _Stacks(history)
@@ -38,6 +38,7 @@ class _Steps:
         self.running: dict[_Step, None] = {}
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
         self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
+        self._times_steps = times_steps
         self._on_loop: dict[_Step, asyncio.Task[None]] = {}
         self._begun: set[_Step] = set()  # the running steps whose end is sure to come
         self._abandoned: set[_Step] = set()  # whose work on the loop is cancelled
@@ -59,6 +60,7 @@ class _Steps:
             history.meet(step.retry_timer())
         while step.unseen_entry(1) in history:
             step.unseen += 1
+            step.dropped += not history.entries[step.unseen_entry()].value
             history.meet(step.unseen_entry())
         self._restore(step)
 
@@ -98,7 +100,7 @@ class _Steps:
 
     def _store_unseen(self, step: _Step, frozen: bytes) -> None:
         step.unseen += 1
-        self.history.store(step.unseen_entry(), frozen)
+        self.history.store(step.unseen_entry(), frozen, step.failure.took_millis if frozen and step.failure else 0)
 
     def store_unseen_failures(self) -> None:
         """Stores the failures that the handler has not got, so that no wait lets their steps run again."""
@@ -116,7 +118,8 @@ class _Steps:
             failure, kept = step.failure, b""
             if failure and step.has_permanent_failure() and not self.is_settled(step):
                 kept = failure.frozen if stays(failure.error) else b""
-            if not step.is_at_most_once and bool(kept) != bool(self._unseen_failure(step)):
+            counts_try = failure and step.knows_try_number and not (kept or self.is_settled(step))
+            if not step.is_at_most_once and (counts_try or bool(kept) != bool(self._unseen_failure(step))):
                 self._store_unseen(step, kept)
 
     def keep_final_failures(self) -> None:
@@ -241,15 +244,21 @@ class _Steps:
     def _hand_in(self, step: _Step, data: bytes, stored: bytes) -> None:
         step.fresh = data
         tags = _split_additions(data)[1]
-        needs_additions = (bool(tags) and step._hint is not bytes and _ADDITIONS_STEP not in self.history
+        needs_additions = (bool(tags) and step._hint is not bytes and self.history.admits_workers_of_0_4()
                            and _changes_value(tags))
         with self._ending:
             if step.may_end_late:
                 self.history.unsent.late.add(step.name, stored, needs_additions)
-            self.history.unsent.add_result(step.name, stored, step.has_async_handler, needs_additions)
+            self.history.unsent.add_result(step.name, stored, step.has_async_handler, needs_additions, self._took(step))
             self._end(step, stored)
 
+    def _took(self, step: _Step) -> int:
+        """Returns the milliseconds of the try that ends now; 0 unless the run times its steps."""
+        return int(1000 * (self.run.clock() - step.began_at)) if self._times_steps else 0
+
     def _end(self, step: _Step, outcome: bytes | BaseException) -> None:
+        if not isinstance(outcome, bytes):
+            step.took_millis = self._took(step)
         self._done.put((step, outcome))
         if on_end := self.on_end:
             on_end()
@@ -301,7 +310,7 @@ class _Steps:
         else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
             frozen = step._flow.values.freeze(outcome, f"the failure of step '{step.name}'")
             _copy_tracebacks(outcome, copy := _thaw(frozen))
-            step.failure = _Failure(next(history.positions), copy, frozen)
+            step.failure = _Failure(next(history.positions), copy, frozen, step.took_millis)
             if step.is_at_most_once:
                 self._store_unseen(step, frozen)
             else:

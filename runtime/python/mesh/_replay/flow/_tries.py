@@ -37,6 +37,7 @@ class _Failure(NamedTuple):
     position: int
     error: Exception
     frozen: bytes
+    took_millis: int = 0
 
 
 class _GivenUp(asyncio.CancelledError):
@@ -68,6 +69,10 @@ class _Step(Pending[Any]):
     retried = 0
     forgiven = 0  # the retries before the latest manual retry, which no longer count
     unseen = 0  # the number of its entries UNSEEN
+    dropped = 0  # the empty ones among them, each of which stands for a try
+    knows_try_number = False  # whether its work has asked for that in this run
+    began_at = 0.0  # its latest try, by the run's clock
+    took_millis = 0  # the length of its latest failed try
     failure: _Failure | None = None
     fresh: bytes | None = None  # a result of this run until the handler gets it, which saves a download
     _scalar: object = None  # the same result itself, if it is immutable and arrives as it was
@@ -156,12 +161,14 @@ class _Try:
 
     def __init__(self, step: _Step) -> None:
         self.step = step
+        self.number = 1 + step.retried + step.dropped
+        step.began_at = step._flow.run.clock()
         self.is_over = False
         self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
         self.has_timed_out = False  # whether async work was cancelled for that reason
         self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
         self._deadline = 0.0  # for the event loop
-        self._latest_begin = step._flow.run.clock() + step.timeout if step.timeout else math.inf
+        self._latest_begin = step.began_at + step.timeout if step.timeout else math.inf
         self._variables: _StepVariables | None = None
         self._around: _Around | None = None  # while the interceptors are open
         self._context: contextvars.Context | None = None  # of plain work, and so of its interceptors

@@ -295,12 +295,12 @@ class _Turns:
         run, history = self._run, self._history
         has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
         if run.has_run_step or history.entries or has_long_payload:
-            if not run.has_run_step and not run.is_begun_stored:
+            if not (run.has_run_step or run.is_begun_stored or history.is_exact):
                 history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
             history.note(self.steps.working())
         else:
             notes = [history.note_of(self.steps.working())] if run.has(_Feature.NOTES) else []
-            history.unsent.add_start([_BEGUN, *notes])
+            history.unsent.add_start(notes if history.is_exact else [_BEGUN, *notes])
 
 
 def _bounded(entries: list[str]) -> list[str]:

@@ -6,21 +6,24 @@ import collections
 import itertools
 from typing import NamedTuple
 
+from ..._codec._additions import _ADDITIONS_STEP
 from ..._core._errors import MeshError
 from ..._core._values import Json
 from ..._stored._entries import (
+    _EXACT_STEP,
     _EntryKind,
     _is_of_call,
     _is_of_timed_wait,
     _kind_of,
     _series_of,
+    _shows_run,
     _shows_steps,
     _signal_in,
     _WaitNote,
 )
 from ..._stored._old_releases import _Feature, _may_lack_marks
 from ..host._cache import _CachedClaim, _HistoryCache, _ReadEntries
-from ..host._run import _Request, _request, _Run, _storing
+from ..host._run import _EXACT_MARK, _Request, _request, _Run, _storing
 from ._unsent import _UnsentRequests
 
 _OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task"
@@ -54,6 +57,9 @@ class _History:
         self.state: bytes | None = None
         self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
         self.first_fresh = 0  # the first position that this run has added
+        self.is_loaded = False
+        self.is_exact = False  # whether it has _EXACT_STEP, or gets that at the first border
+        self._lacks_exact_mark = False
         self._reached = -1
 
     def __contains__(self, name: str) -> bool:
@@ -97,7 +103,7 @@ class _History:
             await self.read_changes(claim)
         else:
             await self.refresh()
-        self.first_fresh = next(self.positions)
+        self.first_fresh, self.is_loaded = next(self.positions), True
         if not self.entries:
             return
         self.is_cleanup = _EntryKind.CANCEL.entry() in self.entries
@@ -138,6 +144,28 @@ class _History:
             self.entries[name] = _Entry(next(self.positions), value)
         elif _kind_of(name) is _EntryKind.START:
             self.entries[name] = _Entry(self.position(name), value)
+
+    # -- the marks that keep older workers off
+
+    def try_exact(self) -> bool:
+        """Makes the history exact unless it has begun by other rules or the mesh is too old. Returns whether it is."""
+        if _EXACT_STEP in self.entries:
+            self.meet(_EXACT_STEP)
+        elif self.run.has(_Feature.EXACT_RUNS) and not any(
+                _shows_run(name, it.value) for name, it in self.entries.items()):
+            self._lacks_exact_mark = True
+        else:
+            return False
+        self.is_exact, self.run.begun = True, _EXACT_MARK
+        return True
+
+    def add_exact_mark(self) -> None:
+        if self._lacks_exact_mark:
+            self._lacks_exact_mark = False
+            self.unsent.add_head(_EXACT_MARK)
+
+    def admits_workers_of_0_4(self) -> bool:
+        return not (self.is_exact or _ADDITIONS_STEP in self.entries)
 
     # -- replaying
 
@@ -209,8 +237,8 @@ class _History:
 
     # -- writing
 
-    def store(self, name: str, value: bytes = b"") -> None:
-        self._add(_storing(name, value), value)
+    def store(self, name: str, value: bytes = b"", took_millis: int = 0) -> None:
+        self._add(_storing(name, value, took_millis), value)
 
     def start(self, name: str, fields: Json, size: int = 0) -> None:
         """Starts a timer or a child."""
@@ -222,6 +250,8 @@ class _History:
             self.unsent.add(_storing(_EntryKind.UNCANCELLABLE.entry(), call.encode()))
 
     def _add(self, request: _Request, value: bytes) -> None:
+        if self._lacks_exact_mark and _kind_of(request.entry).is_replayed:  # at an end without a border
+            self.add_exact_mark()
         self.unsent.add(request)
         self.entries[request.entry] = _Entry(next(self.positions), value)
         if _is_of_call(request.entry):

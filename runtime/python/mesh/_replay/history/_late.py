@@ -9,7 +9,7 @@ from ..._codec._additions import _ADDITIONS_STEP
 from ..._core._errors import MeshError, _log
 from ..._http._routes import _path
 from ..._stored._entries import _EntryKind
-from ..host._run import _BEGUN, _Request, _Run, _storing
+from ..host._run import _Request, _Run, _storing
 
 
 class _LateResults:
@@ -46,7 +46,7 @@ class _LateResults:
         with self._sending:
             for step, results in self._unconfirmed.copy().items():
                 # Without the last request, the report would let the clean-up begin.
-                requests = [*([_BEGUN] if run.has_unknown_step() else []), *results,
+                requests = [*([run.begun] if run.has_unknown_step() else []), *results,
                             _storing(_EntryKind.WORKING.entry())]
                 body = {"token": run.token, "steps": [it.body for it in requests]}
                 try:

@@ -93,7 +93,7 @@ class _Choices:
 
     def bar_old_workers(self) -> None:
         """Keeps workers of release 0.4, which would generate other defaults, from the task's steps and waits."""
-        if self._defaults and _ADDITIONS_STEP not in self._history and self._history.is_replayed():
+        if self._defaults and self._history.admits_workers_of_0_4() and self._history.is_replayed():
             self._history.store(_ADDITIONS_STEP, b"true")
 
     def store_rest(self) -> None:

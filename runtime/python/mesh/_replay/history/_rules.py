@@ -1,4 +1,4 @@
-"""The differences between the handlers of typed kinds and of plain names."""
+"""The differences between the handlers of exact kinds, of other typed kinds, and of plain names."""
 
 from __future__ import annotations
 
@@ -17,6 +17,27 @@ class _HandlerRules(NamedTuple):
     gets_exceptions_of_children: bool  # a typed child's own exception takes the place of NotCompleted
     trusts_annotations: bool  # a step's result always has its annotated type; else see _LooseAnnotation
     policy: Kind[Any, Any] | None = None  # has the retries, the time-out and the retention that the mesh is told
+    is_exact: bool = False  # whether the run is, which its history decides; see for_exact_run()
+
+    def for_exact_run(self) -> _HandlerRules:
+        return self._replace(is_exact=True, numbers_repeated_names=False)
+
+    @property
+    def has_exact_kind(self) -> bool:
+        return bool(self.policy and self.policy.exact)
+
+    @property
+    def reads_strictly(self) -> bool:
+        """An older task of an exact kind may have begun under a kind that was not strict."""
+        return self.is_exact or (self.is_strict and not self.has_exact_kind)
+
+    @property
+    def times_steps(self) -> bool:
+        return self.is_exact
+
+    @property
+    def warns_of_copied_failures(self) -> bool:
+        return not self.is_exact
 
     @property
     def is_strict(self) -> bool:

@@ -24,6 +24,7 @@ from ..._stored._failures import _freeze
 from ..._stored._old_releases import _Feature
 from ._history import _History
 from ._notes import _Choices, _Warnings
+from ._rules import _HandlerRules
 
 _UPGRADE = "finish the upgrade of the mesh to feature level 3"
 _FOREIGN_TYPES = _Loss("value", "loses the types that another language's library has added",
@@ -38,12 +39,13 @@ class _RunValues:
 
     KEY_STATE = "the state of the key"
 
-    def __init__(self, history: _History, is_strict: bool, match_parts: _PartMatcher) -> None:
+    def __init__(self, history: _History, rules: _HandlerRules, match_parts: _PartMatcher) -> None:
         self.warn = _Warnings(history).add
         self.choices = _Choices(history)
         self._history = history
         self._run = history.run
-        self._is_strict = is_strict
+        self._rules = rules
+        self._is_strict = is_strict = rules.is_strict
         self._is_plain = history.run.acts_as_0_4 and not is_strict  # whether values are bare JSON, without a warning
         self.has_additions = history.run.has(_Feature.ADDITIONS) and not self._is_plain
         self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
@@ -121,8 +123,9 @@ class _RunValues:
 
     def freeze(self, error: Exception, place: str) -> bytes:
         """Writes a failure in the forms that the mesh's level asks for."""
+        is_silent = self._is_plain or not self._rules.warns_of_copied_failures
         return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
-                       lambda loss: None if self._is_plain else self.warn(f"in {place}, {loss}"))
+                       lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"))
 
     def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
         """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""
@@ -139,7 +142,7 @@ class _RunValues:
         if self._is_plain:
             return value
         for loss in _first_losses(converter.losses) if converter.losses else ():
-            if self._is_strict and hint is not Any:
+            if self._rules.reads_strictly and hint is not Any:
                 raise ValueError(f"{loss.path} {loss.change}")
             self.warn(loss.describe(place))
         if converter.generated and (defaults := self._storable(place, converter.generated)):

@@ -19,7 +19,7 @@ from ..._core._values import Json
 from ..._core._waiting import _call_on, _FairLock, _start_task
 from ..._stored._entries import _chunk_entry, _EntryKind, _shows_steps
 from ..._stored._old_releases import _Feature
-from ..host._run import _BEGUN, _Request, _Run, _storing
+from ..host._run import _Request, _Run, _storing
 from ._late import _LateResults
 
 
@@ -53,6 +53,7 @@ class _UnsentRequests:
         self._results: list[_Request] = []  # with the chunks
         self._others: list[_Request] = []
         self._start: list[_Request] = []  # says that the very first steps have begun
+        self._head: list[_Request] = []
         self._riders: dict[str, _Request] = {}
         self._bytes = 0
         self._rounds = 0  # how often the requests were taken for sending
@@ -71,8 +72,9 @@ class _UnsentRequests:
             self._others.append(request)
             self._bytes += request.size
 
-    def add_result(self, step: str, value: bytes, is_async: bool = False, needs_additions: bool = False) -> None:
-        result = _storing(step, value)
+    def add_result(self, step: str, value: bytes, is_async: bool = False, needs_additions: bool = False,
+                   took_millis: int = 0) -> None:
+        result = _storing(step, value, took_millis)
         with self._lock:
             if needs_additions and not self._has_additions_step:
                 self._has_additions_step, mark = True, _storing(_ADDITIONS_STEP, b"true")
@@ -120,6 +122,11 @@ class _UnsentRequests:
         """Adds a note that causes no report, but leaves with any. It replaces an unsent one of its name."""
         with self._lock:
             self._riders[note.entry] = note
+
+    def add_head(self, request: _Request) -> None:
+        """Adds the one request that causes no report, but leaves in front of all others."""
+        with self._lock:
+            self._head = [request]
 
     def _add_ahead(self, request: _Request, linger: float) -> None:
         if self._is_closed:
@@ -234,6 +241,8 @@ class _UnsentRequests:
         with self._lock:
             if self._run.is_begun_stored or _has_note(batch):
                 self._start = []
+            if self._head and id(self._head[0]) in sent:
+                self._head = []
             self._results = [it for it in self._results if id(it) not in sent]
             self._others = [it for it in self._others if id(it) not in sent]
             self._riders = {name: it for name, it in self._riders.items() if id(it) not in sent}
@@ -251,7 +260,7 @@ class _UnsentRequests:
                 batch = self._start + batch
             if lacks_note and not self._start:
                 batch.append(_storing(_EntryKind.WORKING.entry()))
-            return batch and [*self._riders.values(), *batch]
+            return batch and [*self._head, *self._riders.values(), *batch]
 
     async def close(self) -> None:
         """Lets nothing leave by itself any more, and waits for the report that is under way."""
@@ -269,9 +278,9 @@ class _UnsentRequests:
         return [it.body for it in self._rest(end)]
 
     def _rest(self, end: Json) -> list[_Request]:
-        rest = [*(() if "result" in end else self._riders.values()), *self._results, *self._others]
+        rest = [*self._head, *(() if "result" in end else self._riders.values()), *self._results, *self._others]
         if self._run.has_unknown_step() and not any(_shows_steps(it.entry) for it in rest):
-            rest.insert(0, _BEGUN)
+            rest.insert(0, self._run.begun)
         return rest
 
     def take_rest(self, end: Json) -> list[Json]:
@@ -279,7 +288,7 @@ class _UnsentRequests:
         with self._lock:
             rest = self._rest(end)
             self._has_handed_steps = any(_shows_steps(it.entry) for it in rest)
-            self._results, self._others, self._start, self._riders = [], [], [], {}
+            self._head, self._results, self._others, self._start, self._riders = [], [], [], [], {}
             self._bytes = self._chunks = self._chunk_bytes = 0
             self._rounds, self._shortest_linger = self._rounds + 1, math.inf
             return [it.body for it in rest]

@@ -22,7 +22,7 @@ from ..._core._waiting import _awaited_outcome, _call_on, _Outcome, _outcome_of,
 from ..._http._large import _load_large, _needs_reference, _store_large
 from ..._http._routes import _path
 from ..._http._transport import _Answer, _Call, _Peers, _Transport
-from ..._stored._entries import _EntryKind
+from ..._stored._entries import _EXACT_STEP, _EntryKind
 from ..._stored._old_releases import _Feature, _features_of
 from ._leases import _LeaseKeeper
 from ._reports import _Reports
@@ -40,11 +40,15 @@ def _request(entry: str, body: Json, value_bytes: int = 0) -> _Request:
     return _Request(entry, body, value_bytes + _REQUEST_BYTES)
 
 
-def _storing(name: str, value: bytes = b"") -> _Request:
-    return _Request(name, {"name": name, **_field("value", value)}, len(value) + _REQUEST_BYTES)
+def _storing(name: str, value: bytes = b"", took_millis: int = 0) -> _Request:
+    body: Json = {"name": name, **_field("value", value)}
+    if took_millis:
+        body["tookMillis"] = took_millis
+    return _Request(name, body, len(value) + _REQUEST_BYTES)
 
 
 _BEGUN = _storing(_EntryKind.BEGUN.entry())
+_EXACT_MARK = _storing(_EXACT_STEP, b"true")
 
 
 class _Line(NamedTuple):
@@ -82,6 +86,7 @@ class _Run:
         self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
         self.has_run_step = False
         self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
+        self.begun = _BEGUN  # the request that tells it so
         self.renewed_at = asked_at  # the lease has begun no earlier
         self.renewal_error: MeshError | None = None
         self.line = _Line(client)  # for callers that block
@@ -410,7 +415,7 @@ class _Run:
         reports: dict[str, Json] = {}
         # Even a refused report tells a cancelled task to clean up, and a peer of 0.3 that the run is over.
         if self.has_unknown_step() or (self.is_begun_stored and not self.has(_Feature.RETURNS)):
-            reports["steps"] = {"steps": [_BEGUN.body]}
+            reports["steps"] = {"steps": [self.begun.body]}
         if self.has(_Feature.RETURNS):
             reports["return"] = {}
         for route, body in () if was_given_back else reports.items():
