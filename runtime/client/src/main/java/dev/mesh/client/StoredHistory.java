@@ -85,9 +85,11 @@ public record StoredHistory(List<Entry> entries, int pages) {
                 note.working().stream(),
                 note.awaited().stream())
             .flatMap(it -> it)
+            .filter(it -> !it.equals(EntryNames.EXACT))
             .toList();
     // A failed step leaves no name, so the mark counts unless a library's step may have left it.
     return calls.stream().anyMatch(StoredHistory::isOwnCall)
+        || (has(EntryNames.EXACT) && calls.isEmpty() && !has(EntryKind.STATE.entry()))
         || (has(EntryKind.BEGUN.entry()) && calls.stream().noneMatch(StoredHistory::isOfLibrary));
   }
 

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -48,17 +49,20 @@ final class TryOutcomes {
     return switch (report.outcome()) {
       case SUCCESS, CONTINUED -> true;
       case SUSPENDED ->
-          hasStoredStep(before)
-              || report.commands().stream().anyMatch(it -> it.kind() == EntryKind.STEP);
+          hasStoredStep(before) || report.commands().stream().anyMatch(it -> isStep(it.name()));
       case STEP, FAILURE, PERMANENT_FAILURE, WRONG_VERSION -> false;
     };
+  }
+
+  private static boolean isStep(String entry) {
+    return EntryKind.STEP.matches(entry) && !entry.equals(EntryNames.EXACT);
   }
 
   private static boolean hasStoredStep(TaskRecord task) {
     long awardedAt = task.award().orElseThrow().at();
     List<HistoryEntry> entries = task.history().entries();
     for (int i = entries.size() - 1; i >= 0 && entries.get(i).at() >= awardedAt; i--) {
-      if (entries.get(i).kind() == EntryKind.STEP) {
+      if (isStep(entries.get(i).name())) {
         return true;
       }
     }

@@ -105,7 +105,8 @@ final class KeyBatches {
     List<BatchedTask> batch = new ArrayList<>();
     long room = Math.min(maxBytes, MAX_BYTES);
     for (String id : state.keys().next(key.get(), demand.tasks())) {
-      Optional<BatchedTask> next = follower(head, id).map(it -> BatchedTask.of(it.record()));
+      Optional<BatchedTask> next =
+          follower(head, id).map(it -> BatchedTask.of(it.record(), state.seedOf(it.record())));
       room -= next.map(BatchedTask::bytes).orElse(0) + seen.get().length();
       if (next.isEmpty() || room < 0) {
         break;
@@ -213,7 +214,7 @@ final class KeyBatches {
       Reported run = runs.get(ended);
       Optional<TaskRow> task =
           follower(head, queue.get(ended))
-              .filter(it -> BatchedTask.of(it.record()).ticket().equals(run.ticket()));
+              .filter(it -> BatchedTask.ticketOf(it.record()).equals(run.ticket()));
       room -= run.result().length() + run.next().orElse(present).length();
       if (task.isEmpty() || room < 0 || LargeValue.isNeededFor(run.result())) {
         break;

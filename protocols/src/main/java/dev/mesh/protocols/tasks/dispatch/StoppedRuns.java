@@ -26,6 +26,9 @@ public record StoppedRuns(LedgerState state, Drafts drafts, ValueReferences refe
         state.findBrief(result.id()).map(TaskRow::weight).orElse(state.bounds().pageWeight());
     long ofCleanup = state.findBrief(Cleanups.idFor(result.id())).map(TaskRow::bytes).orElse(0);
     List<StepCommand> commands = new ArrayList<>(lateResultsIn(result));
+    if (state.has(Behaviour.EXACT_KINDS) && result.commands().contains(StepCommand.Store.EXACT)) {
+      commands.add(StepCommand.Store.EXACT);
+    }
     Draft draft =
         drafts.latest(
             work + ofCleanup + commands.stream().mapToInt(StepCommand::encodedBytes).sum());

@@ -136,7 +136,7 @@ public final class WorkerCaches {
     List<HistoryEntry> news = history.page(size, room);
     entries.addAll(state.shared().forHandler(task, news));
     return Optional.of(
-        AwardedTask.of(task, List.of())
+        AwardedTask.of(task, List.of(), state.seedOf(task))
             .with(entries, size + news.size() < history.entries().size()));
   }
 

@@ -69,6 +69,15 @@ public record Cut(History history, int position, List<String> again, List<String
     return new Cut(history, 0, List.of(), List.of());
   }
 
+  /**
+   * Returns this cut for an exact history. Its mark is no call, and a {@code begun:} that outlived
+   * the mark would keep the next run from being exact.
+   */
+  public Cut ofExactHistory() {
+    List<String> calls = again.stream().filter(it -> !it.equals(EntryNames.EXACT)).toList();
+    return new Cut(history.without(EntryKind.BEGUN), position, calls, orphans);
+  }
+
   public Cut with(History other, List<String> otherOrphans) {
     return new Cut(other, position, again, otherOrphans);
   }

@@ -7,6 +7,14 @@ public final class EntryNames {
   /** The step by which a library marks the history of an exact run. It is no call of a handler. */
   public static final String EXACT = "mesh.exact";
 
+  /** The longest id of a child. An id that the ledger derives from it stays below 250. */
+  public static final int MAX_CHILD_ID = 220;
+
+  /** The room for the hash, and for the number that tells a child from an earlier one. */
+  private static final int SUFFIX_ROOM = 35;
+
+  private static final int HASH_DIGITS = 16;
+
   private static final Pattern WHOLE_CHUNK =
       Pattern.compile(
           EntryKind.CHUNK.entry("[1-9][0-9]{0,17}:[A-Za-z0-9._-]{0,120}(~[A-Za-z0-9._~-]{0,64})?"));
@@ -57,5 +65,21 @@ public final class EntryNames {
   /** Returns the id of a child, unless another task has that id. */
   public static String childId(String parent, String entry) {
     return parent + entry.substring(entry.indexOf(':'));
+  }
+
+  /**
+   * Returns {@code ANCESTOR:~HASH} in place of a child's id that the ids of calls have made too
+   * long, and any other id as it is. The ancestor is the nearest one that leaves room, so the child
+   * keeps its ledger, its key and its team.
+   */
+  public static String shortened(String childId, int maxLength) {
+    int root = childId.indexOf(':');
+    if (childId.length() <= maxLength || childId.indexOf(CallName.MARK, root) < 0) {
+      return childId;
+    }
+    int colon = Math.max(root, childId.lastIndexOf(':', maxLength - SUFFIX_ROOM));
+    return childId.substring(0, colon + 1)
+        + CallName.MARK
+        + CallName.hashOf(childId).substring(0, HASH_DIGITS);
   }
 }

@@ -11,8 +11,13 @@ import dev.mesh.protocols.tasks.data.LargeValue;
  * @param name see {@link EntryKind}
  * @param at the time of the entry, in wall clock milliseconds
  * @param peer the id of the peer that has run the step; empty if no peer has
+ * @param tookMillis the length of the step's last try; 0 if its worker has not said it
  */
-public record HistoryEntry(String name, long at, Bytes result, String peer) {
+public record HistoryEntry(String name, long at, Bytes result, String peer, long tookMillis) {
+  public HistoryEntry(String name, long at, Bytes result, String peer) {
+    this(name, at, result, peer, 0);
+  }
+
   public HistoryEntry(String name, long at, Bytes result) {
     this(name, at, result, "");
   }
@@ -71,7 +76,7 @@ public record HistoryEntry(String name, long at, Bytes result, String peer) {
   }
 
   public HistoryEntry withResult(Bytes other) {
-    return new HistoryEntry(name, at, other, peer);
+    return new HistoryEntry(name, at, other, peer, tookMillis);
   }
 
   /** Returns an equal entry that keeps no larger array in the heap, such as a log entry. */
@@ -79,11 +84,26 @@ public record HistoryEntry(String name, long at, Bytes result, String peer) {
     return withResult(result.compact());
   }
 
+  /** Writes a duration behind the peer, in one text, so that other entries pay nothing for it. */
   public void writeTo(BinaryWriter out) {
-    out.text(name).i64(at).bytes(result).text(peer);
+    out.text(name).i64(at).bytes(result).text(tookMillis == 0 ? peer : peer + " " + tookMillis);
   }
 
   public static HistoryEntry readFrom(BinaryReader in) {
-    return new HistoryEntry(in.text(), in.i64(), in.bytes(), in.text());
+    String name = in.text();
+    long at = in.i64();
+    Bytes result = in.bytes();
+    String peer = in.text();
+    int space = peer.indexOf(' ');
+    if (space < 0) {
+      return new HistoryEntry(name, at, result, peer);
+    }
+    try {
+      return new HistoryEntry(
+          name, at, result, peer.substring(0, space), Long.parseLong(peer.substring(space + 1)));
+    } catch (NumberFormatException e) {
+      throw new BinaryReader.MalformedException(
+          "'%s' is not a peer and a duration".formatted(peer));
+    }
   }
 }

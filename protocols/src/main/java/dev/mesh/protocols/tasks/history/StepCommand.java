@@ -52,18 +52,19 @@ public sealed interface StepCommand {
 
     /** Returns the requests {@link EntryKind#LATE_RESULT} of a report, each with its value. */
     public static List<Store> lateResultsIn(List<StepCommand> report) {
-      Map<String, Bytes> values = new LinkedHashMap<>();
+      Map<String, Store> byName = new LinkedHashMap<>();
       for (StepCommand command : report) {
         if (command instanceof Store it) {
-          values.put(it.name(), it.value());
+          byName.put(it.name(), it);
         }
       }
-      return values.keySet().stream()
-          .filter(EntryKind.LATE_RESULT::matches)
+      return byName.values().stream()
+          .filter(it -> EntryKind.LATE_RESULT.matches(it.name()))
           .map(
-              it ->
-                  new Store(
-                      it, values.getOrDefault(EntryKind.LATE_RESULT.subjectOf(it), values.get(it))))
+              it -> {
+                Store result = byName.getOrDefault(EntryKind.LATE_RESULT.subjectOf(it.name()), it);
+                return new Store(it.name(), result.value(), result.tookMillis());
+              })
           .toList();
     }
 

@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
@@ -31,6 +32,7 @@ import java.util.stream.Stream;
  * @param history the steps that its handler has finished; only open and failed tasks keep the
  *     results of their steps
  * @param end how the task has ended; empty while the task is open
+ * @param storedSeed empty while the {@link #seed} follows from the submission, and below level 4
  */
 public record TaskRecord(
     String id,
@@ -40,7 +42,8 @@ public record TaskRecord(
     Optional<Award> award,
     Tries tries,
     History history,
-    Optional<End> end) {
+    Optional<End> end,
+    Optional<Seed> storedSeed) {
 
   /** The approximate size of a record in memory, without the parts of variable length. */
   private static final int OVERHEAD = 300;
@@ -142,6 +145,23 @@ public record TaskRecord(
     FAILED,
     CANCELLED,
     EXPIRED
+  }
+
+  /** Creates a record whose seed follows from its submission. */
+  public TaskRecord(
+      String id,
+      TaskContent content,
+      long order,
+      long submittedAt,
+      Optional<Award> award,
+      Tries tries,
+      History history,
+      Optional<End> end) {
+    this(id, content, order, submittedAt, award, tries, history, end, Optional.empty());
+  }
+
+  public Seed seed() {
+    return storedSeed.orElseGet(() -> Seed.ofSubmission(id, submittedAt, order));
   }
 
   public boolean hasFailed() {
@@ -267,7 +287,8 @@ public record TaskRecord(
   }
 
   private TaskRecord with(Optional<Award> nextAward, Tries nextTries, History nextSteps) {
-    return new TaskRecord(id, content, order, submittedAt, nextAward, nextTries, nextSteps, end);
+    return new TaskRecord(
+        id, content, order, submittedAt, nextAward, nextTries, nextSteps, end, storedSeed);
   }
 
   public TaskRecord with(Tries other) {
@@ -279,20 +300,27 @@ public record TaskRecord(
     return with(tries.with(0, 0, tries.notBefore(), Note.ofRepair(at, text)));
   }
 
+  public TaskRecord with(Seed seed) {
+    return new TaskRecord(
+        id, content, order, submittedAt, award, tries, history, end, Optional.of(seed));
+  }
+
   public TaskRecord with(Tags tags) {
-    return new TaskRecord(id, content.with(tags), order, submittedAt, award, tries, history, end);
+    return new TaskRecord(
+        id, content.with(tags), order, submittedAt, award, tries, history, end, storedSeed);
   }
 
   /** Returns the record with another payload and other steps. */
   public TaskRecord withData(Bytes payload, History other) {
     TaskContent changed = new TaskContent(content.digest(), content.spec(), payload);
-    return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end);
+    return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end, storedSeed);
   }
 
   /** Returns the record of a task that cannot run again, because its payload and steps are gone. */
   public TaskRecord withoutData() {
     TaskContent unknown = TaskContent.withUnknownPayload(content.spec());
-    return new TaskRecord(id, unknown, order, submittedAt, award, tries, History.NONE, end);
+    return new TaskRecord(
+        id, unknown, order, submittedAt, award, tries, History.NONE, end, storedSeed);
   }
 
   public TaskRecord withoutPayload() {
@@ -311,7 +339,8 @@ public record TaskRecord(
 
   /** Returns a copy that does not share its bytes with a larger array. */
   public TaskRecord copy() {
-    return new TaskRecord(id, content.copy(), order, submittedAt, award, tries, history, end);
+    return new TaskRecord(
+        id, content.copy(), order, submittedAt, award, tries, history, end, storedSeed);
   }
 
   /**
@@ -328,7 +357,15 @@ public record TaskRecord(
     TaskRecord kept =
         how.status() == Status.FAILED ? this : withData(payload, history.withPreviews(bounds));
     return new TaskRecord(
-        id, kept.content, order, submittedAt, award, tries, kept.history, Optional.of(how));
+        id,
+        kept.content,
+        order,
+        submittedAt,
+        award,
+        tries,
+        kept.history,
+        Optional.of(how),
+        storedSeed);
   }
 
   /** Returns a short record for lists: without payload and result, and with the latest error. */
@@ -346,7 +383,8 @@ public record TaskRecord(
         award,
         tries.brief(),
         new History(List.of(), history.awaits(), history.until()),
-        shorter);
+        shorter,
+        storedSeed);
   }
 
   /** Works like {@link #brief}, and keeps the published state. */
@@ -376,7 +414,8 @@ public record TaskRecord(
         award.isEmpty() || end.isEmpty()
             ? new Tries(0, 0, 0, tries.notes().stream().filter(Note::isRepair).toList())
             : withLastAttempt(award.get(), end.get()).retried(submittedAt, now);
-    return new TaskRecord(id, content, newOrder, now, last, next, history, Optional.empty());
+    return new TaskRecord(
+        id, content, newOrder, now, last, next, history, Optional.empty(), storedSeed);
   }
 
   /** Returns the record of a task that is open again after an end without a failure. */
@@ -399,7 +438,8 @@ public record TaskRecord(
         award.map(it -> it.with(Award.State.SUSPENDED)),
         next,
         history,
-        Optional.empty());
+        Optional.empty(),
+        storedSeed);
   }
 
   /**
@@ -408,7 +448,8 @@ public record TaskRecord(
   public TaskRecord withoutEnd() {
     Optional<Award> last = award.map(it -> it.with(Award.State.FAILED));
     Tries next = award.map(it -> withLastAttempt(it, end.orElseThrow())).orElse(tries);
-    return new TaskRecord(id, content, order, submittedAt, last, next, history, Optional.empty());
+    return new TaskRecord(
+        id, content, order, submittedAt, last, next, history, Optional.empty(), storedSeed);
   }
 
   private Tries withLastAttempt(Award last, End how) {
@@ -443,6 +484,7 @@ public record TaskRecord(
     history.writeTo(out);
     out.u8(end.isPresent() ? 1 : 0);
     end.ifPresent(it -> it.writeTo(out));
+    storedSeed.ifPresent(it -> it.writeTo(out));
   }
 
   private int formOfAward() {
@@ -468,8 +510,9 @@ public record TaskRecord(
     Tries tries = Tries.readFrom(in, form == LONG_FORM);
     History history = History.readFrom(in);
     Optional<End> end = in.optional(End::readFrom);
+    Optional<Seed> storedSeed = in.hasMore() ? Optional.of(Seed.readFrom(in)) : Optional.empty();
     in.end();
-    return new TaskRecord(id, content, order, submittedAt, award, tries, history, end);
+    return new TaskRecord(id, content, order, submittedAt, award, tries, history, end, storedSeed);
   }
 
   private static Award readAward(BinaryReader in, int form) {

@@ -1,13 +1,17 @@
 package dev.mesh.protocols.tasks.messages;
 
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A message from the ledger's leader to a worker.
@@ -72,6 +76,7 @@ public record Orders(
    * @param entries the task's history, or its beginning; see also {@link
    *     dev.mesh.protocols.tasks.history.CachedPart} and {@link #batch}
    * @param isCut whether the history has more entries, see {@link WorkerCall.ReadSteps}
+   * @param seed empty below level 4
    */
   public record AwardedTask(
       String id,
@@ -80,18 +85,30 @@ public record Orders(
       long at,
       TaskContent content,
       List<HistoryEntry> entries,
-      boolean isCut) {
+      boolean isCut,
+      Optional<Seed> seed) {
+    // The flags of the binary form.
+    private static final int IS_CUT = 1;
+    private static final int HAS_SEED = 2;
+
     /** Returns the latest award of a task, with the first entries of its history. */
-    public static AwardedTask of(TaskRecord task, List<HistoryEntry> first) {
+    public static AwardedTask of(TaskRecord task, List<HistoryEntry> first, Optional<Seed> seed) {
       TaskRecord.Award latest = task.award().orElseThrow();
 
       boolean isCut = first.size() < task.history().entries().size();
       return new AwardedTask(
-          task.id(), latest.token(), latest.attempt(), latest.at(), task.content(), first, isCut);
+          task.id(),
+          latest.token(),
+          latest.attempt(),
+          latest.at(),
+          task.content(),
+          first,
+          isCut,
+          seed);
     }
 
     public AwardedTask with(List<HistoryEntry> first, boolean hasMore) {
-      return new AwardedTask(id, token, attempt, at, content, first, hasMore);
+      return new AwardedTask(id, token, attempt, at, content, first, hasMore, seed);
     }
 
     /** Returns the award of a key's head with the next tasks of that key. */
@@ -124,6 +141,26 @@ public record Orders(
     public int bytes() {
       return content.length()
           + (entries.isEmpty() ? 0 : entries.stream().mapToInt(History::bytesOf).sum());
+    }
+
+    void writeTo(BinaryWriter out) {
+      content.writeTo(out.text(id).i64(token).i32(attempt).i64(at));
+      out.list(entries, HistoryEntry::writeTo);
+      out.u8((isCut ? IS_CUT : 0) | (seed.isPresent() ? HAS_SEED : 0));
+      seed.ifPresent(it -> it.writeTo(out));
+    }
+
+    static AwardedTask readFrom(BinaryReader in) {
+      String id = in.text();
+      long token = in.i64();
+      int attempt = in.i32();
+      long at = in.i64();
+      TaskContent content = TaskContent.readFrom(in);
+      List<HistoryEntry> entries = in.list(HistoryEntry::readFrom);
+      int flags = in.u8();
+      Optional<Seed> seed =
+          (flags & HAS_SEED) != 0 ? Optional.of(Seed.readFrom(in)) : Optional.empty();
+      return new AwardedTask(id, token, attempt, at, content, entries, (flags & IS_CUT) != 0, seed);
     }
   }
 

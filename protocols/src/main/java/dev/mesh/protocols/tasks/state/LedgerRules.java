@@ -277,8 +277,7 @@ final class LedgerRules {
     List<StepCommand> commands = change.commands();
     Optional<TaskRow> task = tasks.accepting(change.id(), change.token());
     if (task.isEmpty()) {
-      state.cleanups.reportedLate(
-          change.id(), change.token(), commands.stream().anyMatch(StepCommand::isNote));
+      state.cleanups.reportedLate(change.id(), change.token(), commands);
       commands.forEach(it -> state.workflows.storeLate(change.id(), change.token(), it));
     }
     // A run emits and notes before it knows whether its code fits the history.
@@ -459,7 +458,8 @@ final class LedgerRules {
   }
 
   void reopen(TaskRow failed) {
-    reopen(Optional.of(failed), failed, failed.record().reopened(state.order++, entry.wall()));
+    TaskRecord again = failed.record().reopened(state.order++, entry.wall());
+    reopen(Optional.of(failed), failed, state.workflows.seeded(again, failed.record().seed()));
   }
 
   /**

@@ -26,6 +26,7 @@ import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
@@ -290,7 +291,12 @@ public final class LedgerState {
   /** Returns the latest award of a task, with the first page of its history. */
   public AwardedTask awardOf(TaskRecord task) {
     return AwardedTask.of(
-        task, shared.forHandler(task, task.history().page(0, bounds.pageBytes())));
+        task, shared.forHandler(task, task.history().page(0, bounds.pageBytes())), seedOf(task));
+  }
+
+  /** Returns the seed that a task's workers get; empty until the ledger keeps seeds stable. */
+  public Optional<Seed> seedOf(TaskRecord task) {
+    return has(Behaviour.SEEDS) ? Optional.of(task.seed()) : Optional.empty();
   }
 
   /** Returns an open or a failed task. */

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
@@ -181,6 +182,9 @@ public final class RepairPlanner {
     Cut cut =
         Cut.at(task.history(), repair.entry())
             .orElseThrow(() -> unknownEntry("finished step, child, timer or taken signal"));
+    if (state.has(Behaviour.EXACT_KINDS) && task.history().has(EntryNames.EXACT)) {
+      cut = cut.ofExactHistory();
+    }
     History history = isCareful() ? checked(task, cut) : cut.history();
     if (isCopy || row.isEmpty()) {
       require(

@@ -176,6 +176,9 @@ final class Repairs {
     // a clean-up.
     next = task.record().history().hasBegun() ? next.continued() : next;
     next = state.workflows.retried(next);
+    next =
+        next.with(
+            state.workflows.seeded(next.record(), task.record().seed().rerun(id, entry.wall())));
     for (String note : notes) {
       next = noted(next, note);
     }

@@ -324,9 +324,12 @@ public final class Worker {
     }
     List<StepCommand> late = lateResultsIn(result.commands());
     // If the task was cancelled, only this report tells the ledger that it needs a clean-up.
-    boolean hasBegun = result.commands().contains(StepCommand.Store.BEGUN);
+    boolean hasBegun =
+        result.commands().contains(StepCommand.Store.BEGUN)
+            || result.commands().contains(StepCommand.Store.EXACT);
     Stream<StepCommand> marks =
-        Stream.<StepCommand>of(StepCommand.Store.BEGUN, StepCommand.Store.WORKING)
+        Stream.<StepCommand>of(
+                StepCommand.Store.BEGUN, StepCommand.Store.EXACT, StepCommand.Store.WORKING)
             .filter(it -> hasBegun && result.commands().contains(it));
     reportStop(run, Stream.concat(marks, late.stream()).toList());
     boolean endsHold = hasBegun && late.isEmpty();

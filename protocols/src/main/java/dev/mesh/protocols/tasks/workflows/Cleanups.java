@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.history.Requests;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -164,6 +165,7 @@ public final class Cleanups {
             id,
             TaskContent.of(
                 content.readSpec().forCleanup(), content.payload(), content.readTrace()));
+    task = task.with(rules.workflows.seeded(task.record(), stopped.seed()));
     HistoryEntry cancel =
         new HistoryEntry(EntryKind.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
     // The handler has not seen the event that it waits for, so the cancel comes before that event.
@@ -211,15 +213,18 @@ public final class Cleanups {
    * step only from the late report of the run, which saves every other workflow one commit. After a
    * time-out, the task is still open, and gets the mark for a later cancel.
    *
-   * @param goesOn whether steps of the run may still work
+   * @param report has a note if steps of the run may still work
    */
-  public void reportedLate(String id, long token, boolean goesOn) {
+  public void reportedLate(String id, long token, List<StepCommand> report) {
+    boolean goesOn = report.stream().anyMatch(StepCommand::isNote);
+    boolean isExact = entry.has(Behaviour.EXACT_KINDS) && report.contains(StepCommand.Store.EXACT);
+    StepCommand.Store mark = isExact ? StepCommand.Store.EXACT : StepCommand.Store.BEGUN;
     Optional<TaskRow> kept = tasks.find(id).filter(it -> hasToken(it.record(), token));
     kept.filter(it -> it.record().isOpen())
-        .ifPresent(it -> tasks.replace(it, rules.workflows.begun(it)));
+        .ifPresent(it -> tasks.replace(it, rules.workflows.begun(it, mark)));
     kept.filter(
             it -> entry.has(Behaviour.CANCEL_OF_FAILED) && it.record().hasFailed() && !canUndo(it))
-        .ifPresent(it -> tasks.replaceKept(it, rules.workflows.begun(it)));
+        .ifPresent(it -> tasks.replaceKept(it, rules.workflows.begun(it, mark)));
     Optional<TaskRecord> ended = endedTasks.find(id).filter(it -> hasToken(it, token));
     ended
         .flatMap(it -> it.history().find(EntryKind.CLEANUP))
@@ -228,8 +233,26 @@ public final class Cleanups {
         .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
         .ifPresent(it -> tasks.replace(it, startingAt(it, 0)));
     ended.filter(this::lacksCleanup).ifPresent(it -> submitLate(it, token));
+    if (isExact && ended.isPresent()) {
+      findOpen(id).flatMap(tasks::find).ifPresent(this::markExact);
+    }
     if (!goesOn) {
       runEnded(id, token);
+    }
+  }
+
+  /** Lets a clean-up name its calls as the stopped run did, unless the clean-up has begun. */
+  private void markExact(TaskRow cleanup) {
+    History history = cleanup.record().history();
+    if (cleanup.record().award().isEmpty()
+        && history.has(EntryKind.CANCEL)
+        && !history.hasBegun()) {
+      StepCommand.Store mark = StepCommand.Store.EXACT;
+      List<HistoryEntry> entries = new ArrayList<>(history.entries());
+      entries.add(
+          history.positionOf(EntryKind.CANCEL.entry()),
+          new HistoryEntry(mark.name(), entry.wall(), mark.value()));
+      tasks.replace(cleanup, cleanup.with(History.of(entries)));
     }
   }
 

@@ -89,13 +89,22 @@ public final class Deadlocks {
 
   /** Looks for a deadlock through a task whose handler has begun to wait. */
   public void suspended(TaskRow task) {
-    // Only a task with a key, or a descendant of one, has a key in its id.
     if (entry.has(Behaviour.DEADLOCK_PROBES)
-        && (Serial.keyOf(task.id()).isPresent() || task.isWatched())
+        && (descendsFromKey(task) || task.isWatched())
         && waitsForChild(task)
         && (!task.isHead() || isAwaited(task) || keyRows.waiting(keyOf(task.id())) > 0)) {
       probe(task);
     }
+  }
+
+  /**
+   * A keyed task and its descendants have the key in their ids. A mark behind a colon begins a
+   * call's id.
+   */
+  private boolean descendsFromKey(TaskRow task) {
+    return Serial.keyOf(task.id())
+        .filter(it -> !it.contains(":") || !entry.has(Behaviour.EXACT_KINDS))
+        .isPresent();
   }
 
   private static boolean isAwaited(TaskRow task) {

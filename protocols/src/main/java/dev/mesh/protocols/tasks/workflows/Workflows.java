@@ -20,6 +20,7 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.Tries;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
@@ -39,8 +40,6 @@ import java.util.function.UnaryOperator;
  * both. {@link Cleanups} has what follows from a cancel.
  */
 public final class Workflows {
-  /** The longest id of a child. An id that the ledger derives from it stays below 250. */
-  private static final int MAX_ID = 220;
 
   private final WorkflowRules rules;
   private final CurrentEntry entry;
@@ -84,7 +83,8 @@ public final class Workflows {
         task = task.with(it.addTo(task.spec().tags()));
       } else if (command instanceof StepCommand.Store it) {
         Bytes value = it.isReply() ? Bytes.EMPTY : it.value();
-        HistoryEntry next = new HistoryEntry(it.name(), entry.wall(), value, worker);
+        HistoryEntry next =
+            new HistoryEntry(it.name(), entry.wall(), value, worker, it.tookMillis());
         history = Notes.stored(history, attachments.overflow().placed(history, next, 0));
       } else if (!history.has(command.entry())) {
         history = start(task, history, command);
@@ -101,7 +101,12 @@ public final class Workflows {
       return;
     }
     HistoryEntry result =
-        new HistoryEntry(EntryKind.LATE_RESULT.subjectOf(late.name()), entry.wall(), late.value());
+        new HistoryEntry(
+            EntryKind.LATE_RESULT.subjectOf(late.name()),
+            entry.wall(),
+            late.value(),
+            "",
+            late.tookMillis());
     TaskRow cleanup =
         rules
             .holds
@@ -136,20 +141,27 @@ public final class Workflows {
     String id = EntryNames.childId(task.id(), command.name());
     if (command instanceof StepCommand.RefuseChild it) {
       // A child from before a fresh start may have the id, and must not pass for this one.
-      String unused = entry.has(Behaviour.TRUE_CHILD_IDS) ? tasks.freeId(id) : id;
+      String unused = entry.has(Behaviour.TRUE_CHILD_IDS) ? freeChildId(id) : id;
       return refused(history, it.name(), new Started.Child(unused, it.check(), true), it.why());
     }
     StepCommand.StartChild it = (StepCommand.StartChild) command;
     return rules
         .release02
         .withSubmitted(task, history, it, id)
-        .orElseGet(() -> submit(task, history, it, tasks.freeId(id)));
+        .orElseGet(() -> submit(task, history, it, freeChildId(id)));
+  }
+
+  private String freeChildId(String usual) {
+    String id = tasks.freeId(usual);
+    return id.length() > EntryNames.MAX_CHILD_ID && entry.has(Behaviour.EXACT_KINDS)
+        ? tasks.freeId(EntryNames.shortened(id, EntryNames.MAX_CHILD_ID))
+        : id;
   }
 
   private History submit(
       TaskRow parent, History history, StepCommand.StartChild command, String id) {
     Started.Child child = new Started.Child(id, command.check(), command.isDetached());
-    if (id.length() > MAX_ID) {
+    if (id.length() > EntryNames.MAX_CHILD_ID) {
       return refused(
           history,
           command.name(),
@@ -349,10 +361,14 @@ public final class Workflows {
 
   /** Returns the task with a mark that its handler uses steps, unless its history shows that. */
   public TaskRow begun(TaskRow task) {
+    return begun(task, StepCommand.Store.BEGUN);
+  }
+
+  TaskRow begun(TaskRow task, StepCommand.Store mark) {
     History history = task.record().history();
     return history.hasBegun()
         ? task
-        : task.with(history.plus(new HistoryEntry(EntryKind.BEGUN, entry.wall(), Bytes.EMPTY)));
+        : task.with(history.plus(new HistoryEntry(mark.name(), entry.wall(), mark.value())));
   }
 
   /** Returns a failed task as it runs again. A mark gives its steps their retries back. */
@@ -378,6 +394,11 @@ public final class Workflows {
     return history.find(EntryKind.CANCEL).map(it -> it.result().asUtf8()).orElse(id);
   }
 
+  /** Returns a record that stores this seed, if the ledger has seeds. */
+  public TaskRecord seeded(TaskRecord task, Seed seed) {
+    return entry.has(Behaviour.SEEDS) ? task.with(seed) : task;
+  }
+
   // ---- continuing as new
 
   /** Returns a task with a new payload, and with only those entries that are still needed. */
@@ -400,7 +421,10 @@ public final class Workflows {
         task.record()
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), history);
-    TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
+    TaskRow continued =
+        task.with(seeded(fresh, fresh.seed().continued()))
+            .with(task.waits().overAt(entry.steady()))
+            .continued();
     if (entry.has(Behaviour.CAREFUL_REPAIRS)) { // a repair removes the tags that a run has added
       continued = continued.with(task.spec().tags().settled());
     }

@@ -184,6 +184,10 @@ final class LogChecks implements LedgerEntry.Applier {
     assertTrue(awards.containsKey(received.token()), "an award is not committed");
     ModelTask.Award award = awards.get(received.token());
     assertEquals(award.task.id, received.id(), "the task of a fencing token");
+    assertTrue(
+        received.seed().isPresent() ? ledger.isAtLevel4() : !award.needsSeed,
+        "awards have seeds from level 4 on");
+    received.seed().ifPresent(it -> world.seeds.check(award, it));
     return award;
   }
 

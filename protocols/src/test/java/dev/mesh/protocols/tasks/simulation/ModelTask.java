@@ -73,6 +73,8 @@ final class ModelTask {
     /** Whether a repair has cut the history. */
     boolean isRepaired;
 
+    SeedChecks.Work work = new SeedChecks.Work();
+
     Generation(int number, Bytes payload) {
       this.number = number;
       this.payload = payload;
@@ -90,6 +92,7 @@ final class ModelTask {
       copy.isRetried = isRetried;
       copy.hasLastReport = hasLastReport;
       copy.isRepaired = isRepaired;
+      copy.work = work;
       return copy;
     }
 
@@ -127,6 +130,9 @@ final class ModelTask {
     long startedAt;
 
     boolean hasRun;
+
+    /** Whether the ledger had seeds when it made the award. */
+    boolean needsSeed;
 
     /** Whether the task was stopped during the run, and the run has not said that it is over. */
     boolean isStopping;

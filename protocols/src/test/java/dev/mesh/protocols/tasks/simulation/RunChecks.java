@@ -106,6 +106,7 @@ final class RunChecks {
     world.keys.awarded(task, log.stamp.steady());
     task.award = new ModelTask.Award(task, ++log.latestToken, winner);
     task.award.startedAt = winner.isOutside() ? log.stamp.wall() : 0;
+    task.award.needsSeed = ledger.isAtLevel4();
     log.awards.put(log.latestToken, task.award);
     task.isHeld = true;
     task.acceptsReports = true;

@@ -162,6 +162,7 @@ final class WorkflowChecks {
       cleanup.received.addAll(stopped.received);
       cleanup.state = stopped.state;
     }
+    cleanup.generation.work = stopped.generation.work;
     stopped.hasCleanup = true;
     world.coverage.add(Coverage.Situation.CLEANUP);
     return cleanup;

@@ -148,7 +148,10 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
             List.of(),
             false,
             Behaviour.NOTES.isAt(level),
-            Optional.of(level));
+            Optional.of(level),
+            List.of(),
+            // A replay runs no step, so a stand-in serves, as for the token.
+            Optional.of("export:" + claimed.id()).filter(any -> Behaviour.SEEDS.isAt(level)));
     ObjectNode line = Console.MAPPER.createObjectNode();
     line.set("claim", Wire.write(claim));
     line.put("begun", history.hasBegun());

@@ -44,7 +44,8 @@ public record HistoryJson(List<Entry> entries, Optional<Integer> next) {
       Optional<JsonNode> value,
       Optional<String> text,
       Optional<String> base64,
-      @Wire.Sparse int largeBytes) {
+      @Wire.Sparse int largeBytes,
+      @Wire.Sparse long tookMillis) {
     private static Entry of(TaskHistory.Entry entry) {
       Optional<LargeValue> large =
           LargeValue.referredBy(entry.value()).filter(any -> Place.mayBeLarge(entry.name()));
@@ -59,7 +60,8 @@ public record HistoryJson(List<Entry> entries, Optional<Integer> next) {
           json,
           text,
           other.filter(any -> text.isEmpty()).map(Base64.getEncoder()::encodeToString),
-          large.map(LargeValue::length).orElse(0));
+          large.map(LargeValue::length).orElse(0),
+          entry.tookMillis());
     }
 
     /** Returns the stored bytes, which may be a reference. */

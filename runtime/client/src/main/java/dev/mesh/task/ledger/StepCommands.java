@@ -41,7 +41,12 @@ public record StepCommands(Function<Task, Optional<TasksException>> refusal, Int
 
   private StepCommand of(String parent, StepRequest.Child child) {
     try {
-      Task task = withOwnKeyWait(child.task()).id(EntryNames.childId(parent, child.name()));
+      // This id serves only the checks, which put the key before it. The ledger chooses the true
+      // one.
+      int room =
+          EntryNames.MAX_CHILD_ID - child.task().metadata().turns().key().orElse("").length();
+      String id = EntryNames.shortened(EntryNames.childId(parent, child.name()), room);
+      Task task = withOwnKeyWait(child.task()).id(id);
       Optional<TasksException> why = refusal.apply(task);
       if (why.isPresent()) {
         throw why.get();

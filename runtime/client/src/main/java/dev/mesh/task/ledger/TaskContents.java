@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.Queueing;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
@@ -175,7 +176,7 @@ public final class TaskContents {
         new HistoryPage(award.history(), award.isCut()),
         maxResult,
         batchOf(award),
-        Optional.empty());
+        award.seed().map(Seed::text));
   }
 
   /** Returns the tasks that the worker of an award may run behind it. */
@@ -187,7 +188,9 @@ public final class TaskContents {
             .map(
                 it ->
                     new StepClaims.Batched(
-                        claimed(it.id(), it.content(), 1, head.token()), it.ticket()))
+                        claimed(it.id(), it.content(), 1, head.token()),
+                        it.ticket(),
+                        it.seed().map(Seed::text)))
             .toList();
   }
 

@@ -215,6 +215,7 @@ public final class TaskViews {
 
   public static TaskView.Step step(HistoryEntry step) {
     Optional<PeerId> peer = Optional.of(step.peer()).filter(id -> !id.isEmpty()).map(PeerId::new);
-    return new TaskView.Step(step.name(), Instant.ofEpochMilli(step.at()), peer, step.result());
+    return new TaskView.Step(
+        step.name(), Instant.ofEpochMilli(step.at()), peer, step.result(), step.tookMillis());
   }
 }

@@ -116,7 +116,7 @@ final class KeyBatch {
   private void runAll(Bytes first) {
     Bytes state = first;
     for (StepClaims.Batched next : head.batch()) {
-      RunInput task = inputOf(next.task(), state);
+      RunInput task = inputOf(next.task(), state).withSeed(next.seed());
       HandlerRun run = new BatchHost(host, task).run();
       if (!mayBegin() || !begin(run)) {
         return;

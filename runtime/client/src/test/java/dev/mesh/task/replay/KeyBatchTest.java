@@ -89,7 +89,7 @@ class KeyBatchTest {
     TaskClaims.Claimed task =
         new TaskClaims.Claimed(
             "k~" + name, "add", Bytes.utf8(name), 1, 7, Optional.empty(), Optional.empty());
-    return new StepClaims.Batched(task, name);
+    return new StepClaims.Batched(task, name, Optional.empty());
   }
 
   /** Runs the head {@code a} with a batch, and returns the names of the report's requests. */

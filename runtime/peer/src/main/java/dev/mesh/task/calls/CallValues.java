@@ -153,7 +153,12 @@ record CallValues(
                 it ->
                     EntryKind.STATE.matches(it.name())
                         ? it
-                        : new TaskView.Step(it.name(), it.time(), it.peer(), preview(it.preview())))
+                        : new TaskView.Step(
+                            it.name(),
+                            it.time(),
+                            it.peer(),
+                            preview(it.preview()),
+                            it.tookMillis()))
             .toList();
     return new TaskView(
         task.id(),

@@ -96,6 +96,7 @@ final class ClaimValues {
   private static StepRequest with(StepRequest request, Bytes value) {
     return request instanceof StepRequest.Child it
         ? new StepRequest.Child(it.name(), it.check(), it.isDetached(), it.task().payload(value))
-        : new StepRequest.Plain(new StepCommand.Store(request.entry(), value));
+        : new StepRequest.Plain(
+            ((StepCommand.Store) ((StepRequest.Plain) request).command()).withValue(value));
   }
 }

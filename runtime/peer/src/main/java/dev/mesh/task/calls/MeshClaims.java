@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
@@ -190,7 +191,8 @@ final class MeshClaims implements StepClaims {
         TaskContents.claimed(award.id(), award.content(), award.attempt(), award.token()),
         new HistoryPage(award.history(), award.isCut()),
         ledgers.level(),
-        TaskContents.batchOf(award));
+        TaskContents.batchOf(award),
+        award.seed().map(Seed::text));
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {

@@ -79,7 +79,10 @@ final class RepairCalls {
     return (isLarge(step)
             ? values.resolve(id, step.result())
             : CompletableFuture.completedStage(step.result()))
-        .thenApply(value -> new TaskHistory.Entry(shown.name(), shown.time(), shown.peer(), value));
+        .thenApply(
+            value ->
+                new TaskHistory.Entry(
+                    shown.name(), shown.time(), shown.peer(), value, shown.tookMillis()));
   }
 
   CompletionStage<TaskRepair.Plan> plan(String id, TaskRepair repair) {

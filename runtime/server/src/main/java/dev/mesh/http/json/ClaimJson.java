@@ -98,7 +98,8 @@ public final class ClaimJson {
             mayLackPredecessors(known),
             Behaviour.NOTES.isAt(run.level()),
             Optional.of(run.level()),
-            run.batch()));
+            run.batch(),
+            run.seed()));
   }
 
   /** Predecessors end before the first run, so they come before every entry of the handler. */

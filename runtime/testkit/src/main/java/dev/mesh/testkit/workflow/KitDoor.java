@@ -178,7 +178,8 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
         shown.name(),
         shown.time(),
         shown.peer(),
-        isAlwaysSmall ? step.result() : ledger.unpack(step.result()));
+        isAlwaysSmall ? step.result() : ledger.unpack(step.result()),
+        shown.tookMillis());
   }
 
   @Override

@@ -59,8 +59,9 @@ public final class Claiming {
       boolean morePredecessors,
       boolean notes,
       Optional<Integer> level,
-      List<StepClaims.Batched> batch) {
-    /** Creates a task without a batch. */
+      List<StepClaims.Batched> batch,
+      Optional<String> seed) {
+    /** Creates a task without a batch and without a seed. */
     public Run(
         TaskClaims.Claimed task,
         List<Entry> steps,
@@ -69,7 +70,16 @@ public final class Claiming {
         boolean morePredecessors,
         boolean notes,
         Optional<Integer> level) {
-      this(task, steps, moreSteps, predecessors, morePredecessors, notes, level, List.of());
+      this(
+          task,
+          steps,
+          moreSteps,
+          predecessors,
+          morePredecessors,
+          notes,
+          level,
+          List.of(),
+          Optional.empty());
     }
 
     /** Returns the level of the mesh. Peers before 0.5 tell only whether it takes notes. */

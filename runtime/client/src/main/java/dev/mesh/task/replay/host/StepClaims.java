@@ -15,8 +15,10 @@ public interface StepClaims extends TaskClaims {
    * A claimed task with the beginning of its history.
    *
    * @param level the feature level of the mesh
+   * @param seed see {@link RunInput#seed}
    */
-  record Run(Claimed task, HistoryPage history, int level, List<Batched> batch) {}
+  record Run(
+      Claimed task, HistoryPage history, int level, List<Batched> batch, Optional<String> seed) {}
 
   /**
    * A queued task that a worker may run behind the head of its key, see {@code KeyBatch}.
@@ -25,7 +27,7 @@ public interface StepClaims extends TaskClaims {
    * @param ticket names the task in the head's report
    */
   @Wire.Sparse
-  record Batched(@Wire.Flat Claimed task, String ticket) {}
+  record Batched(@Wire.Flat Claimed task, String ticket, Optional<String> seed) {}
 
   /**
    * Asks for waiting tasks, like {@link #claim(Claim, CompletionStage)}.
