@@ -6,15 +6,15 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -43,6 +43,8 @@ final class Region<M> {
 
   /** For a cluster with a removal margin, which would delay the next coordinator. */
   private static final Duration LONG_HAND_OVER = Duration.ofSeconds(1);
+
+  private static final long STOP_CHECK_MILLIS = 100;
 
   private final ActorSystem<?> system;
   private final ActorRef actor;
@@ -81,29 +83,25 @@ final class Region<M> {
    * until its creation time-out, and an actor that waits for it keeps the system from ending.
    */
   static <T> Optional<T> unlessStopping(ActorSystem<?> system, Supplier<T> call) {
-    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-    if (shutdown.getShutdownReason().isPresent()) {
+    if (isStopping(system)) {
       return Optional.empty();
     }
     CompletableFuture<T> result = CompletableFuture.supplyAsync(call, Region::runAsDaemon);
-    Cancellable watch =
-        shutdown.addCancellableTask(
-            CoordinatedShutdown.PhaseClusterShutdown(),
-            "mesh-leaves-start-of-region",
-            () -> {
-              result.cancel(false);
-              return CompletableFuture.completedStage(Done.done());
-            });
-    try {
-      // A stop that has begun meanwhile may be past that phase.
-      return shutdown.getShutdownReason().isPresent()
-          ? Optional.empty()
-          : Optional.of(result.join());
-    } catch (CancellationException stopped) {
-      return Optional.empty();
-    } finally {
-      watch.cancel();
+    Optional<T> started = Optional.empty();
+    while (started.isEmpty() && !isStopping(system)) {
+      started =
+          result
+              .thenApply(Optional::of)
+              .completeOnTimeout(Optional.empty(), STOP_CHECK_MILLIS, TimeUnit.MILLISECONDS)
+              .join();
     }
+    return started;
+  }
+
+  /** A system may also be terminated without a coordinated shutdown, and no callback tells that. */
+  private static boolean isStopping(ActorSystem<?> system) {
+    return ((ExtendedActorSystem) system.classicSystem()).isTerminating()
+        || CoordinatedShutdown.get(system).getShutdownReason().isPresent();
   }
 
   private static void runAsDaemon(Runnable work) {

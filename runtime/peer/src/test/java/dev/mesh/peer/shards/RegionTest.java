@@ -5,19 +5,24 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.typesafe.config.ConfigFactory;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RegionTest {
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void aStopEndsTheWaitForAStart() {
+  void aStopEndsTheWaitForAStart(boolean isCoordinated) {
     ActorSystem<Void> system =
         ActorSystem.create(
-            Behaviors.empty(), "region", ConfigFactory.parseString("pekko.actor.provider = local"));
+            Behaviors.empty(),
+            "region",
+            ConfigFactory.parseString(
+                "pekko { actor.provider = local, coordinated-shutdown.run-by-actor-system-terminate = %s }"
+                    .formatted(isCoordinated)));
     Semaphore never = new Semaphore(0);
     assertEquals(Optional.of("started"), Region.unlessStopping(system, () -> "started"));
 
@@ -25,7 +30,7 @@ class RegionTest {
         Region.unlessStopping(
             system,
             () -> {
-              CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.unknownReason());
+              system.terminate();
               never.acquireUninterruptibly();
               return "too late";
             });
