@@ -230,6 +230,27 @@ public interface DurableSteps {
   // ---- the context of steps
 
   /**
+   * Returns a UUID by which another system can tell that the present step runs again. It is the
+   * same in all tries of that step, also after a crash or a retry of the task. It changes with
+   * {@link #continueAsNew}, a reused task id, and an operator's rerun or copy.
+   *
+   * @throws PermanentFailure outside the thread of a step, and below feature level 4
+   */
+  default String idempotencyKey() {
+    throw unsupported();
+  }
+
+  /**
+   * Returns the number of the present step's try, from 1. A try that a crash cuts off repeats its
+   * number.
+   *
+   * @throws PermanentFailure outside the thread of a step
+   */
+  default int tryNumber() {
+    throw unsupported();
+  }
+
+  /**
    * Lets each later step see the value that a variable has when the handler starts that step, on
    * whichever thread the step runs. The value is removed when the run ends.
    */

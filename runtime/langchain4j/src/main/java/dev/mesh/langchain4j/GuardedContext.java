@@ -12,10 +12,12 @@ import java.util.stream.Stream;
 /** The context of a service, which emits each answer after it has passed the output guardrails. */
 final class GuardedContext extends AiServiceContext {
   private final Steps steps;
+  private final AgentTurns turns;
 
-  GuardedContext(Class<?> service, Steps steps) {
+  GuardedContext(Class<?> service, Steps steps, AgentTurns turns) {
     super(service);
     this.steps = steps;
+    this.turns = turns;
   }
 
   /** Returns whether the text of the next response is kept from the task's readers. */
@@ -54,7 +56,7 @@ final class GuardedContext extends AiServiceContext {
 
   private void emit(String text) {
     StepWork.await(
-        steps.start(
+        turns.startInTurn(
             StepWork.step(
                 "answer",
                 () -> {

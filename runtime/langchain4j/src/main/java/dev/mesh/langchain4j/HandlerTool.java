@@ -2,6 +2,7 @@ package dev.mesh.langchain4j;
 
 import dev.langchain4j.guardrail.GuardrailException;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.workflow.Steps;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -20,9 +21,9 @@ final class HandlerTool {
     return tool.get();
   }
 
-  static void checkRepeats(String tool, Throwable failure) {
+  static void checkRepeats(Steps steps, String tool, Throwable failure) {
     if (!(failure instanceof IllegalArgumentException)
-        && ControlFlow.causesOf(failure).stream().noneMatch(HandlerTool::repeats)) {
+        && ControlFlow.causesOf(failure).stream().noneMatch(it -> repeats(it, steps))) {
       throw ControlFlow.forHandler(
           new IllegalStateException(
               "the tool '%s' has failed outside its steps, which a replay may not repeat: %s; move the work that can fail into a step, or throw a PermanentFailure to tell the model"
@@ -39,10 +40,10 @@ final class HandlerTool {
             .anyMatch(it -> it.getClassName().startsWith(STEPS_PACKAGE));
   }
 
-  private static boolean repeats(Throwable cause) {
+  private static boolean repeats(Throwable cause, Steps steps) {
     return cause instanceof PermanentFailure
         || cause instanceof GuardrailException
-        || isFromHistory(cause);
+        || (steps.isExact() ? steps.isFailureOfCall(cause) : isFromHistory(cause));
   }
 
   /** Returns whether a step, a child or a wait has thrown, whose outcome the history keeps. */

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -254,7 +255,11 @@ class ToolReplayTest extends AgentFixture {
         start(
             (it, steps) -> {
               new ToolSteps(
-                      steps, new StateObserver(steps, ControlFlow::forHandler), context, false)
+                      steps,
+                      new AgentTurns(steps, Optional.empty()),
+                      new StateObserver(steps, ControlFlow::forHandler),
+                      context,
+                      false)
                   .install(List.of());
               return it;
             }));

@@ -38,15 +38,15 @@ final class Declarations {
     return choice.orElse(Compat.RELEASE_05);
   }
 
-  void declareCompat(String kind) {
+  void declareCompat(String kind, Compat ofKind) {
     if (choice.isPresent()) {
       declare(
           new Property(Compat.VARIABLE, kind),
-          choice,
+          ofKind,
           () ->
               client.put(
                   "/v1/work/kinds/" + kind + "/compat",
-                  Wire.write(new Requests.KindCompat(compat().release()))));
+                  Wire.write(new Requests.KindCompat(ofKind.release()))));
     }
   }
 

@@ -468,8 +468,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   @Override
-  public void declareCompat() {
-    declarations.declareCompat(task.kind());
+  public void declareCompat(Compat ofKind) {
+    declarations.declareCompat(task.kind(), ofKind);
   }
 
   @Override

@@ -1,7 +1,6 @@
 package dev.mesh.task.cache;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.replay.host.RunHost;
@@ -46,13 +45,8 @@ abstract class ForwardingHost implements RunHost {
   }
 
   @Override
-  public boolean allows(Behaviour behaviour) {
-    return host().allows(behaviour);
-  }
-
-  @Override
-  public void declareCompat() throws InterruptedException {
-    host().declareCompat();
+  public void declareCompat(Compat ofKind) throws InterruptedException {
+    host().declareCompat(ofKind);
   }
 
   @Override

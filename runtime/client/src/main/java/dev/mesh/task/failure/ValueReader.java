@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /**
  * Rebuilds one exception from the tree of a {@link ValueWriter}. Of the classes that the tree
- * names, it creates only exceptions, without their constructors, and records.
+ * names, it creates only exceptions, without their constructors, records, and {@link HttpParts}.
  */
 final class ValueReader {
   private final ClassFinder classes;
@@ -128,6 +128,9 @@ final class ValueReader {
       case "array" -> array(find(name, Class::isArray, "an array"), node);
       case "container" -> container(Containers.named(name), node);
       case "lost" -> {
+        if (node.has("http")) {
+          yield HttpParts.named(name).create(classes.find(name), read(node.get("http")));
+        }
         lost++;
         yield null;
       }
@@ -172,6 +175,9 @@ final class ValueReader {
         BlankException.create(fields, it -> objects.put(node, it), key -> closedField(node, key));
     for (Map.Entry<String, Field> it : fields.open().entrySet()) {
       it.getValue().set(failure, field(type, values, it.getKey(), it.getValue().getType()));
+    }
+    if (values.valueStream().anyMatch(it -> it.has("http"))) {
+      HttpParts.addBodyReader(failure);
     }
     return failure;
   }

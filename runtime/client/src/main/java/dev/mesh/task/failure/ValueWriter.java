@@ -45,7 +45,7 @@ import java.util.Set;
  *   <tr><td>array</td><td>a class, with {@code items}</td></tr>
  *   <tr><td>optional, class</td><td>a node; the name of the class of its arrays</td></tr>
  *   <tr><td>same</td><td>the {@code #} of another node</td></tr>
- *   <tr><td>lost</td><td>the class of a value that is not stored, and is read as null</td></tr>
+ *   <tr><td>lost</td><td>the class of a value that is not stored, and is read as null. With {@code http}, {@link HttpParts} creates that value again</td></tr>
  * </table>
  */
 final class ValueWriter {
@@ -67,6 +67,7 @@ final class ValueWriter {
   }
 
   private final int maxFieldBytes;
+  private final boolean keepsHttpParts;
   private final List<String> lacks = new ArrayList<>();
   private final Map<String, Class<?>> classes = new HashMap<>();
 
@@ -84,7 +85,8 @@ final class ValueWriter {
   private long maxBytes = Long.MAX_VALUE;
 
   /** Creates a writer that leaves out each field with more bytes, and cuts longer messages. */
-  ValueWriter(int maxFieldBytes) {
+  ValueWriter(int maxFieldBytes, boolean keepsHttpParts) {
+    this.keepsHttpParts = keepsHttpParts;
     this.maxFieldBytes = maxFieldBytes;
   }
 
@@ -135,6 +137,8 @@ final class ValueWriter {
       return node("class", it.arrayType()); // a loader finds no primitive class, but its array
     } else if (value instanceof Optional<?> it) {
       return JSON.objectNode().set("optional", write(it.orElse(null), Object.class, path));
+    } else if (keepsHttpParts && HttpParts.of(value).isPresent()) {
+      return httpPart(HttpParts.of(value).get(), value, path);
     } else if (openRecords.contains(value)) {
       return lost(value, path, "contains itself");
     } else if (value instanceof Throwable it) {
@@ -147,6 +151,13 @@ final class ValueWriter {
       return container(value, slot, path);
     }
     return lost(value, path, "is no plain value");
+  }
+
+  /** Writes a part as a lost value with an addition, so that a parent at 0.5 can read the rest. */
+  private JsonNode httpPart(HttpParts part, Object value, String path)
+      throws ReflectiveOperationException {
+    Class<?> type = Class.forName(part.className, false, value.getClass().getClassLoader());
+    return node("lost", type).set("http", write(part.plainFormOf(value, type), Object.class, path));
   }
 
   private JsonNode leaf(Leaf leaf, Object value) {

@@ -193,6 +193,26 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   }
 
   @Override
+  public String idempotencyKey() {
+    return parts.steps.tries.idempotencyKey(parts.task.seed());
+  }
+
+  @Override
+  public int tryNumber() {
+    return parts.steps.tries.number();
+  }
+
+  @Override
+  public boolean isExact() {
+    return parts.rules.isExact();
+  }
+
+  @Override
+  public boolean isFailureOfCall(Throwable failure) {
+    return parts.failures.isOfStep(failure);
+  }
+
+  @Override
   public Instant now() {
     return Instant.parse(parts.stepCalls.draw("now", () -> parts.host.now().toString()).asText());
   }

@@ -25,6 +25,7 @@ import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadGuard;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -96,7 +97,8 @@ public final class HandlerRun extends HandlerContext {
           });
     }
     parts.end.checkGoesOn();
-    declareCompat();
+    boolean isOfExactKind = handler instanceof KindHandler<?, ?> it && it.kind().isExact();
+    declareCompat(isOfExactKind ? Compat.RELEASE_05 : parts.host.compat());
     parts.awaitRoom();
     byte[] value;
     try {
@@ -122,11 +124,11 @@ public final class HandlerRun extends HandlerContext {
         : parts.values.pack(parts.gate.call(() -> parts.flow.complete(Bytes.wrap(value))));
   }
 
-  private void declareCompat() {
+  private void declareCompat(Compat ofKind) {
     try {
       if (Behaviour.COMPAT_KINDS.isAt(parts.host.level())) {
-        parts.host.declareCompat();
-      } else if (parts.host.compat() == Compat.RELEASE_04
+        parts.host.declareCompat(ofKind);
+      } else if (ofKind == Compat.RELEASE_04
           && Behaviour.NEXT_TASKS.isAt(parts.host.level())
           && !HAS_WARNED_OF_LEVEL_3.getAndSet(true)) {
         parts.host.warn(

@@ -62,7 +62,8 @@ import java.util.function.Supplier;
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}, with {@link ParkedWait}; cancels: {@link Cancellation};
  *   <li>when a request leaves: {@link UnsentRequests};
- *   <li>parallel steps and their retries: {@link StepRunner}, with {@code UnseenFailures};
+ *   <li>parallel steps and their retries: {@link StepRunner}, with {@code UnseenFailures} and
+ *       {@code StepTries};
  *   <li>the handler's threads: {@link RunThreads}; its futures: {@link ReturnedWork};
  *   <li>retries of the application's own: {@link SingleEntry} or {@link Repeats};
  *   <li>failures that the handler catches: {@link StoredFailures};
@@ -119,12 +120,12 @@ final class RunParts {
     unsent = new UnsentRequests(host);
     history = new RunHistory(task.history(), host, unsent);
     values = new ValueTransfers(host, host::room, end::workerFailed);
-    warnings = new RunWarnings(task.kind(), host, unsent);
+    warnings = new RunWarnings(task.kind(), host, unsent, present);
     failures = new StoredFailures(end, host, present, warnings);
-    FailureLog log = new FailureLog(host, history, unsent);
+    FailureLog log = new FailureLog(host, history, unsent, present);
     context = new ThreadContext(task.id(), task.kind(), warnings::add);
     threads = new RunThreads(end, warnings, context);
-    steps = new StepRunner(history, unsent, host, failures, end, values, log, threads);
+    steps = new StepRunner(history, unsent, host, failures, end, values, log, threads, present);
     intercepted =
         new InterceptedRun(() -> this.task, id, context, host.interceptors(), steps.sources);
     cancels = new Cancellation(history, steps, end, present);

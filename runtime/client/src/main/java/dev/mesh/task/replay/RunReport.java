@@ -114,7 +114,7 @@ final class RunReport {
       log.log(
           own.flatMap(it -> stepsBehind(it).findFirst()).map(StepWork::entry),
           "an attempt has failed: " + report.output().asUtf8(),
-          own);
+          own.map(failures::originalOf));
     }
     return report;
   }
@@ -142,7 +142,9 @@ final class RunReport {
                 .anyMatch(
                     it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));
     String error =
-        isFinal || isWrongVersion ? String.valueOf(failure.getMessage()) : host.describe(failure);
+        isFinal || isWrongVersion
+            ? String.valueOf(failure.getMessage())
+            : host.describe(failures.originalOf(failure));
     Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
     return report(
         isWrongVersion ? Outcome.WRONG_VERSION : outcome,
@@ -221,7 +223,7 @@ final class RunReport {
       log.note(Optional.empty());
     } else if (isFailure(outcome)
         && !(log.hasStack() && thrown.filter(failures::comesAgain).isPresent())) {
-      log.note(thrown);
+      log.note(thrown.map(failures::originalOf));
     }
   }
 
@@ -229,9 +231,9 @@ final class RunReport {
   private void prepareRetry(Throwable failure) throws InterruptedException {
     if (failures.sourcesOf(failure).stream().anyMatch(it -> EntryKind.of(it).isChild())
         && !gate.allowsOtherWay()
-        && host.allows(Behaviour.LAST_ATTEMPT)) {
+        && rules.get().allows(Behaviour.LAST_ATTEMPT, host)) {
       unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
-    } else if (rules.get().policy().filter(it -> it.kind().retries() > 0).isPresent()) {
+    } else if (rules.get().warnsOfZeroRetries()) {
       stepsBehind(failure)
           .filter(it -> it.retries == 0)
           .forEach(
@@ -264,7 +266,8 @@ final class RunReport {
     history.addTags();
     history.addState();
     if (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED) {
-      for (StepRequest request : keyState.change(host, warnings)) {
+      for (StepRequest request :
+          keyState.change(rules.get().allows(Behaviour.STATE_OF_CLEANUP, host), warnings)) {
         unsent.add(request);
       }
     } else if (outcome == Outcome.PERMANENT_FAILURE) {

@@ -44,12 +44,10 @@ final class DeclaredKinds {
     return choice.orElse(Compat.RELEASE_05);
   }
 
-  void declareCompat(String kind) throws InterruptedException {
+  void declareCompat(String kind, Compat ofKind) throws InterruptedException {
     if (choice.isPresent()) {
       declare(
-          new Property(Compat.VARIABLE, kind),
-          choice,
-          () -> calls.get().storeCompat(kind, compat()));
+          new Property(Compat.VARIABLE, kind), ofKind, () -> calls.get().storeCompat(kind, ofKind));
     }
   }
 

@@ -343,9 +343,9 @@ final class Execution implements RunHost, Runnable {
   }
 
   @Override
-  public void declareCompat() throws InterruptedException {
+  public void declareCompat(Compat ofKind) throws InterruptedException {
     if (isForApplication()) {
-      executions.declarations.declareCompat(run.kind());
+      executions.declarations.declareCompat(run.kind(), ofKind);
     }
   }
 

@@ -173,9 +173,9 @@ class KitLedger {
     }
   }
 
-  final void declareCompat(String kind) {
-    if (state.compat().contains(kind) != (compat() == Compat.RELEASE_04)) {
-      LedgerRefusals.accepted(call(number -> new OperatorCall.SetCompat(number, kind, compat())));
+  final void declareCompat(String kind, Compat ofKind) {
+    if (state.compat().contains(kind) != (ofKind == Compat.RELEASE_04)) {
+      LedgerRefusals.accepted(call(number -> new OperatorCall.SetCompat(number, kind, ofKind)));
     }
   }
 

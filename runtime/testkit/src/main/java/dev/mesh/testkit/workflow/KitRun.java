@@ -168,8 +168,8 @@ final class KitRun implements RunHost {
   }
 
   @Override
-  public void declareCompat() {
-    ledger.declareCompat(kind);
+  public void declareCompat(Compat ofKind) {
+    ledger.declareCompat(kind, ofKind);
   }
 
   @Override

@@ -8,7 +8,6 @@ import dev.mesh.json.roundtrip.ReadValue;
 import dev.mesh.json.roundtrip.StateClass;
 import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.task.replay.flow.CallGate;
@@ -17,7 +16,6 @@ import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.UnsentRequests;
-import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
@@ -150,8 +148,8 @@ public final class KeyState {
   }
 
   /** Returns the requests that must go with a result; none if the state stays as it is. */
-  public List<StepRequest> change(RunHost host, RunWarnings warnings) {
-    boolean isAfterCancel = cancels.isSeen() && host.allows(Behaviour.STATE_OF_CLEANUP);
+  public List<StepRequest> change(boolean hasStateOfCleanup, RunWarnings warnings) {
+    boolean isAfterCancel = cancels.isSeen() && hasStateOfCleanup;
     Optional<Bytes> state =
         (isAfterCancel ? despiteCancel : next).filter(it -> !it.equals(stored()));
     if (state.isEmpty()) {

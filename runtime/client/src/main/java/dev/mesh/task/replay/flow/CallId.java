@@ -11,16 +11,15 @@ public record CallId(String suffix) {
 
   public static final CallId NONE = new CallId("");
 
+  /** Stands for the name in an error, because the handler gives the id before the name. */
+  private static final String CALL = "withId";
+
   /**
    * Encodes an id.
    *
    * @throws IllegalArgumentException for null, and for a text that has no UTF-8 form
    */
   public static CallId of(String id) {
-    if (id == null) {
-      throw new IllegalArgumentException(
-          "the id of a call is null; give withId a text, a number or a UUID");
-    }
-    return new CallId(CallName.of("", id));
+    return new CallId(CallName.of(CALL, id).substring(CALL.length()));
   }
 }

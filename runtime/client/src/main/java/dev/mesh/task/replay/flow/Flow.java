@@ -255,7 +255,7 @@ public final class Flow {
             ? step.failure.orElseThrow().thrown()
             : failures.ofTask(name, errorOf(awaitable).orElseThrow().value().asUtf8(), history);
     if (!(failure instanceof Cancelled)) {
-      failures.seen(name, failure);
+      failures.seen(name, failure, awaitable instanceof StepWork step ? step.tookMillis : 0);
     }
     return Optional.of(failure);
   }

@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.history.FailureLog;
+import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
@@ -43,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Runs the steps of one run, and retries them. Other threads only do the work of parallel steps:
@@ -73,6 +75,8 @@ public final class StepRunner {
   private final RunThreads runThreads;
   private final ValueTransfers values;
   public final ChunkSources sources = new ChunkSources();
+  public final StepTries tries;
+  private final Supplier<HandlerRules> rules;
   private final List<StepWork> all = new ArrayList<>();
   private final Deque<StepWork> queued = new ArrayDeque<>();
   private final List<StepWork> paused = new ArrayList<>();
@@ -95,7 +99,10 @@ public final class StepRunner {
       RunEnd runEnd,
       ValueTransfers values,
       FailureLog log,
-      RunThreads runThreads) {
+      RunThreads runThreads,
+      Supplier<HandlerRules> rules) {
+    this.rules = rules;
+    this.tries = new StepTries(runEnd);
     this.runThreads = runThreads;
     this.log = log;
     this.values = values;
@@ -260,7 +267,7 @@ public final class StepRunner {
       if (step.isShielded && Behaviour.LATE_RESULTS.isAt(host.level())) {
         unsent.shielded.addResult(step.name, copy);
       }
-      unsent.addResult(step.name, copy);
+      unsent.addResult(step.name, copy, step.tookMillis);
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
       return new Done(step, Optional.empty(), Optional.of(failure));
@@ -271,14 +278,15 @@ public final class StepRunner {
 
   private byte[] tryOnce(StepWork step, Optional<RunRoom.Turn> turn) throws Throwable {
     ChunkSources.Source source = new ChunkSources.Source(step.name);
+    Callable<byte[]> own = tries.next(step);
     Callable<byte[]> body =
-        () ->
-            runThreads.guarded("step '" + step.name + "'", () -> advice.call(step.name, step.body));
+        () -> runThreads.guarded("step '" + step.name + "'", () -> advice.call(step.name, own));
     Callable<byte[]> work =
         () -> {
           turn.ifPresent(RunRoom.Turn::begin);
           return host.inStep(step.name, () -> sources.during(source, body));
         };
+    long startNanos = System.nanoTime();
     try {
       return step.timeout.isEmpty()
           ? work.call()
@@ -288,6 +296,9 @@ public final class StepRunner {
               step.timeout.get());
     } finally {
       source.end();
+      if (rules.get().storesDurations()) {
+        step.tookMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+      }
       // An interrupt that is not meant for the run is the step's own, and has ended with it.
       if (Thread.interrupted() && isClosed) {
         Thread.currentThread().interrupt();

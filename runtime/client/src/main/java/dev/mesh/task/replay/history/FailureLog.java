@@ -8,6 +8,7 @@ import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.usercode.LogFields;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Tells the developer of a run's failures: in the worker's log, and with the stack on the task.
@@ -15,11 +16,14 @@ import java.util.Optional;
  */
 public final class FailureLog {
   private final RunHost host;
+  private final Supplier<HandlerRules> rules;
   private final RunHistory history;
   private final UnsentRequests unsent;
   private boolean hasNoted;
 
-  public FailureLog(RunHost host, RunHistory history, UnsentRequests unsent) {
+  public FailureLog(
+      RunHost host, RunHistory history, UnsentRequests unsent, Supplier<HandlerRules> rules) {
+    this.rules = rules;
     this.host = host;
     this.history = history;
     this.unsent = unsent;
@@ -51,7 +55,7 @@ public final class FailureLog {
 
   /** Lets the next report replace the task's stack, or remove it. */
   public void note(Optional<Throwable> thrown) {
-    Optional<Throwable> failure = thrown.filter(any -> host.allows(Behaviour.STACKS));
+    Optional<Throwable> failure = thrown.filter(any -> rules.get().allows(Behaviour.STACKS, host));
     if (host.isForApplication()
         && Behaviour.STACKS.isAt(host.level())
         && (failure.isPresent() || hasStack())) {

@@ -51,6 +51,31 @@ public record HandlerRules(
     return isExact;
   }
 
+  /** Returns whether the first run gets the failure of a step from its stored form, too. */
+  boolean copiesFailures() {
+    return isExact;
+  }
+
+  /** Returns whether the outcome of a step is stored with the length of its last try. */
+  public boolean storesDurations() {
+    return isExact;
+  }
+
+  /** Returns whether a step with 0 retries is taken for one that should not run again. */
+  public boolean warnsOfZeroRetries() {
+    return !isExact && policy.filter(it -> it.kind().retries() > 0).isPresent();
+  }
+
+  /**
+   * Returns whether the run has a behaviour that contradicts 0.4. An exact kind asks only the
+   * level.
+   */
+  public boolean allows(Behaviour behaviour, RunHost host) {
+    return behaviour.isAt(host.level())
+        && (host.compat() != Compat.RELEASE_04
+            || policy.filter(it -> it.kind().isExact()).isPresent());
+  }
+
   public boolean isStrict() {
     return policy.filter(it -> it.kind().isStrict()).isPresent();
   }

@@ -85,10 +85,16 @@ public record KindPolicy(Kind<?, ?> kind) {
         .toList();
   }
 
-  private static Optional<String> entryOf(Throwable thrown) {
+  private Optional<String> entryOf(Throwable thrown) {
     return thrown.getCause() instanceof RelayedFailure other
         ? other.entry()
-        : Optional.of(FailureEntries.write(thrown, RunTexts::shortenError).asUtf8());
+        : Optional.of(write(thrown).asUtf8());
+  }
+
+  private Bytes write(Throwable thrown) {
+    return kind.isExact()
+        ? FailureEntries.writeExact(thrown, RunTexts::shortenError)
+        : FailureEntries.write(thrown, RunTexts::shortenError);
   }
 
   /** Returns the exception of a failed child, if the history has it and this code knows it. */

@@ -201,10 +201,10 @@ public final class RunHistory {
     return has(EntryNames.EXACT);
   }
 
-  /** Returns whether an earlier run has left a trace of its rules. */
+  /** Returns whether an earlier run has left a trace of its rules. An empty note is none. */
   boolean hasBegun() {
     return has(EntryKind.BEGUN)
-        || has(EntryKind.NOTE)
+        || find(EntryKind.NOTE).filter(it -> !it.value().isEmpty()).isPresent()
         || has(EntryKind.CANCEL)
         || has(EntryKind.UPGRADED)
         || entries.keySet().stream().anyMatch(it -> EntryKind.of(it).has(Trait.REPLAYED));
@@ -372,7 +372,11 @@ public final class RunHistory {
   }
 
   public void store(String name, Bytes value) throws InterruptedException {
-    add(value, UnsentRequests.store(name, value));
+    store(name, value, 0);
+  }
+
+  void store(String name, Bytes value, long tookMillis) throws InterruptedException {
+    add(value, UnsentRequests.store(name, value, tookMillis));
   }
 
   /** Adds the result of a step, which is in the outbox already. */

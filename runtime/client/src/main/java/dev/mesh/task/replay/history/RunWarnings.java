@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.host.RunHost;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** The warnings that users see on a task. Their note goes with the next report. Thread-safe. */
 public final class RunWarnings {
@@ -14,10 +15,13 @@ public final class RunWarnings {
 
   private final String kind;
   private final RunHost host;
+  private final Supplier<HandlerRules> rules;
   private final UnsentRequests unsent;
   private final List<String> lines = new ArrayList<>();
 
-  public RunWarnings(String kind, RunHost host, UnsentRequests unsent) {
+  public RunWarnings(
+      String kind, RunHost host, UnsentRequests unsent, Supplier<HandlerRules> rules) {
+    this.rules = rules;
     this.kind = kind;
     this.host = host;
     this.unsent = unsent;
@@ -46,7 +50,9 @@ public final class RunWarnings {
   }
 
   private synchronized void keep(String line) {
-    if (!host.allows(Behaviour.WARNINGS) || lines.contains(line) || lines.contains(MORE)) {
+    if (!rules.get().allows(Behaviour.WARNINGS, host)
+        || lines.contains(line)
+        || lines.contains(MORE)) {
       return;
     }
     int bytes = note().length() + Bytes.utf8("\n" + line + "\n" + MORE).length();

@@ -57,6 +57,15 @@ public final class StepWork implements Awaitable {
   /** The number of the step's entries {@link EntryKind#UNSEEN}. */
   int unseen;
 
+  /** How many of these are empty. Each stands for a try that has ended with its attempt. */
+  int dropped;
+
+  /** Whether the work has asked for its {@link #tryNumber} in this run. */
+  public volatile boolean hasAskedForTry;
+
+  /** The length of this run's latest try; 0 if the run stores no lengths. */
+  public volatile long tookMillis;
+
   public StepWork(String name, Callable<byte[]> body, Step<?> policy) {
     this.name = name;
     this.body = body;
@@ -70,6 +79,10 @@ public final class StepWork implements Awaitable {
   @Override
   public String entry() {
     return name;
+  }
+
+  public int tryNumber() {
+    return 1 + retried + dropped;
   }
 
   /** Returns the entry of the timer before a retry, which is counted from 1. */

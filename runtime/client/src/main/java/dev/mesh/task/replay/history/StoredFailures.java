@@ -4,11 +4,13 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
+import dev.mesh.task.failure.FirstCopy;
 import dev.mesh.task.failure.UnreadableFailure;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunTexts;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,12 @@ public final class StoredFailures {
 
   /** The failures that every later run gets, too. */
   private final Map<String, Throwable> stored = new HashMap<>();
+
+  /** The length of the try behind each failure in {@link #seen}. */
+  private final Map<String, Long> tookMillis = new HashMap<>();
+
+  /** The copies that an exact run has made, by the exceptions that the handler gets. */
+  private final IdentityHashMap<Throwable, FirstCopy> copies = new IdentityHashMap<>(0);
 
   private final RunEnd end;
   private final RunHost host;
@@ -64,7 +72,26 @@ public final class StoredFailures {
     return cause.orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why));
   }
 
-  public void seen(String step, Throwable failure) {
+  /** Returns the exception that the handler gets from a step that has just failed. */
+  Throwable forHandler(Throwable thrown) {
+    Optional<FirstCopy> copy = copyOf(thrown);
+    copy.ifPresent(it -> copies.put(it.copy(), it));
+    return copy.map(FirstCopy::copy).orElse(thrown);
+  }
+
+  private Optional<FirstCopy> copyOf(Throwable thrown) {
+    return rules.get().copiesFailures()
+        ? FirstCopy.of(thrown, RunTexts::shortenError, loader)
+        : Optional.empty();
+  }
+
+  /** Returns the exception as its step has thrown it, for people to read. */
+  public Throwable originalOf(Throwable failure) {
+    return copies.containsKey(failure) ? copies.get(failure).original() : failure;
+  }
+
+  public void seen(String step, Throwable failure, long tryMillis) {
+    tookMillis.put(step, tryMillis);
     seen.putIfAbsent(step, failure);
   }
 
@@ -84,13 +111,19 @@ public final class StoredFailures {
 
   public void storeSeen(RunHistory history) throws InterruptedException {
     for (Map.Entry<String, Throwable> it : seen.entrySet()) {
-      history.store(EntryKind.FAILED.entry(it.getKey()), toJson(it.getValue()));
+      history.store(
+          EntryKind.FAILED.entry(it.getKey()), toJson(it.getValue()), tookMillis.get(it.getKey()));
       stored.put(it.getKey(), it.getValue());
     }
     seen.clear();
+    tookMillis.clear();
   }
 
   Bytes toJson(Throwable failure) {
+    Optional<FirstCopy> copy = Optional.ofNullable(copies.get(failure)).or(() -> copyOf(failure));
+    if (copy.isPresent()) {
+      return copy.get().entry();
+    }
     return FailureEntries.write(
         failure,
         RunTexts::shortenError,

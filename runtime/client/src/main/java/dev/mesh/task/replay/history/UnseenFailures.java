@@ -29,7 +29,9 @@ public final class UnseenFailures {
   /** Meets the entries of a step, and gives the step the failure that still holds. */
   public void replay(StepWork step) {
     while (history.has(step.unseenEntry(step.unseen + 1))) {
-      history.replay(step.unseenEntry(++step.unseen));
+      String entry = step.unseenEntry(++step.unseen);
+      history.replay(entry);
+      step.dropped += history.find(entry).orElseThrow().value().isEmpty() ? 1 : 0;
     }
     step.failure =
         find(step)
@@ -61,7 +63,8 @@ public final class UnseenFailures {
   }
 
   public void add(StepWork step, Throwable failure) {
-    step.failure = Optional.of(new StepWork.Failure(failure, history.nextPosition()));
+    step.failure =
+        Optional.of(new StepWork.Failure(failures.forHandler(failure), history.nextPosition()));
     unstored.add(step);
   }
 
@@ -79,7 +82,7 @@ public final class UnseenFailures {
   }
 
   private void store(StepWork step, Throwable failure) throws InterruptedException {
-    history.store(step.unseenEntry(++step.unseen), failures.toJson(failure));
+    history.store(step.unseenEntry(++step.unseen), failures.toJson(failure), step.tookMillis);
   }
 
   /**
@@ -89,18 +92,22 @@ public final class UnseenFailures {
    */
   public void drop(List<StepWork> steps, Predicate<Throwable> stays) throws InterruptedException {
     for (StepWork step : steps) {
-      Optional<Throwable> kept =
+      Optional<Throwable> open =
           step.failure
               .map(StepWork.Failure::thrown)
-              .filter(it -> !history.isSettled(step.name) && !(it instanceof Cancelled))
-              .filter(it -> step.isAtMostOnce || (isForGood(step, it) && stays.test(it)));
+              .filter(it -> !history.isSettled(step.name) && !(it instanceof Cancelled));
+      Optional<Throwable> kept =
+          open.filter(it -> step.isAtMostOnce || (isForGood(step, it) && stays.test(it)));
       if (step.isAtMostOnce) {
         if (kept.isPresent() && unstored.contains(step)) {
           store(step, kept.get());
         }
-      } else if (kept.isPresent() != find(step).isPresent()) {
-        history.store(
-            step.unseenEntry(++step.unseen), kept.map(failures::toJson).orElse(Bytes.EMPTY));
+      } else if (kept.isPresent()) {
+        if (find(step).isEmpty()) {
+          store(step, kept.get());
+        }
+      } else if (find(step).isPresent() || (open.isPresent() && step.hasAskedForTry)) {
+        history.store(step.unseenEntry(++step.unseen), Bytes.EMPTY);
       }
     }
   }

@@ -97,7 +97,11 @@ public final class UnsentRequests {
   }
 
   public static StepRequest store(String name, Bytes value) {
-    return new StepRequest.Plain(new StepCommand.Store(name, value));
+    return store(name, value, 0);
+  }
+
+  static StepRequest store(String name, Bytes value, long tookMillis) {
+    return new StepRequest.Plain(new StepCommand.Store(name, value, tookMillis));
   }
 
   void makeExact() {
@@ -149,7 +153,11 @@ public final class UnsentRequests {
     return bytes + more > max;
   }
 
-  public synchronized void addResult(String step, Bytes value) {
+  public void addResult(String step, Bytes value) {
+    addResult(step, value, 0);
+  }
+
+  public synchronized void addResult(String step, Bytes value, long tookMillis) {
     if (!isClosed) {
       releaseChunks();
       if (withAdditions.remove(step) && !hasAdditionsStep && !isExact) {
@@ -157,7 +165,7 @@ public final class UnsentRequests {
         results.add(store(ADDITIONS, Bytes.utf8("true")));
         bytes += results.getLast().bytes();
       }
-      results.add(store(step, value));
+      results.add(store(step, value, tookMillis));
       bytes += results.getLast().bytes();
       long present = batches;
       linger(RESULT_LINGER_MILLIS, () -> batches == present && !results.isEmpty());

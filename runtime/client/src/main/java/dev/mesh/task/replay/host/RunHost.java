@@ -46,10 +46,10 @@ public interface RunHost extends ValueTransfers.Store {
   }
 
   /**
-   * Tells the mesh the {@link #compat} of the task's kind, if the worker has chosen one. Each run
-   * begins with this call from feature level 4 on, as with {@link #declareRetention}.
+   * Tells the mesh the release of the task's kind, if the worker has chosen a {@link #compat}. Each
+   * run begins with this call from feature level 4 on, as with {@link #declareRetention}.
    */
-  default void declareCompat() throws InterruptedException {}
+  default void declareCompat(Compat ofKind) throws InterruptedException {}
 
   /** Returns the room of the run in the heap; empty for a host that makes no run wait. */
   default Optional<RunRoom> room() {
@@ -132,13 +132,6 @@ public interface RunHost extends ValueTransfers.Store {
 
   /** Returns the feature level that the mesh had when the run began. */
   int level();
-
-  /**
-   * Returns whether the level has a behaviour that contradicts 0.4, and {@link #compat} allows it.
-   */
-  default boolean allows(Behaviour behaviour) {
-    return behaviour.isAt(level()) && compat() != Compat.RELEASE_04;
-  }
 
   @Override
   default boolean takesNotes() {

@@ -1,0 +1,42 @@
+package dev.mesh.task.failure;
+
+import dev.mesh.protocols.Bytes;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * The failure of a step as the first run of an exact kind gets it: read back from its entry, as in
+ * every replay. Only the stack traces are those of the original.
+ */
+public record FirstCopy(Throwable original, Bytes entry, Throwable copy) {
+
+  private static final int MAX_CAUSES = 20;
+
+  /**
+   * Copies an exception. Returns empty for an {@link Error}, and if the copy could not even be
+   * logged.
+   *
+   * @param shorten bounds the message that previews show
+   */
+  public static Optional<FirstCopy> of(
+      Throwable original, UnaryOperator<String> shorten, ClassLoader loader) {
+    if (original instanceof Error) {
+      return Optional.empty();
+    }
+    try {
+      Bytes entry = FailureEntries.writeExact(original, shorten);
+      Throwable copy = FailureEntries.read(entry, loader);
+      Throwable from = original;
+      Throwable to = copy;
+      for (int i = 0; i < MAX_CAUSES && from != null && to != null; i++) {
+        String unused = to.getMessage(); // a class may build its message from a field that is lost
+        to.setStackTrace(from.getStackTrace());
+        from = from.getCause();
+        to = to.getCause();
+      }
+      return Optional.of(new FirstCopy(original, entry, copy));
+    } catch (RuntimeException unusable) {
+      return Optional.empty();
+    }
+  }
+}
