@@ -10,7 +10,7 @@ const PROXY_KIND = 'keyed-child';
  * follow, because their ends would reach a key out of turn.
  */
 export async function cancelOrder(tasks) {
-  const follows = it => it.kind === PROXY_KIND || it.id.includes('~');
+  const follows = it => it.kind === PROXY_KIND || /^[^:]*~/.test(it.id);
   const withoutKey = tasks.filter(it => !it.serialKey);
   const rounds = [];
   for (const [key, ofKey] of byKey(tasks)) {

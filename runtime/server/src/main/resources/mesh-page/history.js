@@ -1,6 +1,7 @@
 // The whole history of a task, with the repairs that begin at its entries.
 
 import { hasRole } from './api.js';
+import { EXACT, showCall } from './calls.js';
 import { badge, el, fill, form, number, preview, table, time } from './dom.js';
 import { foldedValue } from './json.js';
 import { pageLinks } from './paging.js';
@@ -12,6 +13,14 @@ const PAGE = 200;
 
 /** Matches the entries that stand for a call of the handler, and captures the call. EntryKind.java lists the entries. */
 const CALL = /^(?:failed:)?([^:]+)$|^(?:start|taken):((?:child|run|timer|sleep|signal):.+)$/;
+
+const callOf = name => name !== EXACT && CALL.exec(name)?.slice(1).find(Boolean);
+
+/** Explains the mark of an exact history, and a name with an id. */
+function remarkOn(name) {
+  if (name === EXACT) return 'marks an exact run';
+  return name.includes('~') && callOf(name) && showCall(callOf(name));
+}
 
 /** The entries are read only on demand, so that no row moves under the pointer. */
 export function history(id, query) {
@@ -36,7 +45,7 @@ function rows(task, entries, after) {
   const names = new Set(entries.map(it => it.name));
   const takesSignals = isOpen(task) || task.status === 'failed';
   function repairs({ name }) {
-    const from = CALL.exec(name)?.slice(1).find(Boolean);
+    const from = callOf(name);
     const isQueued = takesSignals && name.startsWith('signal:') && !names.has(`taken:${name}`);
     if (isQueued) return repairButton('Drop…', task.id, 'dropSignal', name);
     return from && el('div.actions',
@@ -46,7 +55,7 @@ function rows(task, entries, after) {
   return [
     el('p', badge(stateWord(task)), ` · ${number(entries.length)} ${entries.length === 1 ? 'entry' : 'entries'}`),
     table(entries.slice(after, after + PAGE), 'There are no entries.', {
-      Entry: it => it.name,
+      Entry: ({ name }) => [name, remarkOn(name) && el('div.quiet.small', remarkOn(name))],
       Written: it => [Date.parse(it.at) > 0 && time(it.at), el('div.quiet.small', it.peer)], // the mesh's own notes have no time
       Value: it => valueOf(task.id, it),
       ...hasRole('admin') && { Repair: repairs },

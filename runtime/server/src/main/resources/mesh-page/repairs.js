@@ -1,10 +1,11 @@
 // The repairs of a task. Each shows its plan, and the peer then carries out that plan or nothing.
 
 import { call, hasRole } from './api.js';
+import { showCall } from './calls.js';
 import { badge, el, field, form, number } from './dom.js';
 import { taskAddress, taskPath } from './taskapi.js';
 
-const startOf = entry => entry ?? 'its beginning';
+const startOf = entry => entry ? showCall(entry) : 'its beginning';
 
 const QUESTIONS = {
   rerun: (id, entry) => `Run ${id} again from ${startOf(entry)}?`,
@@ -49,7 +50,7 @@ const names = (title, all = []) =>
 
 const details = ({ again, cancels, unlisted, stopsRun, warnings }) => [
   names('Warnings:', warnings),
-  names('These run again:', again),
+  names('These run again:', again?.map(showCall)),
   names('These open children are cancelled:', cancels),
   unlisted > 0 && el('p', `${number(unlisted)} more are not listed.`),
   stopsRun && el('p', badge('A worker runs the task now, and loses it.', 'warn')),

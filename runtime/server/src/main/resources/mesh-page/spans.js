@@ -2,7 +2,7 @@
 //
 // An entry has one time: when the mesh stored it. So timers and children, which have an entry for their start, have two
 // stored times. A step and a wait for a signal have only their end. Their start is derived: it is the latest stored time
-// at which the handler could go on.
+// at which the handler could go on. But in an exact history, the outcome of a step says how long that step took.
 //
 // A span has a `key`, a `type` (attempt, step, wait, child or mark), a `label`, and `from` in milliseconds. It may have:
 //   to         its end; missing while it lasts, or if no end is stored
@@ -14,6 +14,7 @@
 //   outcome, failure, remark, peer, task (an id to link to), entry (with its value), and request (whose reply it shows)
 
 import { attemptSpans, failureTimesOf, runStartsOf } from './attempts.js';
+import { EXACT, showCall, withoutId } from './calls.js';
 import { isOpen, stateWord, textOf } from './taskapi.js';
 
 /** The entries that only the code of a handler causes. Each shows that the handler has come so far. */
@@ -38,13 +39,13 @@ const MARKS = new Map(Object.entries({
 /** Each line of `note:calls` begins with the name of a call. Other calls than steps have a colon or a sign. */
 const STEP_NAME = /^[\w.~-]+$/;
 
-const shapeOf = name => name.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+/g, '#').replace(/\.#$/, '');
+const shapeOf = name => withoutId(name).replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+/g, '#').replace(/\.#$/, '');
 const nameIn = entry => entry.split(':')[1];
 
 /** Returns the spans of a task by their start. `children` are the tasks under its id, which add what the history lacks. */
 export function spansOf(task, entries, children) {
-  const reader = new Reader(task);
-  entries.forEach((entry, i) => reader.read(entry, entries[i - 1]));
+  const reader = new Reader(task, entries.some(it => it.name === EXACT));
+  entries.filter(it => it.name !== EXACT).forEach((entry, i, all) => reader.read(entry, all[i - 1]));
   reader.finish(entries);
   children.forEach(child => reader.follow(child));
   const named = new Set(reader.spans.map(it => it.task));
@@ -78,8 +79,9 @@ class Reader {
   /** The timers that were running when another call won a `first`, by their entries: the `span`, and the time `firedAt`. */
   losers = new Map();
 
-  constructor(task) {
+  constructor(task, isExact) {
     this.task = task;
+    this.isExact = isExact;
     this.runStarts = runStartsOf(task);
     this.failureTimes = failureTimesOf(task);
   }
@@ -103,10 +105,10 @@ class Reader {
     const subject = entry.name.slice(colon + 1);
     switch (prefix) {
       case '':
-        this.endStep(subject, at, { entry, peer: entry.peer });
+        this.endStep(subject, at, { entry, ...this.factsOfTry(entry) });
         break;
       case 'failed':
-        if (!subject.includes(':')) this.endStep(subject, at, { failure: messageOf(entry), peer: entry.peer });
+        if (!subject.includes(':')) this.endStep(subject, at, { failure: messageOf(entry), ...this.factsOfTry(entry) });
         break;
       case 'unseen':
         this.readUnseen(nameIn(entry.name), at, entry);
@@ -151,6 +153,12 @@ class Reader {
     if (OF_HANDLER.has(prefix)) this.reached = Math.max(this.reached, at);
   }
 
+  /** Returns the peer of a try, and its start if the entry tells it. An exact run leaves out a length of 0. */
+  factsOfTry({ at, peer, tookMillis = 0 }) {
+    const isTimed = this.isExact || tookMillis > 0;
+    return { peer, ...isTimed && { from: Date.parse(at) - tookMillis, isDerived: false, unknown: undefined } };
+  }
+
   /** Adds a try of a step. A try after a pause begins at the end of that pause, whatever has happened beside it. */
   addTry(name, to, fields) {
     this.countUnstoredTries(name, to ?? Infinity);
@@ -161,7 +169,7 @@ class Reader {
       if (fields.failure === unseen.failure) return unseen;
       return Object.assign(unseen, { from: unseen.to, to, failure: undefined, unknown: undefined }, fields);
     }
-    const label = count > 0 || fields.isRetried ? `step ${name}, try ${count + 1}` : `step ${name}`;
+    const label = count > 0 || fields.isRetried ? `step ${showCall(name)}, try ${count + 1}` : `step ${showCall(name)}`;
     const from = this.startBefore(to ?? Infinity, dueAt);
     const start = from === undefined ? { from: to ?? Date.parse(this.task.submitted), unknown: 'start' } : { from, isDerived: true };
     const span = this.add({ type: 'step', step: name, label, shape: shapeOf(name), ...start, to, ...fields });
@@ -183,7 +191,7 @@ class Reader {
   }
 
   readUnseen(name, at, entry) {
-    const unseen = textOf(entry) && this.addTry(name, at, { failure: messageOf(entry), peer: entry.peer });
+    const unseen = textOf(entry) && this.addTry(name, at, { failure: messageOf(entry), ...this.factsOfTry(entry) });
     const before = this.tries.get(name) ?? { count: 0 };
     this.tries.set(name, unseen ? { ...before, unseen } : { count: before.count + (before.unseen ? 1 : 0) });
   }
@@ -196,14 +204,17 @@ class Reader {
       this.addTry(subject, at, { failure: words.join(' ').replace(`'${subject}': `, ''), isRetried: true });
       const count = (this.tries.get(subject)?.count ?? 0) + 1;
       this.tries.set(subject, { count });
-      span = { type: 'wait', label: `wait before try ${count + 1} of ${subject}`, shape: shapeOf(subject) };
+      span = { type: 'wait', label: `wait before try ${count + 1} of ${showCall(subject)}`, shape: shapeOf(subject) };
     } else if (prefix === 'child' || prefix === 'run') {
       const label = words[0] === 'mesh.vote' ? 'vote' : 'child';
-      span = { type: 'child', label, task: words.length > 0 ? first : undefined, shape: `${label} ${shapeOf(subject)}` };
+      span = {
+        type: 'child', label: subject.includes('~') ? `${label} ${showCall(subject)}` : label,
+        task: words.length > 0 ? first : undefined, shape: `${label} ${shapeOf(subject)}`,
+      };
     } else {
       const signal = nth && subject !== 'mesh.timeout' ? subject : undefined;
       const label = prefix === 'sleep' ? 'sleep' : signal ? `wait for signal ${signal}` : `timer ${subject}`;
-      span = { type: 'wait', label, signal, shape: shapeOf(signal ? `signal ${signal}` : label) };
+      span = { type: 'wait', label: showCall(label), signal, shape: shapeOf(signal ? `signal ${signal}` : label) };
     }
     this.calls++;
     this.started.set(name, this.add({ ...span, from: at }));
@@ -227,7 +238,7 @@ class Reader {
       this.started.delete(name);
     }
     const isTimeout = this.started.get(name)?.signal && this.started.get(name).to === undefined;
-    const span = this.end(name, at, { label: `${name.replace(':', ' ')} is over` });
+    const span = this.end(name, at, { label: `${showCall(name.replace(':', ' '))} is over` });
     if (isTimeout) span.outcome = 'timed out';
     if (name.startsWith('retry:')) this.tries.set(nameIn(name), { count: 0, ...this.tries.get(nameIn(name)), dueAt: at });
   }
@@ -335,7 +346,7 @@ class Reader {
         from = known.to ?? known.from;
       } else {
         this.add({
-          type: 'step', step: name, label: `step ${name}`, from, to: from, unknown: 'times',
+          type: 'step', step: name, label: `step ${showCall(name)}`, from, to: from, unknown: 'times',
           outcome: 'no result', remark: 'may have had its effect',
         });
       }

@@ -1,6 +1,7 @@
 // Shows the chunks that a task emits, as they come.
 
 import { call, pause } from './api.js';
+import { showCall } from './calls.js';
 import { badge, el, fill } from './dom.js';
 import { output, terminal } from './output.js';
 import { taskPath } from './taskapi.js';
@@ -83,7 +84,7 @@ function show(element, stream) {
   fill(element, last > 0 && [
     el('h2', 'Stream'),
     el('div.card.text', { tabindex: 0 }, passages.slice(-MAX_PASSAGES).map(({ step, text }) =>
-      el('div', step && choose(step, step), el('pre', isCommand ? terminal(text) : output(text))))),
+      el('div', step && choose(showCall(step), step), el('pre', isCommand ? terminal(text) : output(text))))),
     only && el('p', choose('Show all steps')),
     (isCut || passages.length > MAX_PASSAGES) &&
       el('p.quiet.small', 'The beginning is left out. “mesh stream” prints all that the task still has.'),

@@ -50,6 +50,7 @@ final class UnevenRunViews extends Views {
     endsALostTimerAndShowsNoLengthForAnInheritedStep();
     findsTheEndOfADetachedChild();
     countsEachStepOfALoopOnce();
+    showsTheIdsAndTheRealLengthsOfAnExactRun();
   }
 
   private void namesAStepThatWasGivenUp() {
@@ -131,6 +132,29 @@ final class UnevenRunViews extends Views {
         });
     openEnded("looper", "loop of item-# 10 steps, 1 wait ✕ 1 failed");
     assertTrue(lengthOf("loop of").startsWith("≈"));
+  }
+
+  private void showsTheIdsAndTheRealLengthsOfAnExactRun() {
+    CountDownLatch never = new CountDownLatch(1);
+    Step<Boolean> check =
+        Step.of("check", Boolean.class, () -> never.await(1100, TimeUnit.MILLISECONDS));
+    mesh.workflows()
+        .handle(
+            Kind.of("precise", Void.class, Boolean.class).exact(),
+            (none, steps) -> {
+              for (char id = 'a'; id < 'k'; id++) {
+                steps.withId("" + id).step("mail", String.class, () -> "sent");
+              }
+              Pending<Boolean> first = steps.withId("ada@x.org").start(check);
+              Pending<Boolean> second = steps.withId("zoë").start(check);
+              return first.get() || second.get();
+            });
+    join(mesh.tasks().enqueue(Task.of("precise").id("precise")));
+    openEnded("precise", "loop of mail 10 steps", "step check[ada@x.org]", "step check[zoë]");
+    for (String label : List.of("step check[ada", "step check[zo")) {
+      assertTrue(lengthOf(label).matches("[\\d.]+\\hs"), lengthOf(label));
+    }
+    assertFalse(browser.evaluate("return document.body.innerText").contains("mesh.exact"));
   }
 
   private static int failThird(AtomicInteger tries) throws IOException {

@@ -8,6 +8,8 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The name of a step, a timer or a child in entries: {@code NAME}, or {@code NAME~ID} for a call
@@ -23,6 +25,8 @@ public final class CallName {
   private static final int MAX_ID = 64;
   private static final int HASH_DIGITS = 32;
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+  private static final Pattern SHOWN = Pattern.compile("([^\\[]+)\\[(.*)](:\\d+)?", Pattern.DOTALL);
 
   private CallName() {}
 
@@ -87,6 +91,26 @@ public final class CallName {
         hasId(id)
             ? decode(nameOf(id).replaceFirst("_.?$", "")).replaceFirst("\\x{FFFD}$", "") + "..."
             : decode(id));
+  }
+
+  /**
+   * Returns a call as people read it, such as {@code charge[ada@x.org]}. The page's calls.js does
+   * the same.
+   */
+  public static String show(String call) {
+    return nameOf(call)
+        + idOf(call).map(it -> "[" + it.replaceAll("\\p{Cc}", "?") + "]").orElse("");
+  }
+
+  /**
+   * Returns the stored name of an entry whose id a person has put in brackets, and any other name
+   * as it is.
+   */
+  public static String parse(String entry) {
+    Matcher shown = SHOWN.matcher(entry);
+    return shown.matches()
+        ? of(shown.group(1), shown.group(2)) + entry.substring(shown.end(2) + 1)
+        : entry;
   }
 
   private static String decode(String id) {

@@ -1,9 +1,12 @@
 package dev.mesh.cli.client;
 
 import dev.mesh.protocols.Plural;
+import dev.mesh.protocols.tasks.history.CallName;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.task.TaskView;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,6 +15,8 @@ import java.util.Set;
 
 /** Sorts the entries of a task's history into lines for people, so that only a step is a step. */
 final class StepsText {
+  private static final int MAX_SHOWN_IDS = 3;
+
   private final List<String> lines = new ArrayList<>();
   private final List<String> steps = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
@@ -24,12 +29,13 @@ final class StepsText {
 
   static List<String> lines(List<TaskView.Step> entries, List<String> unfinished) {
     StepsText text = new StepsText();
-    entries.forEach(text::add);
-    text.addLine("steps", text.steps);
+    entries.stream().filter(it -> !it.name().equals(EntryNames.EXACT)).forEach(text::add);
+    text.addLine("steps", folded(text.steps));
     text.addLine(
-        "no result", unfinished.stream().map(it -> it + " (may have had its effect)").toList());
+        "no result",
+        unfinished.stream().map(it -> CallName.show(it) + " (may have had its effect)").toList());
     text.addLine("retries", text.retries());
-    text.addLine("events", text.events);
+    text.addLine("events", folded(text.events));
     text.addLine("untaken", text.untaken);
     return text.lines;
   }
@@ -55,6 +61,34 @@ final class StepsText {
     }
   }
 
+  /** Puts the calls of one name together, in the place of the first one. */
+  private static List<String> folded(List<String> entries) {
+    List<List<String>> groups = new ArrayList<>();
+    Map<String, List<String>> byName = new HashMap<>();
+    for (String entry : entries) {
+      List<String> group =
+          hasId(entry)
+              ? byName.computeIfAbsent(CallName.nameOf(entry), any -> new ArrayList<>())
+              : new ArrayList<>();
+      if (group.isEmpty()) {
+        groups.add(group);
+      }
+      group.add(hasId(entry) ? CallName.show(entry) : entry);
+    }
+    return groups.stream().map(StepsText::textOf).toList();
+  }
+
+  /** In the id of a predecessor, the same mark ends a key. */
+  private static boolean hasId(String entry) {
+    return CallName.hasId(entry) && EntryKind.ENDED.kindOfSubject(entry) != EntryKind.AFTER;
+  }
+
+  private static String textOf(List<String> calls) {
+    return calls.size() <= MAX_SHOWN_IDS
+        ? String.join(", ", calls)
+        : "%s to %s (%d calls)".formatted(calls.get(0), calls.get(calls.size() - 1), calls.size());
+  }
+
   private void addPause(String name) {
     String step = EntryKind.RETRY.subjectOf(name).replaceFirst(":[^:]*$", "");
     pauses.computeIfAbsent(step, any -> new LinkedHashSet<>()).add(name);
@@ -65,7 +99,9 @@ final class StepsText {
         .map(
             it ->
                 "%s (%s)"
-                    .formatted(it.getKey(), Plural.of(it.getValue().size(), "retry", "retries")))
+                    .formatted(
+                        CallName.show(it.getKey()),
+                        Plural.of(it.getValue().size(), "retry", "retries")))
         .toList();
   }
 

@@ -7,6 +7,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.Reply;
 import dev.mesh.client.WorkflowCalls;
+import dev.mesh.protocols.tasks.history.CallName;
 import dev.mesh.task.json.HistoryJson;
 import java.util.Collections;
 import java.util.List;
@@ -31,7 +32,8 @@ public final class HistoryCommand implements Callable<Integer> {
       index = "1",
       arity = "0..1",
       paramLabel = "ENTRY",
-      description = "Print only the bytes of this entry's value, also of a large one.")
+      description =
+          "Print only the bytes of this entry's value, also of a large one. A call with an id is NAME[ID].")
   private String name;
 
   @Override
@@ -42,7 +44,7 @@ public final class HistoryCommand implements Callable<Integer> {
       Reply<HistoryJson> page = calls.history(id, from.get());
       List<HistoryJson.Entry> entries = page.value().entries();
       for (int i = 0; i < entries.size(); i++) {
-        if (name == null || name.equals(entries.get(i).name())) {
+        if (name == null || CallName.parse(name).equals(entries.get(i).name())) {
           print(entries.get(i), page.json().path("entries").get(i));
           isFound = true;
         }
@@ -70,10 +72,11 @@ public final class HistoryCommand implements Callable<Integer> {
               : (json.has("base64") ? "(base64) " : "") + TaskText.textOf(entry.bytes());
       mesh.console()
           .print(
-              "%-24s  %s%s"
+              "%-24s  %s%s%s"
                   .formatted(
                       entry.at(),
                       entry.name(),
+                      entry.tookMillis() == 0 ? "" : " (took %d ms)".formatted(entry.tookMillis()),
                       value.isEmpty() ? "" : "  " + value.replace("\n", "\n    ")));
     } else if (largeBytes > 0) {
       mesh.values().printBytes(id, entry.bytes());

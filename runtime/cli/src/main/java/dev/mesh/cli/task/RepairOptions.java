@@ -7,6 +7,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Terminal;
 import dev.mesh.client.Reply;
 import dev.mesh.client.WorkflowCalls;
+import dev.mesh.protocols.tasks.history.CallName;
 import dev.mesh.task.data.TaskRepair;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -70,7 +71,7 @@ final class RepairOptions {
                   .formatted(repair.entry(), id);
           case DELETE -> "plan: delete task %s with its result, history and stream".formatted(id);
         });
-    plan.again().forEach(it -> lines.add("  runs again  " + it));
+    plan.again().forEach(it -> lines.add("  runs again  " + CallName.show(it)));
     plan.cancels().forEach(it -> lines.add("  cancels     " + it));
     if (plan.unlisted() > 0) {
       lines.add("  and %d more".formatted(plan.unlisted()));

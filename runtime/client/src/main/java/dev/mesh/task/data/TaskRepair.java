@@ -2,6 +2,7 @@ package dev.mesh.task.data;
 
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
+import dev.mesh.protocols.tasks.history.CallName;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Objects;
@@ -195,7 +196,7 @@ public final class TaskRepair {
   public Repair toLedger(String by) {
     return new Repair(
         Repair.Action.valueOf(action.name()),
-        entry,
+        CallName.parse(entry),
         copy,
         by,
         check.isEmpty() ? 0 : Long.parseUnsignedLong(check, 16),
