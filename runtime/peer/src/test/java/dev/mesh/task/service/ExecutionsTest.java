@@ -99,7 +99,8 @@ class ExecutionsTest {
             Optional.empty(),
             Optional.empty());
     executions.start(
-        new AwardedTask(id, 1, 1, 0, TaskContent.of(spec, Bytes.EMPTY), List.of(), false),
+        new AwardedTask(
+            id, 1, 1, 0, TaskContent.of(spec, Bytes.EMPTY), List.of(), false, Optional.empty()),
         listener);
   }
 

@@ -53,6 +53,20 @@ class ReportChecksTest {
   }
 
   @Test
+  void takesIdsAndDurationsOnlyFromLevel4On() {
+    for (StepCommand command :
+        List.of(
+            new StepCommand.Store("pay~7", Bytes.EMPTY, 450),
+            new StepCommand.Store("note:chunk:1:pay~7", Bytes.EMPTY),
+            new StepCommand.RefuseChild("child:ship~7", "ship", "no room"))) {
+      RunOutput report =
+          new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of(new StepRequest.Plain(command)));
+      assertEquals(report, ReportChecks.check(report, 4));
+      assertThrows(InvalidTaskException.class, () -> ReportChecks.check(report, 3));
+    }
+  }
+
+  @Test
   void refusesOtherNotes() {
     assertRefused(withLargestResult("note:other", 0), true);
   }
