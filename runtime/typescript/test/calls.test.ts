@@ -169,41 +169,6 @@ test("a sign of a swap among children stops only a strict kind, or a run that go
   assert.ok((await ledger.run(strict, spread("ca", () => 1)))?.wrongVersion);
 });
 
-test("branches that overtake each other without I/O get a warning only if an earlier run had another order", async () => {
-  const warningsOf = async (call: (task: TaskContext) => unknown, ...misses: string[]): Promise<string> => {
-    const ledger = atLevel3();
-    await replayed((task, isReplay) => Promise.all(["a", "b", "c"].map(async (user) => {
-      if (misses[Number(isReplay)]!.includes(user)) await Promise.resolve();
-      return call(task);
-    })), ledger);
-    return ledger.notes.get("note:warnings") ?? "";
-  };
-  for (const call of [(task: TaskContext) => task.step("token", () => 1), (task: TaskContext) => task.uuid()]) {
-    for (const misses of [["a", ""], ["", "b"], ["a", "ab"]]) assert.match(await warningsOf(call, ...misses), /^several branches reach '(token|mesh.uuid)'/);
-    for (const misses of [["a", "a"], ["abc", ""], ["bc", "c"]]) assert.equal(await warningsOf(call, ...misses), "");
-  }
-});
-
-test("a replay from a warm cache gets a warning if the first run has ended during a lookup", async () => {
-  const warningsOf = async (handler: (isCold: boolean) => ContextHandler): Promise<string> => {
-    const ledger = atLevel3();
-    await inRuns(ledger, handler(true), handler(false));
-    return ledger.notes.get("note:warnings") ?? "";
-  };
-  const serve = (task: TaskContext, user: string) => task.step("token", () => user).then(() => task.timer(user, 1));
-  const inBranches = (isCold: boolean): ContextHandler => (_, task) =>
-    Promise.all(["ada", "bob"].map(async (user) => {
-      if (isCold) await (user === "ada" ? new Promise(() => {}) : tick());
-      return serve(task, user);
-    }));
-  const afterOneLookup = (isCold: boolean): ContextHandler => async (_, task) => {
-    if (isCold) await tick();
-    return Promise.all(["ada", "bob"].map((user) => serve(task, user)));
-  };
-  assert.match(await warningsOf(inBranches), /^several branches reach 'token'/);
-  assert.equal(await warningsOf(afterOneLookup), "");
-});
-
 test("a call that displaces a fingerprint after a later use was taken is a wrong version", async () => {
   assert.ok((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("y", "w")))?.wrongVersion);
 });

@@ -2,7 +2,7 @@
  * Draws handlers as people write them, varies all timing outside steps, and kills their runs. SEED=N repeats one, SEEDS=N draws more.
  *
  * The oracle knows only the program and its effects: each user gets the own values, or the task fails with a reason.
- * Only branches that overtake each other without I/O may get a mere warning.
+ * Branches that overtake each other without I/O need `args` here; exact-drawn.test.ts draws them with ids.
  */
 
 import assert from "node:assert/strict";
@@ -55,7 +55,7 @@ async function resume({ load, save }: Checkpoint, id: string, confirmed: Map<str
 
 function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Program, chance: Chance, effects: string[]): ContextHandler {
   const confirmed = new Map<string, number>();
-  let [host, rotations, isWarm] = ["", 0, false];
+  let [host, rotations] = ["", 0];
   const perform = async (task: TaskContext, limit: ReturnType<typeof pLimit>, op: Op, id: string): Promise<unknown> => {
     const work = async ({ name, checkpoint }: ResumableStep): Promise<string> => {
       effects.push(context.getStore() === id ? id : `${id} in the context of ${context.getStore()}`);
@@ -66,8 +66,8 @@ function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Progra
     };
     const step = (options = {}) => task.step(op, work, { ...options, ...(args && { args: args.replace("host", host).replace("id", id) }) });
     const caught = (error: Error): string => (error instanceof OutcomeUnknown ? "unknown" : error.message);
-    // Concurrent calls need stable arguments if only some lookups of a run hit the cache, or if the calls queue at a limiter.
-    const isCached = args === "id" || !isConcurrent ? chance(3) < cacheHits : isWarm && !args && !ops.includes("limited");
+    // Concurrent calls need stable arguments if their lookups hit the cache.
+    const isCached = (args === "id" || !isConcurrent) && chance(3) < cacheHits;
     if (op === "lookup") return (isCached ? hitCache(chance(9)) : dawdle(1 + 25 * chance(6))).then(() => id);
     if (op === "sleep") return task.sleep(1).then(() => id);
     if (op === "child") return task.child("child", "mirror", id);
@@ -76,7 +76,7 @@ function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Progra
     return step(op === "final" ? { finalFailure: true } : { atMostOnce: true }).catch(caught);
   };
   return async (_, task) => {
-    [host, isWarm] = [`node-${chance(2)}`, chance(3) < cacheHits];
+    host = `node-${chance(2)}`;
     const [limit, results] = [pLimit(2), [] as unknown[][]];
     const serve = async (user: string, index: number): Promise<void> => {
       const own: unknown[] = (results[index] = []);
@@ -114,10 +114,6 @@ async function check(seed: number): Promise<boolean> {
   const expected = program.users.flatMap((user) => ops.map((op, at) => `${user} ${op} ${at}`));
   const countOf = (id: string): number => effects.filter((it) => it === id).length;
   assert.deepEqual(effects.filter((it) => !expected.includes(it)), []);
-  if (/several branches reach/.test(ledger.notes.get("note:warnings") ?? "")) {
-    assert.ok(program.isConcurrent && ops.includes("lookup"), "a program with a certain order has got a warning");
-    return false;
-  }
   for (const id of expected) assert.ok(countOf(id) <= (/pay|declined/.test(id) ? 1 : 1 + crashed), `${id} has run ${countOf(id)} times`);
   if (report.error !== undefined) {
     assert.ok(program.isConcurrent && ops.includes("lookup"), `a program with a certain order has failed: ${report.error}`);

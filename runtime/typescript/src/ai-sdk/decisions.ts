@@ -26,11 +26,10 @@ export function asHandlerCode(callback: object): object {
  */
 export function decision<A extends unknown[]>(agent: Agent, what: string, callback: Callback<A>, stepOf: (...args: A) => string): Callback<A> {
   const { task, observer } = agent;
-  observer.noteFunction(callback);
   return async (...args) => {
     const name = stepOf(...args);
     if (!handlerCode.has(callback)) {
-      const watch = observer.watchCallback(what, callback, args);
+      const watch = observer.watchCallback(what, args);
       let isAsked = false;
       let onTaskCall = (): void => undefined;
       const ask = (): Promise<{ answer?: unknown; usesTask?: true; changes?: StoredChanges }> => new Promise((resolve, reject) => {

@@ -7,14 +7,12 @@ export type StoredChanges = object;
 export interface CallObserver {
   /** Notes that this run uses the contexts of these settings. */
   noteContexts(settings: Settings): void;
-  /** Notes that this run uses a callback, or the `execute` of a tool. */
-  noteFunction(work: object): void;
   /** Returns whether a condition of `stopWhen` depends only on the stored turns, so that it needs no step. */
   isPure(condition: Callback<[unknown]>): boolean;
   /** @param isMarked whether the tool has passed through `asStep` */
-  watchTool(name: string, execute: object, isMarked: boolean, input: unknown, context: unknown): StepWatch;
+  watchTool(name: string, isMarked: boolean, input: unknown, context: unknown): StepWatch;
   /** @param what names the callback in a message */
-  watchCallback(what: string, callback: Callback<never>, args: unknown[]): StepWatch;
+  watchCallback(what: string, args: unknown[]): StepWatch;
 }
 
 /** Watches the step of one call of a tool or a callback. */

@@ -42,7 +42,6 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   const { execute, [PLACE]: place } = tool;
   const checked = { ...tool, inputSchema: calls.schemaOf(name), needsApproval: approvalOf(agent, name, tool.needsApproval) };
   if (!execute) return checked;
-  observer.noteFunction(execute);
   /** The stored results of `toModelOutput`, by the id of the call. */
   const modelOutputs = new Map<string, unknown>();
   const run = async (input: unknown, call: ToolCall): Promise<unknown> => {
@@ -51,7 +50,7 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   };
   const step = async (input: unknown, call: ToolCall, options: ToolStepOptions): Promise<unknown> => {
     const { toolCallId } = call;
-    const watch = observer.watchTool(name, execute, Boolean(place), input, call.context);
+    const watch = observer.watchTool(name, Boolean(place), input, call.context);
     const hasSchema = options.result !== undefined;
     let hasRun = false;
     const work = async ({ signal }: StepContext): Promise<unknown> => {

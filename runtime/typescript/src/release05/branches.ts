@@ -9,7 +9,6 @@
 import v8 from "node:v8";
 import type { BranchObserver } from "../replay/host/branch-observer.js";
 import { scopes } from "../replay/host/scope.js";
-import { type Place, placeIn } from "./places.js";
 import { joined, nextCall, type Point, START } from "./points.js";
 
 const nextTick = process.nextTick.bind(process);
@@ -18,8 +17,6 @@ const nextTick = process.nextTick.bind(process);
 interface Link {
   readonly branches: Branches;
   readonly createdAt: Point;
-  /** The code that has created the promise. */
-  readonly origin: Place | undefined;
   readonly serial: number;
   /** Where the promise was settled, joined with the ends of the members that came before. */
   settledAt: Point;
@@ -87,10 +84,6 @@ function startHooks(): (() => void) | undefined {
 export class Branches implements BranchObserver {
   /** Whether the runtime reports promises. If not, all calls seem to come from one branch. */
   isWatched = false;
-  /** The number of turns that the library has caused. */
-  turn = 0;
-  /** Whether the event loop has run since the library's latest turn. */
-  isAfterIo = false;
   /** Whether the present code has awaited a promise that needed neither its task nor I/O, as that of a free limiter. */
   private isAfterInstantAwait = false;
   /** Whether the handler has started something after such a promise, or another run has woken it. */
@@ -98,8 +91,6 @@ export class Branches implements BranchObserver {
   /** The number of promises for which several reactions wait. */
   private sharedPromises = 0;
   private latest = START;
-  /** The code at hand. Undefined in a callback that no promise of the handler has called. */
-  private code: Place | undefined;
   private serials = 0;
   /** The last serial before the present turn. */
   private formerSerials = 0;
@@ -131,11 +122,6 @@ export class Branches implements BranchObserver {
     return this.latest;
   }
 
-  /** A new place in the code at hand. */
-  get place(): Place {
-    return placeIn(this.code, ++this.serials);
-  }
-
   /** Whether the handler waits as a job of `p-limit` does: it was let in by a promise, and both its caller and the limiter wait for it. */
   get mayHoldPermit(): boolean {
     return this.hasPassedGate && this.sharedPromises > 0;
@@ -150,9 +136,6 @@ export class Branches implements BranchObserver {
   }
 
   beginTurn(signals: readonly string[] = []): void {
-    this.turn++;
-    this.isAfterIo = false;
-    this.code = placeIn(undefined, 0);
     this.formerSerials = this.serials;
     this.resume(this.latest);
     this.delivered = signals;
@@ -184,7 +167,6 @@ export class Branches implements BranchObserver {
     const link: Link = {
       branches: this,
       createdAt: this.present ?? this.latest,
-      origin: this.code,
       serial: ++this.serials,
       settledAt: START,
       parent,
@@ -216,9 +198,8 @@ export class Branches implements BranchObserver {
   }
 
   react(link: Link): void {
-    const { createdAt, origin, serial, parent, head } = link;
+    const { createdAt, serial, parent, head } = link;
     this.stopWatching(link);
-    this.code = placeIn(origin, serial);
     this.isAfterInstantAwait = serial > this.formerSerials;
     const cause = parent && this.ownLink(parent);
     const point = cause ? joined(createdAt, cause.settledAt) : createdAt;
@@ -258,10 +239,9 @@ export class Branches implements BranchObserver {
   }
 
   private readonly endTurn = (): void => {
-    this.present = this.code = undefined;
+    this.present = undefined;
     this.formerSerials = this.serials;
     this.isAfterInstantAwait = false;
-    this.isAfterIo = true;
     this.delivered = [];
   };
 }

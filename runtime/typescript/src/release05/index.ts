@@ -5,7 +5,7 @@
  * | Guess | Interface | Files |
  * |---|---|---|
  * | which call of a name this is | `CallNaming` | names.ts, fingerprint.ts |
- * | the order of branches, and the losers of races | `BranchObserver` | branches.ts, points.ts, places.ts |
+ * | the order of branches, and the losers of races | `BranchObserver` | branches.ts, points.ts |
  * | a signal is swallowed, a branch is forgotten, or an ended run holds a permit | `CallObserver` | suspicions.ts, leftovers.ts |
  * | whose unknown fields these are | `PartMatcher` | merger.ts, doubts.ts |
  */
@@ -28,8 +28,8 @@ export class Guesses implements Plugins {
   readonly branches = new Branches();
   readonly matchParts = matchByResemblance;
 
-  createNaming(host: Host, history: History, warnings: Warnings, kind: Kind): CallNaming {
-    return new Names(host, history, warnings, this.branches, kind.exact === true);
+  createNaming(host: Host, history: History, kind: Kind): CallNaming {
+    return new Names(host, history, this.branches, kind.exact === true);
   }
 
   createObserver(host: Host, history: History, warnings: Warnings, kind: Kind): CallObserver {

@@ -3,43 +3,28 @@
 import type { CallNaming } from "../replay/flow/plugins.js";
 import type { History } from "../replay/history/history.js";
 import { storing } from "../replay/history/unsent-requests.js";
-import type { Warnings } from "../replay/history/warnings.js";
 import type { Host } from "../replay/host/host.js";
 import { checkName } from "../workflow/kinds.js";
 import type { Branches } from "./branches.js";
 import { fingerprintOf } from "./fingerprint.js";
-import { insert, type Place } from "./places.js";
 import { follows, type Point } from "./points.js";
 
 /**
  * Has a line `NAME FP *FP,FP FP` with a word for each use, and a line `?SERIES` for each series in an uncertain order.
- * A line `<NAME N N` says for each use how many calls of its turn have overtaken it; an empty word is 0.
+ * Release 0.5 also writes lines that begin with `<`, which stay as they are.
  */
 const NOTE = "note:calls";
 /** Marks a use that a call with another fingerprint has taken, so that only its place counts. */
 const LOOSE = "*";
-/** Follows the number of a call that the handler has made after I/O of its own. */
-const AFTER_IO = "!";
 const MAX_NOTE_BYTES = 4 * 1024;
 /** Leaves room for the uncertain series. */
 const MAX_FINGERPRINT_BYTES = 3_500;
-/** Only so many uses of a name are checked for overtaking, which leaves room for the fingerprints. */
-const MAX_RANKED_USES = 100;
 
 /** The calls that only their order tells apart: those of one name, or of one name and fingerprint. */
 interface Series {
   last: Point;
   /** Whether one of the calls has taken what an earlier run has left. */
   hasReplayed: boolean;
-}
-
-/** The calls of one name and without arguments that one turn has made. */
-interface Burst {
-  readonly turn: number;
-  readonly places: Place[];
-  hasReplayed: boolean;
-  /** Whether an earlier run has made the latest call after I/O. */
-  wasAfterIo: boolean;
 }
 
 /** The uses of one name: NAME, NAME.2 and so on. */
@@ -66,7 +51,6 @@ function ownersOf(word: string): string[] {
 export class Names implements CallNaming {
   private readonly uses = new Map<string, Uses>();
   private readonly series = new Map<string, Series>();
-  private readonly bursts = new Map<string, Burst>();
   private readonly noted = new Map<string, string[]>();
   private readonly uncertain = new Set<string>();
   /** The lines of `noted` at the last border. */
@@ -78,7 +62,7 @@ export class Names implements CallNaming {
   private suspect: string | undefined;
 
   /** @param mayHaveBeenLenient whether the task may have begun before its kind was strict */
-  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings, private readonly branches: Branches, private readonly mayHaveBeenLenient: boolean) {}
+  constructor(private readonly host: Host, private readonly history: History, private readonly branches: Branches, private readonly mayHaveBeenLenient: boolean) {}
 
   load(): void {
     const note = this.history.text(NOTE);
@@ -133,7 +117,6 @@ export class Names implements CallNaming {
     if (this.suspect !== undefined && isOpen && number > 1) throw this.stopForSwap(this.suspect);
     this.follow(base, isTraced && !isMatch);
     if (fingerprint) this.follow(`${base} ${fingerprint}`, isMatch);
-    else this.checkOvertaking(base, number, isTraced);
     for (const other of others) if (other) uses.displaced.add(other);
     if (others.length > 0) uses.doubtful.set(number, isOpen ? [...owners, fingerprint] : owners);
     else if (!isTraced) this.note(base, number, fingerprint);
@@ -160,9 +143,7 @@ export class Names implements CallNaming {
   }
 
   noteUnnamed(prefix: string, entry: string): void {
-    const isTraced = this.isTraced(entry);
-    this.follow(prefix, isTraced);
-    this.checkOvertaking(prefix, Number(entry.slice(prefix.length)), isTraced);
+    this.follow(prefix, this.isTraced(entry));
   }
 
   noteSignal(signal: string, isReplayed: boolean): void {
@@ -192,31 +173,6 @@ export class Names implements CallNaming {
     return this.host.wrongVersion(
       `the calls named '${base}' come in another order than in an earlier run, and one has got the outcome of another;` +
         " give each call its own name, or read what decides their order inside a step",
-    );
-  }
-
-  /**
-   * Warns if the branches of one turn reach their calls in another order than in an earlier run, as after lookups in a cache.
-   * That is no proof of a swap, because branches may share their work, as those of a pool do.
-   */
-  private checkOvertaking(base: string, number: number, isTraced: boolean): void {
-    if (!this.host.isAtLevel3 || !this.branches.isWatched || number > MAX_RANKED_USES) return;
-    const { isAfterIo, place, turn } = this.branches;
-    const [line, known] = [`<${base}`, this.bursts.get(base)];
-    const burst = known?.turn === turn ? known : { turn, places: [], hasReplayed: false, wasAfterIo: false };
-    this.bursts.set(base, burst);
-    burst.hasReplayed ||= isTraced;
-    const overtakers = String(insert(burst.places, place) || "");
-    if (!burst.hasReplayed) return void this.note(line, number, overtakers + (isAfterIo && this.room > MAX_FINGERPRINT_BYTES / 2 ? AFTER_IO : ""));
-    if (this.host.isAs04) return;
-    const earlier = this.noted.get(line)?.[number - 1] ?? "";
-    // The earlier run has ended before the lookup of this call, so any branch may have made the calls before it.
-    const wasCutOff = burst.wasAfterIo && !earlier && !isTraced;
-    burst.wasAfterIo = earlier.endsWith(AFTER_IO);
-    if (!wasCutOff && (overtakers === earlier.replace(AFTER_IO, "") || (!earlier && this.growthOf(line, number, overtakers) > this.room))) return;
-    this.warnings.add(
-      `several branches reach '${base.replace(/[:.]$/, "")}' in another way than in an earlier run, so one may have got the outcome of another;` +
-        " give each call its own name or 'args'",
     );
   }
 

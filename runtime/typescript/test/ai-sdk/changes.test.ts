@@ -57,10 +57,8 @@ test("shared objects in a context may change", limit, async (t) => {
 
 test("a replay warns of the state that it cannot judge", limit, async (t) => {
   assert.match((await outcome(t, { add: asStep(add, {}) }, shop(() => ({ cart: new Cart() }))))[1], /'context.cart'.*inHandler/);
-  const hidden = shop(() => ((items: number[]) => ({ cart: { push: (it: number) => items.push(it) } }))([]));
-  assert.match((await outcome(t, { add }, hidden))[1], /cannot see into 'context.cart.push'/);
+  assert.match((await outcome(t, { add: using(() => 1) }, shop(() => ({ cart: new Cart() }))))[1], /cannot see into 'context.cart'/);
   assert.match((await outcome(t, { add: asStep(add, { result: z.number() }) }, emptyCart))[1], /'context.cart'.*inHandler/);
-  assert.match((await outcome(t, { addToSession }, () => ({})))[1], /AsyncLocalStorage/);
 });
 
 test("a callback that changes a context and then starts again gives a warning", limit, async (t) => {

@@ -1,9 +1,8 @@
-/** A replay takes the way of the first run, and tells of the changes to variables that it loses. */
+/** A replay takes the way of the first run. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { generateText, hasToolCall, isLoopFinished, isStepCount, streamText, tool, ToolLoopAgent, type ToolSet } from "ai";
 import { asStep, durable, inHandler } from "../../src/ai-sdk/index.js";
-import { mayBelongToRun } from "../../src/ai-sdk/release05/closures.js";
 import type { ContextHandler } from "../../src/index.js";
 import { inputSchema, limit, resultOf, start } from "./kit.js";
 import { provider, resultsIn, type Script, turnOf } from "./provider.js";
@@ -68,13 +67,12 @@ test("a turn keeps the tools that prepareStep has chosen", limit, async (t) => {
   assert.equal(await resultOf(async (_, task) => (await durable(task, generateText)({ ...chat, model, tools: { pay }, prepareStep })).text), "paid");
 });
 
-test("a replay warns of a tool or a callback that may change the handler's variables", limit, async (t) => {
+test("a tool or a callback with inHandler may change the handler's variables", limit, async (t) => {
   const { model } = await provider(t, turns("add", "add"));
   const shop = (mark: <T extends object>(it: T) => T): ContextHandler => async (_, task) => {
     const cart: number[] = [];
     return (await durable(task, generateText)({ ...chat, model, tools: { add: mark(tool({ inputSchema, execute: () => cart.push(1) })) } })).text;
   };
-  assert.match((await warningsOf(shop((it) => it)))[1], /skips the tool 'add'.*inHandler.*asStep/);
   assert.deepEqual(await warningsOf(shop(inHandler)), ["1|2", ""]);
   assert.equal((await warningsOf(shop((it) => asStep(it, {}))))[1], "");
   const budget = (mark: <T extends object>(it: T) => T): ContextHandler => async (_, task) => {
@@ -82,11 +80,5 @@ test("a replay warns of a tool or a callback that may change the handler's varia
     const stopWhen = [mark(() => (spent += 1) === 2), () => { const isOver = spent >= 9; return isOver; }];
     return (await durable(task, generateText)({ ...chat, model, tools: { add: pay }, stopWhen })).steps.length;
   };
-  assert.match((await warningsOf(budget((it) => it)))[1], /skips a condition of stopWhen/);
   assert.deepEqual(await warningsOf(budget(inHandler)), [2, ""]);
-});
-
-test("a new process tells a function at the top of a module from a closure", () => {
-  const cart: number[] = [];
-  assert.deepEqual([warningsOf, () => cart.push(1)].map(mayBelongToRun), [false, true]);
 });

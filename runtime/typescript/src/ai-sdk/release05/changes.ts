@@ -15,7 +15,7 @@ import { types } from "node:util";
 import { PermanentFailure, type Task } from "../../index.js";
 import { Copy, type Path } from "../copies.js";
 import type { Agent } from "../options.js";
-import { isShared, mayBelongToRun, noteUse } from "./closures.js";
+import { isShared, noteUse } from "./sharing.js";
 
 const PROCESS = randomBytes(6).toString("base64");
 const MAX_OBJECTS = 20_000;
@@ -94,9 +94,9 @@ export function lostChange(what: string, path: Path): string {
   return `'${path.join(".")}' has changed while ${what} ran, and a replay skips that code; if the change matters, ${REMEDY}`;
 }
 
-/** Warns of a part of the run's own contexts that may have hidden state, such as a closure or private fields. */
+/** Warns of a part of the run's own contexts that may have hidden state, such as private fields. */
 export function warnOfHidden(task: Agent["task"], what: string, roots: Roots): void {
-  const hidden = placesIn(task, roots).find(({ object, sort, fields }) => (typeof object === "function" ? sort !== "class" && mayBelongToRun(object) : sort === "class" || !fields));
+  const hidden = placesIn(task, roots).find(({ object, sort, fields }) => typeof object !== "function" && (sort === "class" || !fields));
   if (!hidden) return;
   task.warn(`a replay skips ${what}, and cannot see into '${hidden.path.join(".")}'; if the tool changes state of the run there, ${REMEDY}; otherwise mark it with asStep(tool, {})`);
 }

@@ -2,7 +2,7 @@
  * FROZEN: the guesses of release 0.5 about what a tool or a callback does to memory. Programs and stored tasks depend on their results.
  * Add no guess, and change one only where it harms a correct program. The adapter imports only this file.
  *
- * changes.ts compares objects before and after a step, and closures.ts tells whether a function belongs to one run.
+ * changes.ts compares objects before and after a step, and sharing.ts tells whether an object belongs to one run.
  */
 
 import type { TaskContext } from "../../index.js";
@@ -10,10 +10,7 @@ import type { Halt } from "../halts.js";
 import type { CallObserver, StepWatch } from "../observer.js";
 import { type Callback, hasToolCall, type Settings, stepCountIs } from "../sdk.js";
 import { type Changes, checkChanges, lostChange, placesIn, type Roots, warnOfHidden, watch } from "./changes.js";
-import { mayBelongToRun, noteUse, readsStore } from "./closures.js";
 
-/** Matches the source of a callback that seems to change a variable, as one that adds up a budget does. */
-const WRITES = /\+\+|--|[-+*|&?]=|\.(push|add|set|delete|pop|shift|splice)\(|(?<!\b(const|let|var)\s+[\w$]*)[\w$]\s*=(?![=>])/;
 /** The sources of the SDK's conditions, which depend only on the stored turns. */
 const PURE = [stepCountIs(1), hasToolCall(""), () => false].map(String);
 
@@ -26,15 +23,11 @@ export class MemoryGuesses implements CallObserver {
     placesIn(this.task, { toolsContext: settings.toolsContext, runtimeContext: settings.runtimeContext });
   }
 
-  noteFunction(work: object): void {
-    noteUse(this.task, work);
-  }
-
   isPure(condition: Callback<[unknown]>): boolean {
     return PURE.includes(String(condition));
   }
 
-  watchTool(name: string, execute: object, isMarked: boolean, input: unknown, context: unknown): StepWatch {
+  watchTool(name: string, isMarked: boolean, input: unknown, context: unknown): StepWatch {
     const { task } = this;
     const what = `the tool '${name}'`;
     const roots = { input, context };
@@ -43,15 +36,12 @@ export class MemoryGuesses implements CallObserver {
       noteUnstored: (changes: Changes) => task.warn(lostChange(what, changes.places[0]?.path ?? ["input"])),
       noteSkipped: (changes: Changes | undefined) => {
         checkChanges(this, what, roots, changes);
-        if (isMarked) return;
-        if (readsStore(execute)) task.warn(skipped(name, "which uses an AsyncLocalStorage, so its changes to the store"));
-        else if (mayBelongToRun(execute)) task.warn(skipped(name, "which seems to be made inside the handler, so its changes to the handler's variables"));
-        else warnOfHidden(task, what, { context });
+        if (!isMarked) warnOfHidden(task, what, { context });
       },
     };
   }
 
-  watchCallback(what: string, callback: Callback<never>, args: unknown[]): StepWatch {
+  watchCallback(what: string, args: unknown[]): StepWatch {
     const { task } = this;
     const roots = rootsIn(args);
     return {
@@ -60,12 +50,7 @@ export class MemoryGuesses implements CallObserver {
         const path = changes.places[0]?.path.join(".");
         if (path) task.warn(`${what} has changed '${path}' before it used its task, and starts again, so that change is made twice; wrap that callback in inHandler`);
       },
-      noteSkipped: (changes: Changes | undefined) => {
-        checkChanges(this, what, roots, changes);
-        if (WRITES.test(String(callback)) && (readsStore(callback) || mayBelongToRun(callback))) {
-          task.warn(`a replay skips ${what}, so its changes to the handler's variables are lost; wrap that callback in inHandler, and put its effects and other I/O into steps`);
-        }
-      },
+      noteSkipped: (changes: Changes | undefined) => checkChanges(this, what, roots, changes),
     };
   }
 }
@@ -75,9 +60,4 @@ function rootsIn(args: unknown[]): Roots {
   const about = Object(args.at(-1)) as Roots & { readonly toolCall?: Roots; readonly steps?: readonly Roots[] };
   const { context, toolContext, toolsContext, runtimeContext } = about.steps?.at(-1) ?? about;
   return { input: args.length > 1 ? args[0] : about.toolCall?.input, context, toolContext, toolsContext, runtimeContext };
-}
-
-function skipped(name: string, changes: string): string {
-  return `a replay skips the tool '${name}', ${changes} are lost;` +
-    " if it makes such changes, wrap it in inHandler and put its effects and other I/O into steps, and otherwise mark it with asStep(tool, {})";
 }

@@ -52,7 +52,7 @@ export class Flow {
   constructor(readonly host: Host, readonly history: History, readonly kind: Kind, plugins: Plugins) {
     this.values = new HandlerValues(host, this.history, kind);
     this.keyState = new KeyState(host, this.history, this.values, plugins.matchParts);
-    this.names = plugins.createNaming(host, this.history, this.values.warnings, kind);
+    this.names = plugins.createNaming(host, this.history, kind);
     this.observer = plugins.createObserver(host, this.history, this.values.warnings, kind);
     this.chunks = new Chunks(host, this.history);
     this.steps = new Steps(host, this.history, kind, this.values, this.chunks, this.observer);
