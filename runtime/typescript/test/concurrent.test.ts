@@ -4,6 +4,7 @@
  *
  * The oracle is the same program on plain promises, run once. It takes only the order of the outcomes from the task.
  * All steps share one name, so an order that differs between two runs also hands out wrong values.
+ * An exact kind knows its calls by their ids, which other kinds ignore.
  */
 
 import assert from "node:assert/strict";
@@ -93,13 +94,13 @@ async function oracle(program: Node, seen: string[]): Promise<string[]> {
 }
 
 async function durable(task: Task, { op, id, fails }: Node, work: (id: string, fails: boolean, signal: AbortSignal) => Promise<string>): Promise<unknown> {
-  const step = () => task.step("work", ({ signal }) => work(id, fails, signal), { retries: id.endsWith("1") ? 1 : 0 });
+  const step = () => task.step("work", ({ signal }) => work(id, fails, signal), { id, retries: id.endsWith("1") ? 1 : 0 });
   if (op === "step") return step();
   if (op === "undo") return task.uncancellable(step);
-  if (op === "child") return task.child("child", fails ? "fail" : "echo", id);
+  if (op === "child") return task.child("child", fails ? "fail" : "echo", id, { id });
   if (op === "signal") return task.signal(id);
-  if (op === "both") return (await task.all([step(), task.timer("timer", 1)]))[0];
-  if (op === "first") await task.first("first", [step(), task.timer("timer", 1), task.signal(id)]);
+  if (op === "both") return (await task.all([step(), task.timer("timer", 1, { id })]))[0];
+  if (op === "first") await task.first("first", [step(), task.timer("timer", 1, { id }), task.signal(id)]);
   if (op === "within") await task.signal(id, { timeout: 1 }).catch((it: Error) => it instanceof Cancelled && Promise.reject(it));
   if (op === "sleep") await task.sleep(1);
   assert.ok(task.version(id), "a task of this code takes the new way");
@@ -192,7 +193,8 @@ class Fates {
   }
 }
 
-async function check(seed: number): Promise<void> {
+/** @param exactFrom the first run in which the kind is exact */
+async function check(seed: number, exactFrom: number): Promise<void> {
   const random = seeded(seed);
   const program = draw(random, "n", 1 + random(4));
   const ledger = new Ledger();
@@ -239,7 +241,8 @@ async function check(seed: number): Promise<void> {
   const cancelledRun = random(3) === 0 ? 1 + random(4) : -1;
   const atTop = cancelledRun < 0 && random(2) ? undefined : textOf;
   const fates = new Fates(ledger, random);
-  const declared = kind("program", { keepAlive: fates.keepAlive });
+  const kinds = [false, true].map((exact) => kind("program", { keepAlive: fates.keepAlive, exact }));
+  if (exactFrom < Infinity) ledger.level = 4;
   let [tops, hasParked] = [0, false];
   const handler = (_: unknown, task: Task): Promise<string> => {
     tops++;
@@ -248,13 +251,13 @@ async function check(seed: number): Promise<void> {
   for (let runs = 0, attempts = 3; ; runs++) {
     assert.ok(runs < 1000, "the task ends");
     await fates.draw();
-    if (runs === cancelledRun) {
+    if (runs === cancelledRun && (exactFrom > 0 || ledger.has("mesh.exact"))) {
       ledger.entries.push({ name: "cancel:", value: "t" });
       fates.forget();
     }
     const [earlierTops, evicted] = [tops, hasParked && !fates.isParked ? ["waiting"] : []];
     const known = new Set(ledger.entries.map((it) => it.name));
-    const report = await ledger.run(declared, handler);
+    const report = await ledger.run(kinds[Number(runs >= exactFrom)]!, handler);
     assert.ok(!report?.waitFor?.some((it) => known.has(it)), "a run waits for nothing that its claim has had");
     if (report) fates.checkBegin(tops > earlierTops);
     fates.noteEnd(report?.waitFor !== undefined);
@@ -283,6 +286,9 @@ async function check(seed: number): Promise<void> {
     for (const it of trails) assert.equal(it, user + letters + letters);
     for (const it of ledger.children.values()) assert.deepEqual(it["taskHeaders"], { path: user + letters + letters });
   }
+  if (exactFrom === 0) assert.ok(ledger.has("mesh.exact"));
+  if (ledger.has("mesh.exact")) assert.deepEqual(ledger.requests.filter((it) => /^(begun:|note:calls|note:warnings|work$|work\.)/.test(it)), []);
+  else assert.deepEqual(ledger.requests.filter((it) => it.includes("~n")), []);
   const hasRace = nodesOf(program).some((it) => ["race", "any"].includes(it.op) || it.fails); // a failure ends Promise.all early
   assert.deepEqual([repeated, ledger.warnings.filter((it) => !/has 0 retries|end of the run: Error: refused/.test(it) && !(hasRace && it.includes("had lost a race")))], [[], []]);
   for (const earlier of actedOn) assert.deepEqual(log.slice(0, earlier.length), earlier);
@@ -294,9 +300,13 @@ async function check(seed: number): Promise<void> {
   }
 }
 
-test("concurrent programs see what plain promises would show them, whatever crashes", async () => {
-  const { SEED, SEEDS = 200 } = process.env;
+async function checkSeeds(count: number, exactFrom: (seed: number) => number): Promise<void> {
+  const { SEED, SEEDS = count } = process.env;
   for (const seed of SEED ? [Number(SEED)] : Array(Number(SEEDS)).keys()) {
-    await check(seed).catch((cause: unknown) => Promise.reject(new Error(`SEED=${seed} fails`, { cause })));
+    await check(seed, exactFrom(seed)).catch((cause: unknown) => Promise.reject(new Error(`SEED=${seed} fails`, { cause })));
   }
-});
+}
+
+test("concurrent programs see what plain promises would show them, whatever crashes", () => checkSeeds(200, () => Infinity));
+test("concurrent programs of an exact kind see the same, and get no warning", () => checkSeeds(100, () => 0));
+test("concurrent programs end by the rules that they have begun with", () => checkSeeds(40, (seed) => 1 + (seed % 3)));

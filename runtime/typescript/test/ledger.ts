@@ -17,6 +17,7 @@ export class Ledger {
   /** False at feature level 1. */
   takesNotes = true;
   level = 2;
+  seed: string | undefined;
   isAs04 = false;
   interceptors: Interceptor[] = [];
   headers: TaskHeaders | undefined;
@@ -32,6 +33,7 @@ export class Ledger {
   hasSentAll = false;
   /** The names of all requests. */
   readonly requests: string[] = [];
+  readonly tookMillis = new Map<string, number>();
   private token = 0;
   private note = "";
   /** The number of entries before each note. */
@@ -79,7 +81,7 @@ export class Ledger {
     };
     return execute(
       {
-        claimed: { id: "t", kind: kind.name, token, attempt: token, notes: this.takesNotes, level: this.level, payload, taskHeaders: this.headers, ...this.firstPage() },
+        claimed: { id: "t", kind: kind.name, token, attempt: token, notes: this.takesNotes, level: this.level, seed: this.seed, payload, taskHeaders: this.headers, ...this.firstPage() },
         isAs04: this.isAs04,
         waiting: this.waiting,
         interceptors: Interceptors.of(this.interceptors),
@@ -107,9 +109,10 @@ export class Ledger {
   }
 
   private apply(requests: readonly StepRequest[]): void {
-    for (const { name, value = "", timerMillis, task, check } of requests) {
+    for (const { name, value = "", timerMillis, task, check, tookMillis } of requests) {
       const entry = task || timerMillis !== undefined ? `start:${name}` : name;
       this.requests.push(name);
+      if (tookMillis) this.tookMillis.set(name, tookMillis);
       if (name === "note:cached") this.cached = { token: this.token, length: Number(value.replace(/ kept$/, "")) };
       if (name === "note:") this.note = value;
       if (/^note:(calls|checkpoints|stack|warnings)$/.test(name)) this.notes.set(name, value);

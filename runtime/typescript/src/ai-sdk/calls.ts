@@ -7,9 +7,10 @@
 
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { Task } from "../index.js";
+import type { TaskContext } from "../index.js";
 import { Copy, fill, type Path } from "./copies.js";
 import { textOf } from "./failures.js";
+import { countedStep } from "./ids.js";
 import { asSchema, jsonSchema, type ModelCall, type Part, type Schema, type Tool, type ToolCall, TypeValidationError } from "./sdk.js";
 
 type Parse = (input: unknown) => unknown;
@@ -35,7 +36,7 @@ export class Calls {
   /** The inputs whose gaps the present code could not fill. */
   private readonly incomplete = new Set<unknown>();
 
-  constructor(private readonly task: Task, private readonly agent: string, private readonly tools: Readonly<Record<string, Tool>>) {}
+  constructor(private readonly task: TaskContext, private readonly agent: string, private readonly tools: Readonly<Record<string, Tool>>) {}
 
   /** Parses the inputs of an answer. Runs inside the step of the model. */
   parseAll(parts: readonly Part[], { tools = [] }: ModelCall): Promise<Parsed[]> {
@@ -96,7 +97,7 @@ export class Calls {
 
   private async parseInStep(purpose: string, toolName: string, parse: Parse, input: unknown): Promise<Parsed> {
     const json = JSON.stringify(new Copy(input).data, (_, it: unknown) => (typeof it === "bigint" ? String(it) : it));
-    return this.task.step(`${this.nameOf(purpose, toolName)}.${this.turn}-${hashOf(json ?? "")}`, () => outcomeOf(parse, input));
+    return countedStep(this.task, `${this.nameOf(purpose, toolName)}.${this.turn}-${hashOf(json ?? "")}`, () => outcomeOf(parse, input));
   }
 
   /** Returns a stored value. Only parsing again can create its functions and the objects of its classes. */

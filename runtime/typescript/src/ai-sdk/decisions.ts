@@ -1,11 +1,12 @@
 /** Stores the answers of the callbacks that steer the SDK's loop, so that a replay takes the same way. */
 
-import { Ids } from "./ids.js";
+import { countedStep, Ids } from "./ids.js";
 import type { StoredChanges } from "./observer.js";
 import type { Agent } from "./options.js";
 import { type Approval, type Callback, type Settings, stepCountIs, type ToolCall } from "./sdk.js";
 
-const pure = new WeakSet<object>();
+const AFTER_ONE_TURN = stepCountIs(1) as Callback<[unknown]>;
+const pure = new WeakSet<object>([AFTER_ONE_TURN]);
 const handlerCode = new WeakSet<object>();
 
 export function markPure(condition: unknown): void {
@@ -46,12 +47,12 @@ export function decision<A extends unknown[]>(agent: Agent, what: string, callba
           return { answer, ...(changes && { changes }) };
         }).then(resolve, reject);
       });
-      const { answer, usesTask, changes } = await task.step(name, ask, { finalFailure: true, onTaskCall: () => onTaskCall() });
+      const { answer, usesTask, changes } = await countedStep(task, name, ask, { finalFailure: true, onTaskCall: () => onTaskCall() });
       if (!usesTask && !isAsked) watch.noteSkipped(changes);
       if (!usesTask) return answer;
     }
     const answer = await callback(...args);
-    return (await task.step(name, () => ({ answer }))).answer;
+    return (await countedStep(task, name, () => ({ answer }))).answer;
   };
 }
 
@@ -71,7 +72,7 @@ export function approvalsOf(agent: Agent, given: unknown): unknown {
 
 /** Returns one condition for all, which also ends a halted call. */
 export function stopOf(agent: Agent, stopWhen: Settings["stopWhen"]): Callback<[unknown]> {
-  const conditions = [stopWhen ?? (stepCountIs(1) as Callback<[unknown]>)].flat().map((it, at) =>
+  const conditions = [stopWhen ?? AFTER_ONE_TURN].flat().map((it, at) =>
     pure.has(it) || agent.observer.isPure(it) ? it : decision(agent, "a condition of stopWhen", it, () => `${agent.name}.stop.${agent.calls.turn}-${at + 1}`));
   return agent.halt.guard(async (turns: unknown) => {
     agent.halt.check();

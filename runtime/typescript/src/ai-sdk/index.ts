@@ -15,7 +15,7 @@ import { type Settings, ToolLoopAgent } from "./sdk.js";
 import { durableSettings } from "./settings.js";
 
 export type { AgentOptions } from "./options.js";
-export { asStep, inHandler, taskOf, type ToolStepOptions } from "./tools.js";
+export { asStep, inHandler, stepOf, taskOf, type ToolStepOptions } from "./tools.js";
 
 const OPTIONS = ["name", "emit", "timeout", "backoff"];
 

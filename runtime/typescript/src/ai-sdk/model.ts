@@ -61,9 +61,9 @@ async function step<T extends Answer | Part[]>(agent: Agent, call: ModelCall, wo
       throw modelFailure(error);
     }
   };
-  const turn = Ids.of(task).nextTurn(name);
+  const turn = Ids.of(task).nextUse(`${name}.model`);
   try {
-    const { answer, inputs, seed } = await task.step(`${name}.model`, attempt, { retries, backoff, timeout, finalFailure: true });
+    const { answer, inputs, seed } = await task.step(`${name}.model`, attempt, { id: turn, retries, backoff, timeout, finalFailure: true });
     Ids.of(task).seed = seed;
     calls.begin(turn, partsOf(answer), inputs);
     return answer;

@@ -24,3 +24,8 @@ export interface StepWatch {
   /** Notes that a replay has skipped the step. May restore its input, or end the SDK's call and throw. */
   noteSkipped(changes: StoredChanges | undefined): void;
 }
+
+const UNWATCHED: StepWatch = { begin: () => () => undefined, noteUnstored() {}, noteSkipped() {} };
+
+/** The observer of an exact run, in which a step speaks only by its outcome. */
+export const UNOBSERVED: CallObserver = { noteContexts() {}, isPure: () => false, watchTool: () => UNWATCHED, watchCallback: () => UNWATCHED };

@@ -5,8 +5,9 @@ import { Calls } from "./calls.js";
 import { approvalsOf, decision, stopOf } from "./decisions.js";
 import { providerFailure } from "./failures.js";
 import type { Halt } from "./halts.js";
-import { Ids } from "./ids.js";
+import { countedStep, Ids } from "./ids.js";
 import { durableModel } from "./model.js";
+import { UNOBSERVED } from "./observer.js";
 import type { Agent, AgentOptions } from "./options.js";
 import { MemoryGuesses } from "./release05/index.js";
 import { createDownload, type Download, type File, type Repair, type Settings } from "./sdk.js";
@@ -21,13 +22,14 @@ export function durableSettings(task: TaskContext, halt: Halt, settings: Setting
   }
   const name = options.name ?? "agent";
   const calls = new Calls(task, name, tools ?? {});
-  const agent: Agent = { ...options, task, name, calls, halt, observer: new MemoryGuesses(task, halt), retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
+  const observer = task.isExact ? UNOBSERVED : new MemoryGuesses(task, halt);
+  const agent: Agent = { ...options, task, name, calls, halt, observer, retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
   agent.observer.noteContexts(settings);
   const { next } = Ids.of(task);
   const prepare = async (step: unknown): Promise<Settings | undefined> => {
     const changes = await prepareStep?.(step);
     // These two decide which stored calls count. The other changes only shape a request, and may not be storable.
-    const choices = await task.step(`${name}.prepare`, () => ({ activeTools: changes?.activeTools, toolChoice: changes?.toolChoice }));
+    const choices = await countedStep(task, `${name}.prepare`, () => ({ activeTools: changes?.activeTools, toolChoice: changes?.toolChoice }));
     return { ...changes, activeTools: choices.activeTools, toolChoice: choices.toolChoice, model: changes?.model ? durableModel(agent, changes.model) : undefined };
   };
   const { experimental_refineToolInput: refiners, repairToolCall = settings.experimental_repairToolCall } = settings;
@@ -61,7 +63,7 @@ function durableDownload({ task, name, retries, backoff, timeout }: Agent, own: 
   const load = async (url: URL, isUrlSupportedByModel: boolean): Promise<File | null> => {
     const work = async (abortSignal: AbortSignal): Promise<File | null | undefined> =>
       own ? (await own([{ url, isUrlSupportedByModel, abortSignal }]))[0] : createDownload()({ url, abortSignal });
-    const stored = await task.step(`${name}.download`, async ({ signal }) => {
+    const stored = await countedStep(task, `${name}.download`, async ({ signal }) => {
       const file = await work(signal).catch((error: unknown) => Promise.reject(providerFailure(error)));
       return file ? { base64: Buffer.from(file.data).toString("base64"), mediaType: file.mediaType } : null;
     }, { retries, backoff, timeout, finalFailure: true });

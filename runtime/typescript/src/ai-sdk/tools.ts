@@ -1,8 +1,9 @@
 /** Runs each tool as a step or as handler code. */
 
-import { PermanentFailure, type StepContext, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
+import { PermanentFailure, type RunningStep, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
 import { approvalOf, asHandlerCode } from "./decisions.js";
 import { changesIn, isForHandler, toolError, toolFailure } from "./failures.js";
+import { countedStep } from "./ids.js";
 import { guardOnce, startsOnce } from "./once.js";
 import { type Agent, refusalOf } from "./options.js";
 import { pack, unpack, withChanges } from "./results.js";
@@ -14,6 +15,7 @@ export type ToolStepOptions = Pick<StepOptions<unknown>, "retries" | "backoff" |
 // These are properties, so that they stay with the copy of a tool or of a call.
 const PLACE = Symbol("mesh.place");
 const TASK = Symbol("mesh.task");
+const STEP = Symbol("mesh.step");
 
 interface Marked extends Tool {
   readonly [PLACE]?: "handler" | ToolStepOptions;
@@ -37,6 +39,13 @@ export function taskOf(call: { readonly toolCallId: string }): TaskContext {
   return task;
 }
 
+/** Returns the step of a tool's call, which has its `idempotencyKey` and its `tryNumber`. */
+export function stepOf(call: { readonly toolCallId: string }): RunningStep {
+  const step = (call as { [STEP]?: RunningStep })[STEP];
+  if (!step) throw new PermanentFailure(`the tool call '${call.toolCallId}' is no step; run its agent with durable(task, ...), and in a tool with inHandler use task.step`);
+  return step;
+}
+
 export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   const { task, calls, halt, observer } = agent;
   const { execute, [PLACE]: place } = tool;
@@ -44,7 +53,7 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   if (!execute) return checked;
   /** The stored results of `toModelOutput`, by the id of the call. */
   const modelOutputs = new Map<string, unknown>();
-  const run = async (input: unknown, call: ToolCall): Promise<unknown> => {
+  const run = async (input: unknown, call: ToolCall & { [STEP]?: RunningStep }): Promise<unknown> => {
     if (!calls.isComplete(input)) throw incompleteInput(name);
     return lastOf(execute.call(tool, input, withTask(call, task)));
   };
@@ -53,10 +62,10 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
     const watch = observer.watchTool(name, Boolean(place), input, call.context);
     const hasSchema = options.result !== undefined;
     let hasRun = false;
-    const work = async ({ signal }: StepContext): Promise<unknown> => {
+    const work = async (running: RunningStep): Promise<unknown> => {
       hasRun = true;
       const changesOf = watch.begin();
-      const output = await startsOnce.run(options.atMostOnce === true, run, input, { ...call, abortSignal: signal }).catch((thrown: unknown) => {
+      const output = await startsOnce.run(options.atMostOnce === true, run, input, { ...call, abortSignal: running.signal, [STEP]: running }).catch((thrown: unknown) => {
         throw toolFailure(thrown, changesOf());
       });
       const changes = changesOf();
@@ -66,7 +75,7 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
       if (changes) watch.noteUnstored(changes);
       return packed;
     };
-    const { output, modelOutput, changes } = unpack(await task.step(calls.stepOf("tool", name, call), work, { ...options, finalFailure: true }).catch((error: unknown) => {
+    const { output, modelOutput, changes } = unpack(await countedStep(task, calls.stepOf("tool", name, call), work, { ...options, finalFailure: true }).catch((error: unknown) => {
       if (isForHandler(error)) throw error;
       if (!hasRun) watch.noteSkipped(changesIn(error));
       throw toolError(error);

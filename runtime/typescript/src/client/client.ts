@@ -138,15 +138,15 @@ export class Client {
   }
 
   /** Returns the key whose earlier calls a call waits for. In release 0.4, no call waited for another. */
-  #orderingKey({ key }: TaskOptions): string | undefined {
-    return this.#api.isAs04 ? undefined : key;
+  #orderingKey(kind: Kind, { key }: TaskOptions): string | undefined {
+    return this.#api.isAs04 && !kind.exact ? undefined : key;
   }
 
   /** A task with a key is submitted without a wait for its end, which would hold up the later ones. */
   async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<Pick<TaskView, "id">> {
     checked("a task", { signal });
     const id = idOf(options, this.#api.teamPrefix);
-    const isAlone = this.#orderingKey(options) === undefined;
+    const isAlone = this.#orderingKey(kind, options) === undefined;
     const answer = await this.#begin(kind, id, options, this.#encodePayload(kind, payload), signal, (task, data) => {
       const line = isAlone || needsReference(data) ? undefined : JSON.stringify({ ...task, ...field("payload", data) });
       return { line, task, send: () => this.#post(kind, task, data, signal, isAlone ? poll : undefined) };
@@ -170,7 +170,7 @@ export class Client {
     const own = { ...taskFields(options), id, kind: kind.name };
     const send = async (task: NewTask | Promise<NewTask>): Promise<unknown> => {
       const prepare = async (): Promise<Submission> => submissionOf(await task, await values);
-      const key = this.#orderingKey(options);
+      const key = this.#orderingKey(kind, options);
       return key === undefined ? (await prepare()).send() : this.#order.add(key, prepare, signal);
     };
     const { interceptors } = this.#api;

@@ -27,11 +27,13 @@ export class TaskHandle<R = unknown> {
   readonly #path: string;
   readonly #schema: Schema<R> | undefined;
   readonly #isStrict: boolean;
+  readonly #isAs04: boolean;
   readonly #kind: string | undefined;
 
   constructor(api: Api, readonly id: string, kind?: Kind<unknown, R>) {
     this.#api = api;
     this.#path = route`/v1/tasks/${id}`;
+    this.#isAs04 = api.isAs04 && !kind?.exact;
     this.#kind = kind?.name;
     this.#schema = kind?.result;
     this.#isStrict = kind?.strict === true;
@@ -83,7 +85,7 @@ export class TaskHandle<R = unknown> {
       const answer = await this.#blocking(signal, () => this.#api.transport.send({ method: "POST", path: path + query({ id, wait }), body, signal, timeoutMillis }));
       const { error, message = "", status } = answer.status >= 400 ? problemOf(answer) : {};
       if (error === "no-reply" || error === "gone") throw new NoReply(message, status);
-      if (error === "no-reply-yet" && this.#api.isAs04) throw new NoReply(message, "failed");
+      if (error === "no-reply-yet" && this.#isAs04) throw new NoReply(message, "failed");
       if (answer.status !== 202) return decode(`the reply to '${request.name}'`, dataOf(this.#api.read(answer), "reply"), request.reply);
     }
   }

@@ -72,12 +72,24 @@ const HOOKS = {
 };
 
 /** Returns undefined in a runtime without promise hooks. Deno has them only in the module's default export. */
-function startHooks(): (() => void) | undefined {
+function startHooks(hooks: v8.HookCallbacks): (() => void) | undefined {
   try {
-    return v8.promiseHooks.createHook(HOOKS) as () => void;
+    return v8.promiseHooks.createHook(hooks) as () => void;
   } catch {
     return undefined;
   }
+}
+
+let reportsPromises: boolean | undefined;
+
+/** Returns whether the runtime has promise hooks that work. */
+export function hasHooks(): boolean {
+  if (reportsPromises !== undefined) return reportsPromises;
+  reportsPromises = false;
+  const stop = startHooks({ init: () => void (reportsPromises = true) });
+  void Promise.resolve();
+  stop?.();
+  return reportsPromises;
 }
 
 /** The branches of one run: which calls the present code follows, and which signals went to the loser of a race. */
@@ -109,7 +121,7 @@ export class Branches implements BranchObserver {
 
   /** Turns the hooks on, and returns what turns them off. They cost time, so they are on only while a handler runs. */
   watch(): () => void {
-    if (runs++ === 0) stopHooks = startHooks();
+    if (runs++ === 0) stopHooks = startHooks(HOOKS);
     return () => {
       if (--runs > 0) return;
       stopHooks?.();

@@ -16,7 +16,7 @@ import type { Warnings } from "../replay/history/warnings.js";
 import type { Host } from "../replay/host/host.js";
 import type { PartMatcher } from "../values/part-matcher.js";
 import type { Kind } from "../workflow/kinds.js";
-import { Branches } from "./branches.js";
+import { Branches, hasHooks } from "./branches.js";
 import { Merger } from "./merger.js";
 import { Names } from "./names.js";
 import { Suspicions } from "./suspicions.js";
@@ -33,6 +33,12 @@ export class Guesses implements Plugins {
   }
 
   createObserver(host: Host, history: History, warnings: Warnings, kind: Kind): CallObserver {
+    if (!hasHooks()) {
+      warnings.log(
+        `${process.versions["bun"] ? "Bun" : "this runtime"} has no promise hooks, so the worker notices neither swapped calls nor swallowed signals` +
+          ` in those tasks of '${kind.name}' that are not exact; give the kind { exact: true } and test it, or run these tasks in Node`,
+      );
+    }
     return new Suspicions(host, history, warnings, kind, this.branches);
   }
 }

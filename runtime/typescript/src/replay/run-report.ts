@@ -41,7 +41,7 @@ export class RunReport {
     const end = this.endAfter(error, chain, steps);
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
-    if (isRetried && !host.isAs04) this.warnOfZeroRetries(steps);
+    if (isRetried && host.rules.guesses && !host.isAs04) this.warnOfZeroRetries(steps);
     if (isRetried && this.flow.kind.retries > 0 && chain.some((it) => it instanceof RetryAfter)) {
       this.flow.values.warnings.add("a RetryAfter has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
     }

@@ -139,7 +139,7 @@ export class Door implements Transport {
   /** Returns the task that has a request now, which may be the next one with this id, or a clean-up. */
   #replier(id: string, sender: string): TaskRecord {
     const task = this.ledger.find(id);
-    if (this.ledger.isAs04) return task;
+    if (this.ledger.isAs04(task)) return task;
     return task.cleanup && !task.replies.has(sender) && [...task.cleanup.senders.values()].includes(sender) ? task.cleanup : task;
   }
 
@@ -164,7 +164,7 @@ export class Door implements Transport {
     check(fresh.fields.serialMode === undefined, "keyMode", fresh.fields.serialMode, "none to a task that a signal starts");
     const sender = `${name}:${query.get("id")}`;
     const last = old?.cleanup ?? old;
-    const isUnused = !this.ledger.isAs04 && !!last && unusedSignals(last).has(sender);
+    const isUnused = !!last && !this.ledger.isAs04(last) && unusedSignals(last).has(sender);
     const isNew = !last?.signals.has(sender) || (isUnused && !!last.end && last.end !== "failed");
     if (!old) this.ledger.accept(fresh);
     else if (isNew) {

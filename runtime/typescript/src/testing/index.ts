@@ -51,7 +51,8 @@ export class WorkflowKit {
   readonly client: Client;
   /** Takes handlers, and needs no start. */
   readonly worker: Worker;
-  readonly #ledger = new Ledger(chosenCompat() === "0.4");
+  readonly #isAs04 = chosenCompat() === "0.4";
+  readonly #ledger: Ledger = new Ledger((task) => this.#isAs04 && !this.worker.handlers.get(task.kind)?.kind.exact);
   readonly #scheduler: Scheduler;
   readonly #hasOwnInterceptors: boolean;
 
@@ -69,7 +70,7 @@ export class WorkflowKit {
   }
 
   get #settings(): RunSettings {
-    return { interceptors: apiOf(this.client).interceptors, isAs04: this.#ledger.isAs04 };
+    return { interceptors: apiOf(this.client).interceptors, isAs04: this.#isAs04 };
   }
 
   /** Takes the handlers that a worker has now. They replace those of the same kinds, like a deploy. A kit without `interceptors` takes the worker's, too. */

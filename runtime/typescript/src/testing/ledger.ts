@@ -32,8 +32,8 @@ export class Ledger {
   readonly #followers = new Set<TaskRecord>();
   #numbers = 0;
 
-  /** @param isAs04 whether all kinds have the rules of release 0.4 for streams, signals and keys */
-  constructor(readonly isAs04 = false) {}
+  /** @param isAs04 tells whether a task has the rules of release 0.4 for streams, signals and keys */
+  constructor(readonly isAs04: (task: TaskRecord) => boolean = () => false) {}
 
   find(id: string): TaskRecord {
     const task = this.tasks.get(id);
@@ -122,9 +122,10 @@ export class Ledger {
     }
   }
 
-  #keyWaitMillis({ fields: { serialWait } }: TaskRecord): number {
+  #keyWaitMillis(task: TaskRecord): number {
+    const { serialWait } = task.fields;
     if (serialWait !== undefined) return millis(serialWait);
-    return this.isAs04 ? KEY_WAIT_OF_04_MILLIS : Infinity;
+    return this.isAs04(task) ? KEY_WAIT_OF_04_MILLIS : Infinity;
   }
 
   /** The bound holds while the parent is open, and keeps a key from others for this child. */
@@ -200,8 +201,8 @@ export class Ledger {
         const sender = task.senders.get(name.slice("reply:".length));
         if (sender) task.replies.set(sender, value);
       } else {
-        if (name === "note:checkpoints" && !this.isAs04) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
-        else if (name.startsWith("failed:") && !this.isAs04) task.stream.finish(undefined, name.slice("failed:".length));
+        if (name === "note:checkpoints" && !this.isAs04(task)) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
+        else if (name.startsWith("failed:") && !this.isAs04(task)) task.stream.finish(undefined, name.slice("failed:".length));
         task.store(name, value);
         task.stream.complete(task.token, name);
       }
@@ -234,7 +235,7 @@ export class Ledger {
     } else {
       const hasOutrunCancel = this.#commit(task) && !task.history.has("cancelled:");
       this.#end(task, "completed", dataOf(end, "result"), hasOutrunCancel);
-      if (!this.isAs04) passSignalsOn(this, task);
+      if (!this.isAs04(task)) passSignalsOn(this, task);
     }
     task.token = 0;
   }
@@ -244,13 +245,13 @@ export class Ledger {
     const [{ key = "" }, state] = [task, task.history.get("note:key")];
     const counts = state !== undefined && stateCounts(task, this.states.get(key));
     if (counts) this.states.set(key, state);
-    else if (state !== undefined && !this.isAs04) {
+    else if (state !== undefined && !this.isAs04(task)) {
       const warning =
         `the state that the handler has set for the key '${key}' is not stored, because the cancelled task had passed its key on,` +
         " or its parent hears only of the cancel; compare that state with the effects of the task";
       task.store("note:warnings", `${task.text("note:warnings")}\n${warning}`.trim());
     }
-    if (this.isAs04) task.stream.finish(task.token, "");
+    if (this.isAs04(task)) task.stream.finish(task.token, "");
     else task.stream.conclude(task.token);
     this.releaseKey(task);
     return counts;
@@ -347,7 +348,7 @@ export class Ledger {
     [cleanup.stopped, cleanup.keyedResults, cleanup.senders] = [task, new Set(task.keyedResults), new Map(task.senders)];
     for (const sender of task.firstSignals) cleanup.firstSignals.add(sender);
     cleanup.seed = task.seed;
-    cleanup.hasInheritedKey = !this.isAs04 && !!task.key && this.queueOf(task.key)[0] === task;
+    cleanup.hasInheritedKey = !this.isAs04(task) && !!task.key && this.queueOf(task.key)[0] === task;
     cleanup.putResultsBeforeCancel();
     for (const child of task.children) child.parent = cleanup;
     return cleanup;

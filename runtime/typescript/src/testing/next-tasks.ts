@@ -15,7 +15,7 @@ export function replace(ledger: Ledger, ended: TaskRecord, fresh: TaskRecord): v
   }
   const last = ended.cleanup ?? ended;
   const unused = unusedSignals(last);
-  fresh.signals = new Map([...last.signals].filter(([sender]) => ledger.isAs04 || !unused.has(sender)));
+  fresh.signals = new Map([...last.signals].filter(([sender]) => ledger.isAs04(ended) || !unused.has(sender)));
   [fresh.replies, fresh.stream.events] = [ended.replies, ended.stream.events];
   ledger.accept(fresh);
 }

@@ -128,7 +128,7 @@ export class TaskRecord {
   /** Whether the run has asked that its failure ends the task. */
   isLastAttempt = false;
   /** Never empty, so that a run announces its very first steps, too. */
-  history = new Map<string, Data>([["note:kit", ""]]);
+  history = new Map<string, Data>([["note:", ""]]);
   /** The base of the steps' idempotency keys. */
   seed = randomUUID();
   timers = new Map<string, number>();
@@ -305,7 +305,7 @@ export class TaskRecord {
   startAfresh(payload: Data, lastTaken: readonly string[]): void {
     const { history, senders } = this;
     const taking = new Set(lastTaken.map((it) => partOf(it)));
-    this.history = new Map([["note:kit", ""]]);
+    this.history = new Map([["note:", ""]]);
     this.seed = randomUUID();
     this.senders = new Map();
     this.timers.clear();

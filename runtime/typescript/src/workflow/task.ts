@@ -191,6 +191,7 @@ export interface TaskContext extends Task {
   readonly isExact?: boolean;
   /** Starts a step as `Task.step` does. Its work also gets a `checkpoint`, its `idempotencyKey` and its `tryNumber`. */
   step<T>(name: string, work: StepWork<T>, options?: StepOptions<T>): Pending<T>;
+  step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
   step<T>(name: string, work: (step: StepContext) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
   /** Returns the time of the first run that has come here, as the step `mesh.now.N`. */
   now(): Pending<Date>;

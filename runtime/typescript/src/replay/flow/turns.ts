@@ -3,7 +3,7 @@ import type { Soon } from "../../values/encoding.js";
 import { OLD_WAY } from "../history/history.js";
 import { NextSignal, type Source, Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
-import { RunEnded } from "../host/host.js";
+import { ignore, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
 import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
@@ -18,6 +18,8 @@ const MAX_REJECTIONS = 10_000;
 // The fake timers of a user's test must not stop the engine.
 const nextTick = process.nextTick.bind(process);
 export const nextLoop = setImmediate;
+// Bun runs the first tick of a process before the pending microtasks, so that tick must not end a turn.
+nextTick(ignore);
 
 interface Settler {
   resolve(value: unknown): void;

@@ -9,7 +9,7 @@ import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, Unsent
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry):/;
 const OF_A_CALL = /^((taken|first|version|reply|cancelled):|start:(?!retry:))/;
-const OF_A_BEGUN_TASK = ["begun:", "note:", "cancel:", "upgraded:"];
+const OF_A_BEGUN_TASK = ["begun:", "cancel:", "upgraded:"];
 
 export interface Entry {
   readonly position: number;
@@ -134,9 +134,9 @@ export class History {
     }
   }
 
-  /** Whether an earlier run has made a call. This holds only before the replay. */
+  /** Whether an earlier run has made a call. This holds only before the replay. `continueAsNew` leaves an empty note. */
   get hasBegun(): boolean {
-    return this.unmet.size > 0 || OF_A_BEGUN_TASK.some((it) => this.has(it));
+    return this.unmet.size > 0 || this.text("note:") !== "" || OF_A_BEGUN_TASK.some((it) => this.has(it));
   }
 
   get isReplayed(): boolean {

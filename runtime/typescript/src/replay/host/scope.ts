@@ -35,6 +35,7 @@ export function refuseInTask(why: string): void {
   throw new PermanentFailure(why);
 }
 
+const owners = new WeakMap<object, Owner>();
 let isWatching = false;
 
 /**
@@ -46,19 +47,35 @@ let isWatching = false;
 export function watchRejections(): void {
   if (isWatching) return;
   isWatching = true;
-  const owners = new WeakMap<object, Owner>();
   const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean;
-  process.emit = ((event: string, ...args: object[]): boolean => {
-    const scope = scopes.getStore();
-    const promise = args.at(-1) as object;
-    if (event === "unhandledRejection" && scope) {
-      owners.set(promise, scope.owner);
-      scope.owner.noteRejection(promise, args[0], scope.step?.name);
-    } else if (event === "rejectionHandled" && owners.has(promise)) {
-      owners.get(promise)?.unhandled.delete(promise);
-    } else {
-      return emit(event, ...args);
-    }
-    return true;
-  }) as typeof process.emit;
+  process.emit = ((event: string, ...args: object[]): boolean =>
+    (event === "unhandledRejection" && takeRejection(args[0], args[1] as object)) ||
+    (event === "rejectionHandled" && takeBack(args[0] as object)) ||
+    emit(event, ...args)) as typeof process.emit;
+  if (process.versions["bun"] ?? process.versions["deno"]) listen();
+}
+
+/** Bun does not call `process.emit`, and Deno does so only if there is a listener. Without another listener, both end the process as usual. */
+function listen(): void {
+  process.on("rejectionHandled", takeBack);
+  process.on("unhandledRejection", (reason, promise) => {
+    if (takeRejection(reason, promise) || process.listenerCount("unhandledRejection") > 1) return;
+    process.nextTick(() => {
+      throw reason;
+    });
+  });
+}
+
+/** Returns whether a rejection belongs to a run. */
+function takeRejection(reason: unknown, promise: object): boolean {
+  const scope = scopes.getStore();
+  if (!scope) return false;
+  owners.set(promise, scope.owner);
+  scope.owner.noteRejection(promise, reason, scope.step?.name);
+  return true;
+}
+
+function takeBack(promise: object): boolean {
+  owners.get(promise)?.unhandled.delete(promise);
+  return owners.has(promise);
 }

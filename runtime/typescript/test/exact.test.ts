@@ -1,0 +1,116 @@
+/** The rules of exact kinds that neither the suite of histories nor the drawn programs show. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import v8 from "node:v8";
+import { type CallId, type ContextHandler, kind, type Pending, type ResumableStep, type TaskContext } from "../src/index.js";
+import { nameWithId } from "../src/replay/history/identities.js";
+import { WorkflowKit } from "../src/testing/index.js";
+import { Ledger } from "./ledger.js";
+
+const [exact, plain] = [kind("job", { exact: true }), kind("job")];
+const atLevel4 = (): Ledger => Object.assign(new Ledger(), { level: 4, seed: "s1" });
+const failWith = (error: Error) => (): never => {
+  throw error;
+};
+
+/** Compiles only if the stand-in of a test needs no key and no number of the try. */
+export const standIn: Pick<TaskContext, "step"> = { step: <T>(_: string, work: (step: ResumableStep) => T | PromiseLike<T>) => work({} as ResumableStep) as Pending<T> };
+
+test("an id is escaped, shortened or refused", () => {
+  const ids = ["ada@x.org", "_~é", -7, "x".repeat(64), "x".repeat(65)];
+  assert.deepEqual(ids.map((it) => nameWithId("a", it).slice(2)), ["ada_40x.org", "_5F_7E_C3_A9", "-7", ids[3], `${"x".repeat(31)}~9537c5fdf120482f7d58d25e9ed583f5`]);
+  for (const id of [null, 1.5, 2 ** 53, {}, "\ud800"]) assert.throws(() => nameWithId("a", id as CallId), /the id of 'a' is .*; give a text/);
+  assert.throws(() => kind("job", { exact: true, strict: false }), /implies 'strict'/);
+});
+
+test("a repeated name fails the task past each catch, with the rule and the remedy", async () => {
+  const calls: ContextHandler[] = [(_, it) => it.step("a", () => 1), (_, it) => it.child("a", "echo", 1, { id: 7 }), (_, it) => it.timer("a", 1)];
+  for (const call of calls) {
+    const report = await atLevel4().run(exact, (_, task) => Promise.allSettled([call(_, task), call(_, task)]));
+    assert.match(`${report?.permanent} ${report?.error}`, /^true .*'a' twice.*rule 4.*\{ id: item.id \}/);
+  }
+});
+
+test("an exact run installs no promise hooks", async (t) => {
+  const { mock } = t.mock.method(v8.promiseHooks, "createHook");
+  await atLevel4().run(exact, (_, task) => task.step("a", () => 1));
+  assert.equal(mock.callCount(), 0);
+  await atLevel4().run(plain, (_, task) => task.step("a", () => 1));
+  assert.ok(mock.callCount() > 0);
+});
+
+test("below level 4, an exact kind ignores ids, and says so once", async () => {
+  const ledger = Object.assign(new Ledger(), { level: 3 });
+  const handler: ContextHandler = (_, task) => task.all([1, 2].map((id) => task.step("a", (it) => it.name, { id })));
+  for (let run = 0; run < 2; run++) assert.equal((await ledger.run(exact, handler))?.result, '["a","a.2"]');
+  assert.deepEqual(ledger.warnings.map((it) => it.includes("needs feature level 4")), [true]);
+});
+
+test("a loop that has begun without strict may still pick other hosts, and a strict one is still matched by its payloads", async () => {
+  const poll = (hosts: string): ContextHandler => async (_, task) => {
+    let seen = "";
+    for (const [id, host] of [...hosts].entries()) seen += String((await task.all([task.child("poll", "mirror", host, { id }), task.timer("pause", 1, { id })]))[0]);
+    return seen;
+  };
+  for (const strict of [false, true]) {
+    const ledger = atLevel4();
+    while ((await ledger.run(kind("job", { strict }), poll("ab")))?.waitFor) ledger.entries.push(...ledger.coming.splice(0));
+    assert.equal((await ledger.run(exact, poll("ba")))?.result, strict ? '"ba"' : '"ab"');
+  }
+});
+
+test("a key comes from the seed and the entry, and needs a seed", async () => {
+  const handler: ContextHandler = (_, task) => task.step("charge", (it) => it.idempotencyKey, { id: 7 }).catch(String);
+  assert.equal((await atLevel4().run(exact, handler))?.result, '"96e3fca1-e749-854f-b965-208d032ace73"');
+  const report = await new Ledger().run(plain, handler);
+  assert.match(`${report?.permanent} ${report?.error}`, /^true .*finish the upgrade/);
+});
+
+test("in any kind, a key survives the retries of step and task, and changes with each month", async () => {
+  for (const declared of [exact, plain]) {
+    const kit = new WorkflowKit();
+    const tries = new Map<string, number[]>();
+    kit.worker.handle(declared, async (month, task) => {
+      await task.step("charge", ({ idempotencyKey, tryNumber }) => {
+        tries.set(idempotencyKey, [...(tries.get(idempotencyKey) ?? []), tryNumber]);
+        if (tryNumber < 4) throw new Error("down");
+      }, { retries: 1 });
+      return month === 3 ? task.isExact : task.continueAsNew(Number(month) + 1);
+    });
+    assert.equal(await kit.client.run(declared, 1), declared === exact);
+    assert.deepEqual([...tries.values()].map(String), ["1,2,3,4", "1,2,3,4", "1,2,3,4"]);
+  }
+});
+
+test("the outcome of an exact step says how long its try took", async () => {
+  const tookOf = async (declared: typeof exact, end: () => unknown): Promise<string[] | undefined> => {
+    const ledger = atLevel4();
+    await ledger.run(declared, (_, task) => task.step("a", () => setTimeout(20).then(end), { finalFailure: true }).catch(String));
+    return [...ledger.tookMillis].filter(([, millis]) => millis >= 15).map(([name]) => name);
+  };
+  assert.deepEqual(await Promise.all([tookOf(exact, String), tookOf(exact, failWith(new Error())), tookOf(plain, String)]), [["a"], ["failed:a"], []]);
+});
+
+test("the first run and a replay get the same status, headers and body of an HTTP error", async () => {
+  const values = { "retry-after": "3", "set-cookie": "secret" };
+  const ofAxios = Object.assign(Object.create({ get: String }) as object, values);
+  const errors = [{ status: 429, headers: new Headers(values), body: "no" }, { response: { status: 429, headers: ofAxios, body: "no", socket: String } }];
+  for (const fields of errors) {
+    const ledger = atLevel4();
+    const handler: ContextHandler = (_, task) => task.step("get", failWith(Object.assign(new Error(), fields)), { finalFailure: true }).catch((error: Response & { response?: Response }) => {
+      const { status, headers, body } = error.response ?? error;
+      return [status, headers.get("Retry-After"), headers.has("set-cookie"), body];
+    });
+    for (let run = 0; run < 2; run++) assert.equal((await ledger.run(exact, handler))?.result, '[429,"3",false,"no"]');
+    assert.deepEqual(ledger.warnings, []);
+  }
+});
+
+test("an error that the handler lets out shows its own class and frames", async () => {
+  class Unlisted extends Error {}
+  const ledger = atLevel4();
+  await ledger.run(exact, (_, task) => task.step("a", failWith(new Unlisted("long ".repeat(250))), { finalFailure: true }));
+  assert.match(ledger.notes.get("note:stack")!, /^Unlisted: long.*exact\.test\.js/s);
+});
