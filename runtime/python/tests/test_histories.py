@@ -10,7 +10,9 @@ import inspect
 import itertools
 import json
 import logging
+import re
 import unittest
+import uuid
 from pathlib import Path
 from typing import Any, Callable, Iterator, NamedTuple
 
@@ -23,6 +25,8 @@ SUITE = Path(__file__).parents[2] / "conformance/histories"
 STYLES = ("plain", "async", "gather")  # the last has async work, and asyncio.gather() for all()
 TIMED_OUT = "timed out"
 PADDING = " " * 262_144
+EXACT = mesh.Kind("program", str, str, retries=2, backoff=(60, 60), exact=True)
+UNTRACED = ("note:types", "note:policy", "note:failure", "note:stack")
 logging.getLogger("mesh").setLevel(logging.ERROR)
 
 
@@ -39,6 +43,10 @@ def text_of_failure(error: Exception) -> str:
         return f"declined {error.code}"
     if isinstance(error, mesh.PermanentFailure) and str(error).startswith("declined"):
         return str(error)
+    if isinstance(error, mesh.OutcomeUnknown):
+        return "declined or done " + str(error).split("'")[1]
+    if isinstance(error, mesh.NotCompleted) and error.superseded_by:
+        return "superseded " + error.superseded_by
     return {mesh.Cancelled: "cancelled", mesh.NotCompleted: "not completed"}.get(type(error), "")
 
 
@@ -54,6 +62,13 @@ def padded_id(op: Json) -> str:
     return str(op["id"]) + (PADDING if op.get("large") else "")
 
 
+def name_and_id(statement: str) -> tuple[str, Json]:
+    """Returns the name of a statement's call, and the keyword with its id if it has one."""
+    name, has_id, text = statement.partition("~")
+    id_type = int if re.fullmatch(r"-?\d+", text) else uuid.UUID if re.fullmatch(r"[\da-f-]{36}", text) else str
+    return name, {"id": id_type(text)} if has_id else {}
+
+
 def statements(ops: list[Json]) -> Iterator[Json]:
     for op in ops:
         yield op
@@ -63,12 +78,13 @@ def statements(ops: list[Json]) -> Iterator[Json]:
 class Interpreter:
     """One run of a handler that carries out a program. Its result is all that it has seen."""
 
-    def __init__(self, task: Any, work: Callable[[str], int], style: str) -> None:
+    def __init__(self, task: Any, world: Run, style: str) -> None:
         self.style = style
         self.task = task
-        self.work = work
+        self.world = world
         self.seen: list[str] = []
         self.latest = ""  # the last outcome that is no version
+        self.winner = ""  # from the last caught failure
         self.started: dict[str, mesh.Pending[Any]] = {}
         self.requests: dict[str, mesh.Request] = {}  # by the statement that has taken them
 
@@ -115,26 +131,46 @@ class Interpreter:
         return self.started[op["id"]]
 
     def start(self, op: Json) -> mesh.Pending[Any]:
-        name, span = op["id"], 60 * op.get("minutes", 0)
+        name, options = name_and_id(op["id"])
+        span, flag = 60 * op.get("minutes", 0), op.get("flag")
         if op["op"] == "STEP":
+            if op.get("retries") != -1:
+                options.update(retries=op.get("retries", 0), backoff=(span, span))
             work = self.async_step if self.style == "gather" else self.step
-            return self.task.start(name, work, op, retries=op.get("retries", 0), backoff=(span, span))
+            return self.task.start(name, work, op, final_failure=flag == "FINAL", at_most_once=flag == "ONCE",
+                                   **options)
         if op["op"] == "CHILD":
-            return self.task.child(name, "program", padded_id(op), detached=op.get("flag") == "DETACHED")
+            return self.task.child(name, "program", padded_id(op), detached=flag == "DETACHED", **options)
         if op["op"] == "VOTE":
-            return self.task.start_vote(name, name, ["ada", "bob", "eve"], needed=2, within=span)
-        return self.task.timer(name, span) if op["op"] == "TIMER" else self.task.next_request(op["name"])
+            return self.task.start_vote(name, op["id"], ["ada", "bob", "eve"], needed=2, within=span, **options)
+        return self.task.timer(name, span, **options) if op["op"] == "TIMER" else self.task.next_request(op["name"])
 
-    async def async_step(self, op: Json) -> Json:
-        return self.step(op)
+    async def async_step(self, op: Json) -> Any:
+        self.begin(op)
+        if op.get("flag") == "RESUMABLE":
+            await self.task.save_checkpoint(self.task.checkpoint(0) + 1)
+        return self.outcome(op)
 
-    def step(self, op: Json) -> Json:
-        code = self.work(op["id"])
+    def step(self, op: Json) -> Any:
+        self.begin(op)
+        if op.get("flag") == "RESUMABLE":
+            self.task.save_checkpoint(self.task.checkpoint(0) + 1)
+        return self.outcome(op)
+
+    def begin(self, op: Json) -> None:
+        self.world.trace.append("work " + op["id"])
         for number in range(op.get("emits", 0)):
             self.task.emit(f"{op['id']}.{number + 1}")
+        if op.get("flag") == "ASKS":
+            self.world.trace.append(f"key {self.task.idempotency_key()} try {self.task.try_number()}")
+
+    def outcome(self, op: Json) -> Any:
+        code, flag = self.world.given.get("fails", {}).get(op["id"]), op.get("flag")
+        if code and flag == "RETRY_AFTER":
+            raise mesh.RetryAfter("busy", 60 * code)
         if code:
-            raise mesh.PermanentFailure(f"declined {code}") if op.get("flag") == "PERMANENT" else Declined(code)
-        return {"text": padded_id(op), "size": 1}
+            raise mesh.PermanentFailure(f"declined {code}") if flag == "PERMANENT" else Declined(code)
+        return op["id"] if flag == "RESUMABLE" else {"text": padded_id(op), "size": 1}
 
     async def do_get(self, op: Json) -> None:
         await self.call(self.getter(self.item(op)))
@@ -173,7 +209,8 @@ class Interpreter:
 
     async def do_all(self, op: Json) -> None:
         items = [self.item(it) for it in op["body"]]
-        results = await self.value(lambda: asyncio.gather(*items) if self.style == "gather" else self.task.all(items))
+        is_gather = self.style == "gather" and not self.world.given.get("exact")  # which has branches in an exact run
+        results = await self.value(lambda: asyncio.gather(*items) if is_gather else self.task.all(items))
         self.see("+".join(map(text_of, results)))
 
     async def do_first(self, op: Json) -> None:
@@ -188,6 +225,7 @@ class Interpreter:
         except Exception as error:
             if not text_of_failure(error):
                 raise
+            self.winner = getattr(error, "superseded_by", "")
             await self.block(op.get("other", []))
             if op.get("flag") == "RETHROWS":
                 raise
@@ -210,6 +248,36 @@ class Interpreter:
     async def do_publish(self, op: Json) -> None:
         self.task.publish(len(self.seen))
 
+    async def do_draw(self, op: Json) -> None:
+        drawn = await self.value(getattr(self.task, op["name"]))
+        self.see(f"{round(drawn.timestamp() * 1000):019}" if op["name"] == "now"
+                 else str(drawn) if op["name"] == "uuid" else f"{drawn:.17f}")
+
+    async def do_key_state(self, op: Json) -> None:
+        self.see(self.task.key_state("none", type=str))
+
+    async def do_set_key_state(self, op: Json) -> None:
+        self.task.set_key_state(op.get("name"))
+
+    async def do_give_up(self, op: Json) -> None:
+        self.task.give_up(self.started[op["name"]])
+
+    async def do_child_id(self, op: Json) -> None:
+        name, options = name_and_id(op["name"])
+        await self.call(lambda: self.task.child_id(name, **options))
+
+    async def do_result_of(self, op: Json) -> None:
+        await self.call(lambda: self.task.result_of(op["name"]))
+
+    async def do_winner(self, op: Json) -> None:
+        await self.call(lambda: self.task.winner("program", self.winner))
+
+    async def do_attempt(self, op: Json) -> None:
+        assert self.task.attempt == 1
+
+    async def do_branches(self, op: Json) -> None:
+        await asyncio.gather(*(self.block([it]) for it in op["body"]))
+
     async def do_continue(self, op: Json) -> None:
         await self.call(lambda: self.task.continue_as_new(padded_id(op)))
 
@@ -221,11 +289,23 @@ def is_failure(name: str, value: str) -> bool:
     return name.startswith(("failed:", "unseen:")) and value != ""
 
 
+def failure_of(text: str) -> Exception:
+    kind, _, last = text.rpartition(" ")
+    if kind == "declined":
+        return Declined(int(last))
+    if kind == "permanent":
+        return mesh.PermanentFailure("declined " + last)
+    if kind == "declined or done":
+        return mesh.OutcomeUnknown(f"step '{last}'")
+    error = mesh.NotCompleted(text)
+    if kind == "superseded":
+        error.superseded_by = last
+    return error
+
+
 @functools.cache
 def stored_failure(text: str) -> str:
-    kind, rest = text.split(" ")
-    return internals._freeze(Declined(int(rest)) if kind == "declined" else mesh.NotCompleted(text) if kind == "not"
-                        else mesh.PermanentFailure("declined " + rest)).decode()
+    return internals._freeze(failure_of(text)).decode()
 
 
 def entry_of(line: str) -> Json:
@@ -239,7 +319,7 @@ def line_of(request: Json) -> str:
         return f"timer {name} {request['timerMillis']}"
     if task := request.get("task"):
         return f"child {name} {task['kind']} {task['payload']} {'detached' if request['detached'] else 'attached'}"
-    value = request["value"]
+    value = "?" if re.match(r"mesh\.(now|uuid|random)", name) else request["value"]
     if is_failure(name, value):
         error = internals._thaw(value.encode())
         value = text_of_failure(error)
@@ -285,12 +365,23 @@ class Run(internals._Run):
         self.trace: list[str] = []
         client = Values(given.get("values", {}), self.trace)
         claimed = {"id": "t", "kind": "program", "token": 1, "attempt": 1, "payload": json.dumps(given["part"]),
-                   "notes": given.get("notes", False), "steps": [entry_of(it) for it in given.get("history", [])]}
+                   "notes": given.get("notes", "level" in given),
+                   "steps": [entry_of(it) for it in given.get("history", [])],
+                   **{it: given[it] for it in ("level", "seed") if it in given}}
+        if any(it.startswith("key:") for it in given.get("history", [])):
+            claimed["serialKey"] = "k"
         super().__init__(client, claimed, internals._LeaseKeeper(client, 1, False), 0)
         self.given = given
 
     async def ask(self, method: str, query: str = "", body: Json | None = None) -> Json:
-        self.trace += map(line_of, body["steps"] if body else [])
+        history = self.given.get("history", [])
+        if body is None:
+            entries = history + self.given.get("arrives", [])
+            return {"steps": [entry_of(it) for it in entries[int(query.rpartition("from=")[2]):]]}
+        for request in body["steps"]:
+            is_exact = "mesh.exact=true" in history + self.trace
+            if request["name"] not in UNTRACED and (is_exact or request["name"] != "note:calls"):
+                self.trace.append(line_of(request))
         return {}
 
     def spawn(self, work: Callable[[], None]) -> None:
@@ -299,13 +390,9 @@ class Run(internals._Run):
     def later(self, seconds: float, action: Callable[[], None]) -> None:
         """Lets nothing leave by itself."""
 
-    def work(self, step: str) -> int:
-        self.trace.append("work " + step)
-        return int(self.given.get("fails", {}).get(step, 0))
-
     def carry_out(self, program: list[Json], style: str) -> Outcome:
         async def handler(task: Any) -> str:
-            return await Interpreter(task, self.work, style).run(program)
+            return await Interpreter(task, self, style).run(program)
 
         def plain(task: mesh.Task) -> Any:
             try:
@@ -315,8 +402,9 @@ class Run(internals._Run):
 
         # On the event loop, a later step would overtake an upload.
         self.HAS_PARALLEL_STEPS = not any(it.get("large") for it in statements(program))
-        is_sticky = self.given.get("sticky", False)
-        end = internals.execute(self, plain if style == "plain" else handler, is_sticky)
+        kind = EXACT if self.given.get("exact") else None
+        is_sticky = self.given.get("sticky", bool(kind))
+        end = internals.execute(self, plain if style == "plain" else handler, is_sticky, kind)
         assert end is not None, "nothing stops a run of the suite"
         internals._finish(self.ask("POST", body=end))
         return Outcome(self.trace, line_of_end(end))
@@ -330,9 +418,11 @@ class Suite(unittest.TestCase):
             file = json.loads(path.read_text())
             self.assertTrue(file["runs"], path.name)
             for (number, run), style in itertools.product(enumerate(file["runs"]), STYLES):
+                program = file["programs"][run["program"]]
+                if style == "plain" and any(it["op"] == "BRANCHES" for it in statements(program)):
+                    continue
                 with self.subTest(file=path.name, run=number, style=style):
-                    self.assertEqual(Outcome(run.get("trace", []), run["end"]),
-                                     Run(run).carry_out(file["programs"][run["program"]], style))
+                    self.assertEqual(Outcome(run.get("trace", []), run["end"]), Run(run).carry_out(program, style))
 
     def test_warns_of_a_failure_in_place_of_a_result_that_is_not_kept(self) -> None:
         file = json.loads((SUITE / "unkept-result.json").read_text())

@@ -6,12 +6,14 @@ import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { execute } from "../src/replay/execution.js";
 import { Started } from "../src/replay/flow/pending.js";
-import { freeze, thaw } from "../src/replay/history/failures.js";
+import { freeze, thaw, unknownOutcome } from "../src/replay/history/failures.js";
 import type { End, Run, StepRequest, WireEntry } from "../src/replay/host/run.js";
-import { Cancelled, kind, NotCompleted, type Pending, PermanentFailure, type Request, type Task, TimedOut } from "../src/workflow/index.js";
+import { Cancelled, kind, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, TimedOut } from "../src/workflow/index.js";
+import type { Child, Pending, Request, RunningStep, TaskContext } from "../src/workflow/index.js";
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);
+const UNTRACED = ["note:types", "note:policy", "note:failure", "note:stack"];
 
 interface Op {
   op: string;
@@ -30,6 +32,10 @@ interface Given {
   program: string;
   part: string;
   history?: string[];
+  arrives?: string[];
+  exact?: boolean;
+  level?: number;
+  seed?: string;
   notes?: boolean;
   sticky?: boolean;
   values?: Record<string, string>;
@@ -45,11 +51,14 @@ class Declined extends Error {
 }
 
 const program = kind<string, string>("program", { errors: [Declined] });
+const exactProgram = kind<string, string>("program", { errors: [Declined], retries: 2, backoff: { first: "1m", longest: "1m" }, exact: true });
 
 /** Returns the text of a failure that a program may catch; empty for any other error. */
 function textOfFailure(error: unknown): string {
   if (error instanceof Declined) return `declined ${error.code}`;
   if (error instanceof PermanentFailure && error.message.startsWith("declined")) return error.message;
+  if (error instanceof OutcomeUnknown) return `declined or done ${error.message.split("'")[1]}`;
+  if (error instanceof NotCompleted && error.supersededBy) return `superseded ${error.supersededBy}`;
   return error instanceof Cancelled ? "cancelled" : error instanceof NotCompleted ? "not completed" : "";
 }
 
@@ -59,6 +68,12 @@ function textOf(result: unknown): string {
   return textOf(status ?? value ?? text);
 }
 
+/** Returns the name of a statement's call, and the option with its id if it has one. */
+function nameAndId(op: Op): [string, { id?: string | number }] {
+  const [name = "", id] = op.id.split(/~(.*)/s);
+  return [name, id === undefined ? {} : { id: /^-?\d+$/.test(id) ? Number(id) : id }];
+}
+
 const paddedId = (op: Op): string => op.id + (op.large ? PADDING : "");
 const spanOf = (op: Op): number => 60_000 * (op.minutes ?? 0);
 const statements = (ops: Op[] = []): Op[] => ops.flatMap((it) => [it, ...statements(it.body), ...statements(it.other)]);
@@ -66,10 +81,11 @@ const statements = (ops: Op[] = []): Op[] => ops.flatMap((it) => [it, ...stateme
 class Interpreter {
   readonly seen: string[] = [];
   private latest = "";
+  private winner = "";
   private readonly started = new Map<string, Pending<unknown>>();
   private readonly requests = new Map<string, Request<unknown, unknown>>();
 
-  constructor(private readonly task: Task, private readonly work: (id: string) => number | undefined) {}
+  constructor(private readonly task: TaskContext, private readonly given: Given, private readonly trace: string[]) {}
 
   async block(ops: Op[] = []): Promise<void> {
     for (const op of ops) await (this.actions[op.op] ?? this.get)(op);
@@ -100,6 +116,7 @@ class Interpreter {
     TRY: (op) =>
       this.block(op.body).catch(async (error: unknown) => {
         if (!textOfFailure(error)) throw error;
+        this.winner = (error as NotCompleted).supersededBy ?? "";
         await this.block(op.other);
         if (op.flag === "RETHROWS") throw error;
       }),
@@ -111,6 +128,15 @@ class Interpreter {
     },
     IF: (op) => this.block(this.latest.length % 2 ? op.other : op.body),
     PUBLISH: () => this.task.publish(this.seen.length),
+    DRAW: (op) => this.see(() => this.draw(op.name)),
+    KEY_STATE: () => this.see(async () => (await this.task.keyState()) ?? "none"),
+    SET_KEY_STATE: (op) => this.task.setKeyState(op.name),
+    GIVE_UP: (op) => this.task.giveUp(this.started.get(op.name)!),
+    CHILD_ID: (op) => this.see(() => (this.started.get(op.name) as Child<unknown>).id()),
+    RESULT_OF: (op) => this.see(() => this.task.resultOf(op.name)),
+    WINNER: () => this.see(() => this.task.winner(program, this.winner)),
+    ATTEMPT: () => this.task.attempt,
+    BRANCHES: (op) => Promise.all(op.body!.map((it) => this.block([it]))),
     CONTINUE: (op) => this.see(() => this.task.continueAsNew(paddedId(op))),
     FAIL: () => Promise.reject(new PermanentFailure("gives up")),
   };
@@ -127,6 +153,11 @@ class Interpreter {
   private async see(call: () => unknown): Promise<string> {
     this.seen.push((this.latest = textOf(await this.guarded(call))));
     return this.latest;
+  }
+
+  private async draw(call: string): Promise<string> {
+    if (call === "now") return `${(await this.task.now()).getTime()}`.padStart(19, "0");
+    return call === "uuid" ? this.task.uuid() : (await this.task.random()).toFixed(17);
   }
 
   private within(op: Op): Promise<string> {
@@ -150,36 +181,50 @@ class Interpreter {
   private start(op: Op): Pending<unknown> {
     const { task } = this;
     const span = spanOf(op);
-    if (op.op === "STEP") return task.step(op.id, () => this.step(op), { retries: op.retries ?? 0, backoff: { first: span, longest: span } });
-    if (op.op === "CHILD") return task.child(op.id, program, paddedId(op), { detached: op.flag === "DETACHED" });
-    if (op.op === "VOTE") return task.vote(op.id, { question: op.id, voters: ["ada", "bob", "eve"], needed: 2, within: span });
-    if (op.op === "TIMER") return task.timer(op.id, span);
+    const [name, id] = nameAndId(op);
+    if (op.op === "STEP") {
+      const retries = op.retries === -1 ? {} : { retries: op.retries ?? 0, backoff: { first: span, longest: span } };
+      return task.step(name, (step) => this.step(op, step), { ...id, ...retries, finalFailure: op.flag === "FINAL", atMostOnce: op.flag === "ONCE" });
+    }
+    if (op.op === "CHILD") return task.child(name, program, paddedId(op), { ...id, detached: op.flag === "DETACHED" });
+    if (op.op === "VOTE") return task.vote(name, { question: op.id, voters: ["ada", "bob", "eve"], needed: 2, within: span }, id);
+    if (op.op === "TIMER") return task.timer(name, span, id);
     assert.equal(op.op, "SIGNAL");
     return task.request(op.name);
   }
 
-  private async step(op: Op): Promise<object> {
-    const code = this.work(op.id);
+  private async step(op: Op, step: RunningStep): Promise<unknown> {
+    this.trace.push(`work ${op.id}`);
     for (let number = 1; number <= (op.emits ?? 0); number++) await this.task.emit(`${op.id}.${number}`);
+    if (op.flag === "ASKS") this.trace.push(`key ${step.idempotencyKey} try ${step.tryNumber}`);
+    if (op.flag === "RESUMABLE") await step.checkpoint.save(((await step.checkpoint.load<number>()) ?? 0) + 1);
+    const code = this.given.fails?.[op.id];
+    if (code && op.flag === "RETRY_AFTER") throw new RetryAfter("busy", 60_000 * code);
     if (code) throw op.flag === "PERMANENT" ? new PermanentFailure(`declined ${code}`) : new Declined(code);
-    return { text: paddedId(op), size: 1 };
+    return op.flag === "RESUMABLE" ? op.id : { text: paddedId(op), size: 1 };
   }
 }
 
 const isFailure = (name: string, value: string): boolean => /^(failed|unseen):/.test(name) && value !== "";
 
+function storedFailure(text: string): string {
+  const [type, last = ""] = text.split(/ (?=\S+$)/);
+  const stored = (error: Error): string => freeze(error, program).entry;
+  if (type === "declined") return stored(new Declined(Number(last)));
+  if (type === "permanent") return stored(new PermanentFailure(`declined ${last}`));
+  if (type === "declined or done") return unknownOutcome(last);
+  return stored(Object.assign(new NotCompleted(text), type === "superseded" ? { supersededBy: last } : {}));
+}
+
 function entryOf(line: string): WireEntry {
   const [name = "", value = ""] = line.split(/=(.*)/s);
-  if (!isFailure(name, value)) return { name, value };
-  const [type, code] = value.split(" ");
-  const error =
-    type === "declined" ? new Declined(Number(code)) : type === "not" ? new NotCompleted(value) : new PermanentFailure(`declined ${code}`);
-  return { name, value: freeze(error, program).entry };
+  return { name, value: isFailure(name, value) ? storedFailure(value) : value };
 }
 
 function lineOf({ name, value = "", timerMillis, task, detached }: StepRequest): string {
   if (timerMillis !== undefined) return `timer ${name} ${timerMillis}`;
   if (task) return ["child", name, task["kind"], task["payload"], detached ? "detached" : "attached"].map(String).join(" ");
+  if (/^mesh\.(now|uuid|random)/.test(name)) return `${name}=?`;
   if (!isFailure(name, value)) return `${name}=${value}`;
   const error = thaw(value, program);
   return `${name}=${textOfFailure(error).replace("declined", error instanceof PermanentFailure ? "permanent" : "declined")}`;
@@ -194,14 +239,15 @@ function lineOfEnd({ waitFor, continueAsNew, result, wrongVersion, permanent }: 
 async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end: string }> {
   const trace: string[] = [];
   const values = new Map<string, Uint8Array>(Object.entries(given.values ?? {}).map(([name, it]) => [name, Buffer.from(it.replace("*", PADDING))]));
-  const steps = given.history?.map(entryOf);
+  const { history = [], arrives = [], level, seed, notes = level !== undefined } = given;
+  const serialKey = history.some((it) => it.startsWith("key:")) ? "k" : undefined;
+  const isTraced = (name: string): boolean => (name === "note:calls" ? [...history, ...trace].includes("mesh.exact=true") : !UNTRACED.includes(name));
   const run: Run = {
-    claimed: { id: "t", kind: "program", token: 1, attempt: 1, payload: JSON.stringify(given.part), notes: given.notes, steps },
+    claimed: { id: "t", kind: "program", token: 1, attempt: 1, payload: JSON.stringify(given.part), notes, level, seed, serialKey, steps: history.map(entryOf) },
     isSerial: true,
-    cancelsOnce: !given.sticky,
-    // The programs of the suite have no typed kind, and so no policy.
-    store: async (requests) => void trace.push(...requests.filter((it) => it.name !== "note:policy").map(lineOf)),
-    read: async () => ({}),
+    cancelsOnce: !given.sticky && !given.exact,
+    store: async (requests) => requests.forEach((it) => isTraced(it.name) && trace.push(lineOf(it))),
+    read: async (from) => ({ steps: [...history, ...arrives].slice(from).map(entryOf) }),
     upload: async (data) => {
       const name = `${createHash("sha256").update(data).digest("hex")}-${data.length}`;
       values.set(name, data);
@@ -211,13 +257,10 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
     download: async (name) => values.get(name)!,
     later: () => () => {},
     progress: () => {},
-    warn: (message) => /^peers of 0.3 ignore|has 0 retries/.test(message) || trace.push(message),
+    warn: (message) => /^peers of 0.3 ignore|has 0 retries|needs feature level 4, so/.test(message) || trace.push(message),
   };
-  const report = await execute(run, program, async (part, task) => {
-    const interpreter = new Interpreter(task, (id) => {
-      trace.push(`work ${id}`);
-      return given.fails?.[id];
-    });
+  const report = await execute(run, given.exact ? exactProgram : program, async (part, task) => {
+    const interpreter = new Interpreter(task, given, trace);
     await interpreter.block(part === "root" ? ops : statements(ops).find((it) => it.id === part.trimEnd())?.body);
     return interpreter.seen.join(",");
   }).report;
@@ -229,11 +272,11 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
 const files = readdirSync(SUITE).filter((it) => it.endsWith(".json"));
 assert.ok(files.length > 0);
 for (const file of files) {
-  test(`each run of ${file} has its trace and its end`, async () => {
-    const { programs, runs } = JSON.parse(readFileSync(new URL(file, SUITE), "utf8")) as { programs: Record<string, Op[]>; runs: Given[] };
-    assert.ok(runs.length > 0);
-    for (const [number, given] of runs.entries()) {
-      assert.deepEqual({ number, ...(await carryOut(given, programs[given.program]!)) }, { number, trace: given.trace ?? [], end: given.end });
-    }
-  });
+  const { programs, runs } = JSON.parse(readFileSync(new URL(file, SUITE), "utf8")) as { programs: Record<string, Op[]>; runs: Given[] };
+  assert.ok(runs.length > 0);
+  for (const [number, given] of runs.entries()) {
+    test(`run ${number} of ${file} has its trace and its end`, async () => {
+      assert.deepEqual(await carryOut(given, programs[given.program]!), { trace: given.trace ?? [], end: given.end });
+    });
+  }
 }

@@ -4,21 +4,62 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Vote;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.StepsWithId;
 import dev.mesh.workflow.TypedTask;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.UUID;
 
-/** The calls that the {@link Interpreter} makes differently with and without a typed kind. */
+/**
+ * The calls that the {@link Interpreter} makes differently with and without a typed kind, or an id.
+ */
 sealed interface Api {
   Duration TIME_OUT = Duration.ofHours(1);
 
   TaskContext steps();
+
+  /** Returns the calls with the id of a statement, if it has one. */
+  default Optional<StepsWithId> withIdOf(Op op) {
+    Steps steps = (Steps) steps();
+    return op.callId()
+        .map(
+            id ->
+                id.matches("-?\\d+")
+                    ? steps.withId(Long.parseLong(id))
+                    : id.matches("[\\da-f-]{36}")
+                        ? steps.withId(UUID.fromString(id))
+                        : steps.withId(id));
+  }
+
+  default Pending<?> startStep(Op op, Step<?> step) {
+    return withIdOf(op).<Pending<?>>map(it -> it.start(step)).orElseGet(() -> steps().start(step));
+  }
+
+  default Pending<?> startVote(Op op, Vote vote) {
+    return withIdOf(op)
+        .map(it -> it.startVote(op.callName(), vote))
+        .orElseGet(() -> steps().startVote(op.callName(), vote));
+  }
+
+  default Pending<?> timer(Op op, Duration time) {
+    return withIdOf(op)
+        .map(it -> it.timer(op.callName(), time))
+        .orElseGet(() -> steps().timer(op.callName(), time));
+  }
+
+  default String childId(Op child) {
+    return withIdOf(child)
+        .map(it -> it.childId(child.callName()))
+        .orElseGet(() -> steps().childId(child.callName()));
+  }
 
   Pending<String> startChild(Op child);
 
@@ -97,9 +138,11 @@ sealed interface Api {
     @Override
     public Pending<String> startChild(Op child) {
       TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
-      return child.flag() == Flag.DETACHED
-          ? steps.startDetached(child.callName(), task)
-          : steps.start(child.callName(), task);
+      String name = child.callName();
+      boolean isDetached = child.flag() == Flag.DETACHED;
+      return withIdOf(child)
+          .map(it -> isDetached ? it.startDetached(name, task) : it.start(name, task))
+          .orElseGet(() -> isDetached ? steps.startDetached(name, task) : steps.start(name, task));
     }
 
     @Override

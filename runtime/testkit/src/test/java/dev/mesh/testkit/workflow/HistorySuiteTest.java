@@ -1,10 +1,13 @@
 package dev.mesh.testkit.workflow;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.testkit.workflow.Op.Flag;
+import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.Run;
 import dev.mesh.testkit.workflow.Story.Work;
 import java.io.IOException;
@@ -13,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -55,13 +59,34 @@ class HistorySuiteTest {
     SuiteFile file = JSON.readValue(path.toFile(), SuiteFile.class);
 
     assertFalse(file.runs().isEmpty());
-    for (SuiteRun run : file.runs()) {
-      SuiteRun actual = run.carriedOut(file.programs().get(run.program()));
+    assertAll(file.runs().stream().map(run -> () -> check(path, file, run)));
+  }
+
+  private static void check(Path path, SuiteFile file, SuiteRun run) {
+    List<Op> program = file.programs().get(run.program());
+    if (Op.all(program).noneMatch(it -> it.op() == Verb.BRANCHES)) {
+      SuiteRun actual = run.carriedOut(program);
       assertEquals(
           run.trace() + " " + run.end(),
           actual.trace() + " " + actual.end(),
           path + ", run " + file.runs().indexOf(run));
     }
+  }
+
+  @Test
+  void exactRunsHaveEveryStatementAndFlag() throws IOException {
+    // Only the Java simulation has RUN, RENAMED and BYTES.
+    Set<Enum<?>> missing = new HashSet<>(EnumSet.complementOf(EnumSet.of(Verb.RUN)));
+    missing.addAll(EnumSet.complementOf(EnumSet.of(Flag.RENAMED, Flag.BYTES)));
+    for (Path path : files()) {
+      SuiteFile file = JSON.readValue(path.toFile(), SuiteFile.class);
+      file.runs().stream()
+          .filter(SuiteRun::exact)
+          .flatMap(it -> Op.all(file.programs().get(it.program())))
+          .flatMap(it -> Stream.<Enum<?>>of(it.op(), it.flag()))
+          .forEach(missing::remove);
+    }
+    assertEquals(Set.of(), missing, "add a run with each of these to a file exact-*.json");
   }
 
   /** Takes, one after the other, the play that shows the most which no earlier file has shown. */
@@ -127,9 +152,13 @@ class HistorySuiteTest {
                   run.part,
                   play.plan.level() > 1,
                   play.plan.isSticky(),
+                  false,
+                  0,
+                  null,
                   fails,
                   values,
                   history,
+                  List.of(),
                   List.of(),
                   "")
               .carriedOut(programs.get(program));

@@ -1,17 +1,19 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.TaskContext;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.RetryAfter;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
+import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
+import dev.mesh.workflow.Steps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +34,7 @@ final class Interpreter {
    */
   static final String KIND = "program";
 
+  static final Kind<String, String> TYPED = Kind.of(KIND, String.class, String.class);
   static final String ROOT = "root";
   static final String CANCELLED = "cancelled";
   static final String NOT_COMPLETED = "not completed";
@@ -55,6 +58,9 @@ final class Interpreter {
         throws InterruptedException {
       return work(step, stream);
     }
+
+    /** Gets the answers for a step that has asked for them. */
+    default void asked(String idempotencyKey, int tryNumber) {}
 
     /** Gets each statement before the handler's first call for it. */
     default void enters(Op op, boolean isShielded) {}
@@ -85,7 +91,7 @@ final class Interpreter {
   private record Item(Op op, Pending<?> pending) {}
 
   private final Api api;
-  private final TaskContext steps;
+  private final Steps steps;
   private final World world;
   private final List<String> seen = new ArrayList<>();
   private final Map<String, Item> started = new HashMap<>();
@@ -100,9 +106,12 @@ final class Interpreter {
   /** The latest outcome that is not the answer of a version. */
   private String latest = "";
 
+  /** The task that has superseded a child, from the last caught failure. */
+  private String supersededBy = "";
+
   Interpreter(Api api, World world) {
     this.api = api;
-    this.steps = api.steps();
+    this.steps = (Steps) api.steps();
     this.world = world;
   }
 
@@ -158,6 +167,15 @@ final class Interpreter {
       case TAG -> steps.tag(op.name(), op.id());
       case REPLY -> call(op.id(), op, List.of(), () -> reply(op));
       case DRAW -> call(op.id(), op, List.of(), () -> draw(op.name()));
+      case KEY_STATE ->
+          call(op.id(), op, List.of(), () -> steps.keyState(String.class).orElse("none"));
+      case SET_KEY_STATE -> steps.setKeyState(op.name());
+      case GIVE_UP -> steps.giveUp(started.get(op.name()).pending());
+      case CHILD_ID -> call(op.id(), op, List.of(), () -> api.childId(started.get(op.name()).op()));
+      case RESULT_OF -> get(op.id(), new Item(op, steps.resultOf(op.name()).as(String.class)));
+      case WINNER -> call(op.id(), op, List.of(), () -> steps.winner(TYPED, supersededBy));
+      case ATTEMPT -> steps.attempt();
+      case BRANCHES -> throw new AssertionError("a Java handler has no branches");
       case PUBLISH -> steps.publish(seen.size());
       case CONTINUE -> call(op.id(), op, List.of(), () -> steps.continueAsNew(valueOf(op)));
       case FAIL -> {
@@ -200,10 +218,10 @@ final class Interpreter {
     return switch (op.op()) {
       case STEP ->
           op.retries() == Op.OF_KIND
-              ? steps.start(step(op))
-              : steps.start(step(op).retries(op.retries()).backoff(time, time));
-      case VOTE -> steps.startVote(op.callName(), Vote.of(op.id(), 2, VOTERS, time));
-      case TIMER -> steps.timer(op.callName(), time);
+              ? api.startStep(op, step(op))
+              : api.startStep(op, step(op).retries(op.retries()).backoff(time, time));
+      case VOTE -> api.startVote(op, Vote.of(op.id(), 2, VOTERS, time));
+      case TIMER -> api.timer(op, time);
       case SIGNAL -> api.nextSignal(op.name(), isRequest(op));
       case CHILD -> api.startChild(op);
       default -> throw new IllegalArgumentException("cannot start " + op);
@@ -231,12 +249,18 @@ final class Interpreter {
   }
 
   private String work(Op op) throws Declined {
-    return outcomeOf(op, world.work(op, steps::emit));
+    int code = world.work(op, steps::emit);
+    if (op.flag() == Flag.ASKS) {
+      world.asked(steps.idempotencyKey(), steps.tryNumber());
+    }
+    return outcomeOf(op, code);
   }
 
   private static String outcomeOf(Op op, int code) throws Declined {
     if (code > 0 && op.flag() == Flag.PERMANENT) {
       throw new PermanentFailure("declined " + code);
+    } else if (code > 0 && op.flag() == Flag.RETRY_AFTER) {
+      throw new RetryAfter("busy", Duration.ofMinutes(code));
     } else if (code > 0) {
       throw new Declined(code);
     }
@@ -269,6 +293,8 @@ final class Interpreter {
       return Optional.of(failure.getMessage());
     } else if (failure instanceof OutcomeUnknown) {
       return Optional.of(UNKNOWN + failure.getMessage().split("'", 3)[1]);
+    } else if (failure instanceof TasksException.Superseded it) {
+      return Optional.of("superseded " + it.supersededBy());
     } else if (failure instanceof Cancelled) {
       return Optional.of(CANCELLED);
     }
@@ -363,6 +389,7 @@ final class Interpreter {
       if (hasGivenUp || textOfFailure(e).isEmpty()) {
         throw e;
       }
+      supersededBy = e instanceof TasksException.Superseded it ? it.supersededBy() : "";
       block(op.other());
       if (op.flag() == Flag.RETHROWS) {
         throw e;

@@ -3,15 +3,17 @@ package dev.mesh.testkit.workflow;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * A statement of the small language in which the simulation and the suite of histories write their
- * workflows. The suite's README defines it.
+ * workflows. The manual's histories.md defines it.
  *
  * @param id unique in a program; also the name of a step, a child, a timer or a race. Under a typed
- *     kind, {@code X.2} is the second call with the name {@code X}
+ *     kind, {@code X.2} is the second call with the name {@code X}. {@code X~ID} is the call {@code
+ *     X} with an id
  * @param name of a signal or a version, the call that a {@code draw} makes, or the id that a {@code
  *     get} refers to
  * @param minutes of a sleep, a timer, a time-out, or the pause between the tries of a step
@@ -58,6 +60,15 @@ record Op(
     REPLY,
     VOTE,
     DRAW,
+    KEY_STATE,
+    SET_KEY_STATE,
+    GIVE_UP,
+    CHILD_ID,
+    RESULT_OF,
+    WINNER,
+    ATTEMPT,
+    /** Only other libraries have branches. */
+    BRANCHES,
     CONTINUE,
     FAIL
   }
@@ -75,6 +86,10 @@ record Op(
     BYTES,
     /** Each try of a step saves a checkpoint. */
     RESUMABLE,
+    /** Each try of a step asks for its idempotency key and its number. */
+    ASKS,
+    /** The failure of a step names its pause. */
+    RETRY_AFTER,
     DETACHED,
     /** A {@code try} throws the failure again after its {@code other} block. */
     RETHROWS
@@ -119,7 +134,11 @@ record Op(
 
   /** Returns the name that the handler gives to this call. */
   String callName() {
-    return id.replaceFirst("\\.\\d+$", "");
+    return id.replaceFirst("~.*|\\.\\d+$", "");
+  }
+
+  Optional<String> callId() {
+    return Stream.of(id.split("~", 2)).skip(1).findFirst();
   }
 
   /** Returns whether no automatic retry of the task may run this step again after its failure. */

@@ -1,17 +1,18 @@
 package dev.mesh.testkit.workflow;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.Continuation;
-import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
@@ -21,11 +22,17 @@ import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.StepRequest;
+import dev.mesh.task.steps.Checkpoint;
+import dev.mesh.task.steps.OutcomeUnknown;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -34,20 +41,31 @@ import java.util.stream.Stream;
 
 /** A run in a file of the suite, which histories.md defines. */
 @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+@JsonIgnoreProperties("about")
 record SuiteRun(
     String program,
     String part,
     boolean notes,
     boolean sticky,
+    boolean exact,
+    int level,
+    String seed,
     Map<String, Integer> fails,
     Map<String, String> values,
     List<String> history,
+    List<String> arrives,
     List<String> trace,
     String end) {
+  private static final Kind<String, String> EXACT =
+      Interpreter.TYPED.retries(2).backoff(Duration.ofMinutes(1), Duration.ofMinutes(1)).exact();
+  private static final Set<String> UNTRACED =
+      Set.of("note:types", "note:policy", "note:failure", "note:stack");
+
   SuiteRun {
     fails = fails == null ? Map.of() : fails;
     values = values == null ? Map.of() : values;
     history = history == null ? List.of() : history;
+    arrives = arrives == null ? List.of() : arrives;
     trace = trace == null ? List.of() : trace;
   }
 
@@ -63,21 +81,42 @@ record SuiteRun(
             1,
             Optional.empty(),
             TaskMetadata.NONE,
-            host.read(0),
+            new HistoryPage(host.entries.subList(0, history.size()), false),
             LargeValue.MAX_BYTES);
     RunOutput output =
-        new HandlerRun(input, host)
-            .run(
-                task -> {
-                  if (sticky) {
-                    task.stickyCancel();
-                  }
-                  return CompletableFuture.completedStage(
-                      MeshJson.write(new Interpreter(new Api.Untyped(task), host).run(ops, part)));
-                });
+        new HandlerRun(input.withSeed(Optional.ofNullable(seed)), host).run(handlerOf(ops, host));
     host.store(output.requests());
     return new SuiteRun(
-        program, part, notes, sticky, fails, values, history, host.trace, endOf(output));
+        program,
+        part,
+        notes,
+        sticky,
+        exact,
+        level,
+        seed,
+        fails,
+        values,
+        history,
+        arrives,
+        host.trace,
+        endOf(output));
+  }
+
+  private TaskHandler handlerOf(List<Op> ops, Host host) {
+    if (exact) {
+      Api.Policy policy = new Api.Policy(EXACT.retries(), Optional.empty());
+      return new KindHandler<>(
+          EXACT,
+          (payload, steps) ->
+              new Interpreter(new Api.Typed(steps, policy), host).run(ops, payload));
+    }
+    return task -> {
+      if (sticky) {
+        task.stickyCancel();
+      }
+      return CompletableFuture.completedStage(
+          MeshJson.write(new Interpreter(new Api.Untyped(task), host).run(ops, part)));
+    };
   }
 
   private static String endOf(RunOutput end) {
@@ -128,17 +167,23 @@ record SuiteRun(
   }
 
   private static Exception failureOf(String text) {
+    if (text.startsWith(Interpreter.UNKNOWN)) {
+      return new OutcomeUnknown(
+          "step '%s'".formatted(text.substring(Interpreter.UNKNOWN.length())));
+    }
     String[] words = text.split(" ", 2);
     return switch (words[0]) {
       case "declined" -> new Interpreter.Declined(Integer.parseInt(words[1]));
       case "permanent" -> new PermanentFailure("declined " + words[1]);
+      case "superseded" -> new TasksException.Superseded(text, words[1]);
       default -> new TasksException(TasksException.Code.NOT_COMPLETED, text);
     };
   }
 
   /** A mesh in memory, in which nothing else happens. */
   private final class Host implements RunHost, Interpreter.World {
-    private final List<HistoryEntry> entries = history.stream().map(SuiteRun::entryOf).toList();
+    private final List<HistoryEntry> entries =
+        Stream.concat(history.stream(), arrives.stream()).map(SuiteRun::entryOf).toList();
     private final List<String> trace = new ArrayList<>();
     private final Map<String, String> stored = new HashMap<>(values);
 
@@ -163,11 +208,29 @@ record SuiteRun(
     }
 
     @Override
+    public int resume(Op step, Consumer<String> stream, Checkpoint checkpoint)
+        throws InterruptedException {
+      int code = work(step, stream);
+      checkpoint.save(checkpoint.load(Integer.class).orElse(0) + 1);
+      return code;
+    }
+
+    @Override
+    public void asked(String idempotencyKey, int tryNumber) {
+      trace.add("key " + idempotencyKey + " try " + tryNumber);
+    }
+
+    @Override
     public void store(List<StepRequest> requests) {
-      requests.stream()
-          .filter(it -> !EntryKind.TYPES.matches(it.entry()))
-          .map(this::describeRequest)
-          .forEach(trace::add);
+      for (StepRequest it : requests) {
+        boolean isExact = history.contains("mesh.exact=true") || trace.contains("mesh.exact=true");
+        if (it.entry().equals("note:calls") ? isExact : !UNTRACED.contains(it.entry())) {
+          trace.add(
+              it.entry().matches("mesh\\.(now|uuid|random).*")
+                  ? it.entry() + "=?"
+                  : describeRequest(it));
+        }
+      }
     }
 
     private String describeRequest(StepRequest request) {
@@ -206,7 +269,7 @@ record SuiteRun(
 
     @Override
     public int level() {
-      return notes ? Build.LEVEL_2 : Build.BASE_LEVEL;
+      return level > 0 ? level : notes ? Build.LEVEL_2 : Build.BASE_LEVEL;
     }
 
     @Override
@@ -216,7 +279,8 @@ record SuiteRun(
 
     @Override
     public void warn(String message) {
-      if (!message.contains("a task that has completed")) {
+      if (!message.contains("a task that has completed")
+          && !(exact && level < Build.LEVEL_4 && message.contains("level 4"))) {
         throw new AssertionError(message);
       }
     }
