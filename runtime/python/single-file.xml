@@ -19,6 +19,8 @@
       <filelist dir="mesh/_replay/calls" files="_step_calls.py _joins.py _timers.py _versions.py _votes.py
           _children.py _replies.py _chunks.py _checkpoints.py _key_state.py _continuation.py _base_task.py _task.py
           _awaiting.py _async_task.py"/>
+      <filelist dir="mesh/_replay/loop" files="_event_loop.py _loop_tasks.py _loop_timers.py _exact_host.py
+          _exact_driver.py"/>
       <filelist dir="mesh/_release05" files="_origins.py _fingerprints.py _namesakes.py _guessed_names.py _branches.py
           _start_order.py _loop_host.py _driver.py"/>
       <filelist dir="mesh/_replay" files="_parking.py _failed_attempts.py _execution.py _batches.py _handlers.py"/>

@@ -18,7 +18,7 @@ import mesh
 
 ROOT = Path(__file__).parents[1]
 ROOMS = ["_core", "_codec", "_stored", "_http", "_replay/host", "_replay/history", "_replay/flow", "_replay/calls",
-         "_release05", "_replay", "_clients", "_workers"]
+         "_replay/loop", "_release05", "_replay", "_clients", "_workers"]
 # A module is named by its path, like mesh/_core/_errors.
 TREES = {it.relative_to(ROOT).with_suffix("").as_posix(): ast.parse(it.read_bytes(), feature_version=(3, 9))
          for it in (ROOT / "mesh").rglob("*.py")}

@@ -9,7 +9,7 @@ from typing import Any, Callable, Coroutine, Generator, cast
 from .._core._background import _running_loop
 from .._core._errors import _is_cancel, _Left
 from .._core._waiting import _Outcome, _settle
-from .._replay.calls._awaiting import AsyncPending
+from .._replay.calls._awaiting import _NO_BRANCH, AsyncPending
 from .._replay.calls._joins import _all_outcomes
 from .._replay.flow._flow import _Flow
 from .._replay.flow._tries import _awaited_value_of, _Step
@@ -17,9 +17,6 @@ from .._stored._entries import _EntryKind
 from ._branches import _Awaits, _Branch, _gathered, _owner_of_branch, _OwnFuture
 from ._guessed_names import _GuessedNames
 from ._loop_host import _LoopHost
-
-_NO_BRANCH = ("the handler uses its task inside a step or on another thread; use it only in the handler and its"
-              " asyncio tasks")
 
 
 @types.coroutine
@@ -84,6 +81,8 @@ class _Driver:
 
     def is_main(self) -> bool:
         return asyncio.current_task() is self._host.branches.main
+
+    has_certain_order = is_main
 
     def refuse(self, why: str) -> _Left:
         left = self._run.refuse(why)

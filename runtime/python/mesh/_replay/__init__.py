@@ -1,6 +1,6 @@
 """The engine, which replays a handler as docs/histories.md says.
 
-Its rooms are host, history, flow and calls, and each uses only those before it. This folder stands on top of them:
+Its rooms are host, history, flow, calls and loop, and each uses only those before it. This folder stands on top:
 _Handler puts a run together, _Execution makes its report, and _Batch runs the next tasks of its key.
 
 A run is one coroutine. A plain handler's thread drives it to its end without a loop, and each wait blocks. For an

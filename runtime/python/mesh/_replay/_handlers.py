@@ -30,6 +30,7 @@ from .history._history import _History
 from .history._rules import _rules_for
 from .host._kept import _Home
 from .host._run import _Run
+from .loop._exact_driver import _ExactDriver
 
 
 def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[inspect.Parameter]:
@@ -105,7 +106,7 @@ class _Handler:
     async def _call_async(self, flow: _Flow, key_state: _KeyState) -> _Outcome:
         if not flow.run.may_suspend():
             raise flow.run.leave_closed_loop()
-        driver = _Driver(flow)
+        driver = _ExactDriver(flow) if flow.rules.has_own_loop else _Driver(flow)
         task = AsyncTask(flow, key_state, _Checkpoints(flow), driver)
         await task._load_payload(self._takes_payload)
         return await driver.call(lambda: self._function(*self._arguments(task)))

@@ -8,7 +8,7 @@
 The SDK's loop is handler code, so a replay builds the conversation again from the results of the steps. _runner begins
 a run, and _seams leads its calls of models (_models), tools (_tools) and checks (_guardrails) into steps. _places names
 these steps, _provider makes one try at the provider, and _outputs stores a tool's result. The frozen package
-_release05 stores what a step has changed in the run's data.
+_release05 stores what a step has changed in the run's data, unless the run is exact.
 """
 
 from __future__ import annotations

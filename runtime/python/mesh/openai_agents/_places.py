@@ -70,6 +70,13 @@ class CallObserver(Protocol):
         """
 
 
+class PlainSteps:
+    """The CallObserver of exact runs. It watches nothing, so a step speaks only by its result or its exception."""
+
+    async def step(self, call: Place, wrapper: Any, function: Any, work: Callable[[Any], Awaitable[Stored]]) -> Stored:
+        return await call.step(lambda: work(wrapper))
+
+
 @dataclasses.dataclass(frozen=True)
 class Place:
     """The block of durable(), or a run, a tool or a guardrail inside that block."""

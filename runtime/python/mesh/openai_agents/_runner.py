@@ -13,12 +13,12 @@ from agents.run import AgentRunner, get_default_agent_runner, set_default_agent_
 
 import mesh
 
-from ._places import Names, Place, Run, digest, handler_place, inside, without_key
+from ._places import CallObserver, Names, Place, PlainSteps, Run, digest, handler_place, inside, without_key
 from ._release05._contexts import ChangeObserver
 from ._seams import install
 from ._tools import check_agents
 
-_by_task: weakref.WeakKeyDictionary[mesh.AsyncTask, tuple[Names, ChangeObserver]] = weakref.WeakKeyDictionary()
+_by_task: weakref.WeakKeyDictionary[mesh.AsyncTask, tuple[Names, CallObserver]] = weakref.WeakKeyDictionary()
 _lock = threading.Lock()  # workers may have several loops
 
 
@@ -37,8 +37,10 @@ def durable(task: mesh.AsyncTask, *, name: str = "", emit: bool = True, retries:
         install()
         if not isinstance(runner := get_default_agent_runner(), _Runner):
             set_default_agent_runner(_Runner(runner))
-        names, observer = _by_task.setdefault(task, (Names(), ChangeObserver()))
-    observer.add_caller(task, sys._getframe(1))
+        observer: CallObserver = PlainSteps() if task._flow.rules.is_exact else ChangeObserver()
+        names, observer = _by_task.setdefault(task, (Names(), observer))
+    if isinstance(observer, ChangeObserver):
+        observer.add_caller(task, sys._getframe(1))
     options = {"retries": retries, "backoff": backoff, "timeout": timeout}
     if outer := handler_place():
         name = ".".join(filter(None, (outer.name, name)))

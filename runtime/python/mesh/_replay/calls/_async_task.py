@@ -64,8 +64,21 @@ class _Rest:
     def __await__(self) -> Generator[Any, None, None]:
         if flow := self._flow:
             sending = flow.history.unsent.send_ahead()
+            if flow.run.is_on_handler_loop():
+                sending = flow.host.perform(sending)
             with _sparing(flow):
                 yield from (_uncut(sending) if flow.run.may_suspend() else sending).__await__()
+
+
+class _BegunRequest:
+    """A request that is under way on the worker's loop, and that a handler with its own loop may await."""
+
+    def __init__(self, flow: _Flow, request: Awaitable[None]) -> None:
+        self._flow = flow
+        self._request = request
+
+    def __await__(self) -> Generator[Any, None, None]:
+        return self._flow.host.perform(self._request).__await__()
 
 
 class AsyncTask(_BaseTask):
@@ -78,8 +91,9 @@ class AsyncTask(_BaseTask):
             return [room, seat]
 
     The handler's own asyncio tasks may make calls, too, and every run ends their waits in the same order. A time-out
-    of asyncio around a call becomes a timer of the task. The handler's asyncio.gather() over calls alone ends when
-    all have ended.
+    of asyncio around a call becomes a timer of the task. An exact kind's handler has an event loop of its own, whose
+    timers are all durable, and which refuses I/O. In other kinds, the handler's asyncio.gather() over calls alone ends
+    when all have ended.
     """
 
     __module__ = _flat_name(__name__)
@@ -112,6 +126,8 @@ class AsyncTask(_BaseTask):
 
     def progress(self, note: str) -> Awaitable[None]:
         """Shows a note with the task. Steps may call this, too; plain work does so without await."""
+        if (run := self._flow.run).is_on_handler_loop() and run.loop:
+            return _BegunRequest(self._flow, run.loop.run_in_executor(None, self._plain.progress, note))
         if loop := _running_loop():
             return loop.run_in_executor(None, self._plain.progress, note)
         self._plain.progress(note)
@@ -204,7 +220,7 @@ class AsyncTask(_BaseTask):
         return self._later(f"the id of child '{name}'", lambda: _child_id(self._flow, name, id))
 
     def sleep(self, span: Seconds) -> AsyncPending[None]:
-        """Waits without a slot, unlike asyncio.sleep(). Sleeps are known by their order."""
+        """Waits without a slot, which asyncio.sleep() does only in an exact kind. Sleeps are known by their order."""
         def start() -> Pending[None]:
             with self._flow.call() as flow:
                 return _start_timer(flow, _next_sleep(flow, span), span)
@@ -255,7 +271,7 @@ class AsyncTask(_BaseTask):
 
         async def get() -> Any:
             started = [it._started() for it in listed]
-            if self._driver.is_main() or not started:
+            if self._driver.has_certain_order() or not started:
                 return (await self._plain._all(started)).get()
             self._flow.check_own(started)  # a branch has no certain number for its call
             return (await _all_results(self._flow, _EntryKind.ALL.entry(started[0]._entry()), started)).get()

@@ -11,6 +11,9 @@ from ..._core._waiting import _Outcome
 from ..flow._flow import _Flow
 from ..flow._pending import Pending
 
+_NO_BRANCH = ("the handler uses its task inside a step or on another thread; use it only in the handler and its"
+              " asyncio tasks")
+
 
 class _AsyncDriver(Protocol):
     """The code that runs an async handler and watches its branches, as the handler's calls see it."""
@@ -18,8 +21,8 @@ class _AsyncDriver(Protocol):
     flow: _Flow
     unawaited: dict[AsyncPending[Any], None]  # calls that do nothing without an await
 
-    def is_main(self) -> bool:
-        """Returns whether the caller is the handler itself, and none of its branches."""
+    def has_certain_order(self) -> bool:
+        """Returns whether the caller's calls have the same place among all calls in every run."""
 
     def refuse(self, why: str) -> _Left:
         """Fails the task for good, and returns what to raise."""
@@ -45,12 +48,17 @@ class AsyncPending(Coroutine[Any, Any, T]):
     def __init__(self, driver: _AsyncDriver, what: str, get: Callable[[], Awaitable[T]] | None,
                  start: Callable[[], Pending[T]] | None = None) -> None:
         self._driver = driver
+        self._number = next(driver.flow.call_numbers)
         self._what = what
         self._get = get  # unless the call has begun
         self._start = start  # for a wait together with others
         self._pending: Pending[T] | None = None
         self._outcome: _Outcome | None = None  # of a call that has no Pending
         self._wrapped: dict[object, Coroutine[Any, Any, T]] = {}  # by the asyncio task around the call
+
+    def __hash__(self) -> int:
+        """Gives a set of calls, such as that of asyncio.as_completed(), the same order in each exact run."""
+        return self._number
 
     def __repr__(self) -> str:
         return f"<{self._what}, which needs an await>"

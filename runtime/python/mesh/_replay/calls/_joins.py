@@ -62,7 +62,7 @@ async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pen
                 flow.steps.want(step)  # as the run did that has waited here
             step.is_wanted = step is winner
     flow.cancels.known.add(winner)
-    flow.names.note_outcome(stored)
+    flow.note_outcome(stored)
     return winner
 
 

@@ -15,6 +15,7 @@ from ._joins import _first_of
 def _start_timer(flow: _Flow, entry: str, span: Seconds) -> Pending[None]:
     if flow.must_start(entry):
         flow.history.start(entry, {"timerMillis": _millis(span)})
+    flow.host.note_timer(entry, span)
     return Pending(flow, entry)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import threading
 from typing import Any, Callable, Coroutine, Iterable
 
@@ -57,6 +58,7 @@ class _Flow:
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
         self.use_plain_host()
         self.on_claim: list[Callable[[Json], None]] = []  # each gets the claim with which a parked run goes on
+        self.call_numbers = itertools.count()
         self.has_branches = False  # whether several asyncio tasks make calls
         self.has_result = False  # whether the handler has returned, so that its calls come too late
         self.knows_attempt = False
@@ -210,9 +212,13 @@ class _Flow:
 
     # -- outcomes
 
+    def note_outcome(self, entry: str) -> None:
+        self.names.note_outcome(entry)
+        self.host.note_outcome(entry)
+
     def failure_of(self, pending: Pending[Any]) -> Exception | None:
         self.cancels.known.add(pending)
-        self.names.note_outcome(pending._entry())
+        self.note_outcome(pending._entry())
         return self.failures.catch(pending)
 
     def raise_failure(self, pending: Pending[Any]) -> None:

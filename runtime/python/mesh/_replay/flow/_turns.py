@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Awaitable, Callable, ContextManager
 
-from ..._core._values import Json, T
+from ..._core._values import Json, Seconds, T
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _kind_of, _turn_entry
 from ..._stored._old_releases import _Feature
@@ -68,6 +68,12 @@ class _Host:
     def holding_cancels(self) -> ContextManager[None]:
         """Returns a block that keeps the cancels of asyncio away from its caller."""
         return contextlib.nullcontext()
+
+    def note_timer(self, entry: str, span: Seconds) -> None:
+        """Learns that the handler asks for a timer, also in a replay."""
+
+    def note_outcome(self, entry: str) -> None:
+        """Learns that the handler gets the outcome of a call."""
 
     def may_park(self) -> bool:
         """Returns whether all of the handler stands still while the run waits."""

@@ -32,6 +32,10 @@ class _HandlerRules(NamedTuple):
         return self.is_exact or (self.is_strict and not self.has_exact_kind)
 
     @property
+    def has_own_loop(self) -> bool:
+        return self.is_exact
+
+    @property
     def times_steps(self) -> bool:
         return self.is_exact
 

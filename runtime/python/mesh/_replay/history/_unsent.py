@@ -93,7 +93,8 @@ class _UnsentRequests:
             self._chunk_bytes += request.size
             # Async code has the chance to await send_ahead() first.
             is_full = self._chunk_bytes + (-request.size if _running_loop() else request.size) > self.BATCH_BYTES
-        if is_full and not (self._sending.is_held and self._run.may_suspend()):  # the holder may need this loop
+        if is_full and not (self._sending.is_held and (  # the holder may need this thread's loop
+                self._run.may_suspend() or self._run.is_on_handler_loop())):
             self._run.block(self.send_ahead())
 
     def is_empty(self) -> bool:

@@ -93,6 +93,7 @@ class _Run:
         self.loop_line = self.line  # for callers that may suspend
         self.loop: asyncio.AbstractEventLoop | None = None  # for async code; by default the shared one
         self.is_async = False  # whether the run itself is a task on that loop
+        self.handler_loop: asyncio.AbstractEventLoop | None = None  # of an exact async run; it works inside that task
         self.step_threads: _Threads | None = None  # without them, each parallel step gets a new thread
         self._blocks_loop = False
         self._on_loop: dict[asyncio.Task[Any], bool] = {}  # each with whether a loss cancels it
@@ -279,6 +280,9 @@ class _Run:
     def may_suspend(self) -> bool:
         """Returns whether the caller is a coroutine on the loop of an async run. Any other caller blocks."""
         return self.is_async and _running_loop() is self.loop and not self._blocks_loop
+
+    def is_on_handler_loop(self) -> bool:
+        return self.handler_loop is not None and _running_loop() is self.handler_loop
 
     def block(self, work: Coroutine[Any, Any, T]) -> T:
         """Finishes a request for a caller that cannot await it, even on the event loop."""

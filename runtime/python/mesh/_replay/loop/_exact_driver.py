@@ -1,0 +1,154 @@
+"""Runs the async handler of an exact run, from its first turn to the end of its last branch."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any, Callable
+
+from ..._core._errors import _is_cancel, _Left
+from ..._core._waiting import _Outcome
+from ..calls._awaiting import _NO_BRANCH, AsyncPending
+from ..flow._flow import _Flow
+from ..flow._tries import _awaited_value_of, _Step
+from ._event_loop import _RULE_5
+from ._exact_host import _ExactHost
+from ._loop_tasks import _LoopTask
+
+
+class _ExactDriver:
+    """The _AsyncDriver that needs no guess, because the handler has an event loop of its own.
+
+    The queue and the refusal of I/O are in _HandlerLoop, the cancels of branches in _LoopTask, timers and the clock in
+    _DurableTimers, and the turns in _ExactHost.
+    """
+
+    TURNS_IN_A_ROW = 100  # after so many, a replay lets the worker's loop serve other runs
+
+    def __init__(self, flow: _Flow) -> None:
+        self.flow = flow
+        self.unawaited: dict[AsyncPending[Any], None] = {}
+        self._run = flow.run
+        self._host = _ExactHost(flow)
+        self._main: _LoopTask | None = None
+        self._end: _Outcome | None = None  # of the handler itself
+
+    async def call(self, handler: Callable[[], Any]) -> _Outcome:
+        """Gives the handler its turns until it has ended."""
+        flow, host = self.flow, self._host
+        flow.host, flow.is_handler, flow.note_call = host, host.is_handler, self._note_call
+        flow.refuse_caller = lambda: self.refuse(_NO_BRANCH)
+        host.loop.inject(self._start, handler)
+        try:
+            with self._run.cancelled_by_loss(host.own_task):
+                end = await self._give_turns()
+            if end.error is None or _is_cancel(end.error):
+                self.raise_failure_of_branch()
+            return end
+        except asyncio.CancelledError:
+            flow.may_drain = False
+            if not self._run.is_lost:
+                self._run.leave({"error": "asyncio has cancelled the handler; stop the worker before its loop"})
+            raise _Left() from None
+        finally:
+            host.close(self._main)
+            self._main, self._end, flow.cancels.shields = None, None, 0
+            await flow.history.unsent.upload()
+
+    def _start(self, handler: Callable[[], Any]) -> None:
+        self._main = _LoopTask(self._host.tasks, self._run_main(handler))
+
+    async def _run_main(self, handler: Callable[[], Any]) -> None:
+        try:
+            self._end = _Outcome(await _awaited_value_of(await handler()))
+        except BaseException as error:
+            self._end = _Outcome(None, error)
+            self.unawaited.clear()
+
+    async def _give_turns(self) -> _Outcome:
+        host, turns = self._host, 0
+        while True:
+            await host.until_idle()
+            self._check_awaited()
+            turns += 1
+            if turns % self.TURNS_IN_A_ROW == 0:
+                await asyncio.sleep(0)
+            if self._end and self._drop_leftovers(self._end.error is None):
+                continue
+            has_timers = bool(host.timers.open or host.loop.new_timers)
+            if self._end and not (host.calls or (has_timers and self._outlasts_handler())):
+                return self._end
+            if has_timers:
+                host.timers.follow(host.calls)
+            if not host.turns.open:
+                raise self._stall()
+            await host.take_turn()
+
+    def _drop_leftovers(self, has_returned: bool) -> bool:
+        """Ends the waits of an ended handler, except inside uncancellable(), or after a success for a step."""
+        dropped = [it for it in self._host.calls if not (
+            it.shields or self.flow.cancels.is_sticking()
+            or (has_returned and any(isinstance(source, _Step) for source in it.sources)))]
+        for wait in dropped:
+            self._host.drop(wait)
+        return bool(dropped)
+
+    def _outlasts_handler(self) -> bool:
+        """Returns whether a branch sleeps inside uncancellable(), or has yet to get Cancelled in its sleep."""
+        timers, tasks = self._host.timers, self._host.tasks
+        return timers.has_shielded() or any(map(tasks.awaits_cancel, tasks.open))
+
+    def _stall(self) -> BaseException:
+        """Returns what to raise if nothing can wake the handler. A branch may have failed that should have done so."""
+        for branch, error in self._host.tasks.failed:
+            if not branch.is_seen:
+                return error
+        return self._host.loop.refuse(
+            "the handler waits for something that no call of its task can end", _RULE_5,
+            "move the wait for a thread, or for a lock, an event or a queue from outside the handler, into a step")
+
+    def _check_awaited(self) -> None:
+        if self.unawaited and not self._run.end:
+            raise self.refuse(f"the handler goes on without waiting for {next(iter(self.unawaited))._what}; await it")
+
+    # -- for the calls
+
+    def _note_call(self) -> None:
+        branch = asyncio.current_task()
+        if self._host.loop.is_ending:
+            raise _Left() if branch is self._main else asyncio.CancelledError()
+        if branch is not self._main:
+            self.flow.has_branches = True
+            if isinstance(branch, _LoopTask):
+                branch.has_called = True
+
+    def has_certain_order(self) -> bool:
+        return True
+
+    def refuse(self, why: str) -> _Left:
+        return self._run.refuse(why)
+
+    def begin_wait(self, calls: list[AsyncPending[Any]]) -> None:
+        self.flow.check_call()
+        if self.unawaited:
+            for call in calls:
+                self.unawaited.pop(call, None)
+            if not self._host.loop.ready:
+                self._check_awaited()
+
+    async def relay(self, call: AsyncPending[Any]) -> None:
+        """Lets each asyncio task around a call wait by itself."""
+
+    def abandon(self, call: AsyncPending[Any]) -> None:
+        self.unawaited.pop(call, None)
+        self._host.abandon([call._pending] if call._pending else [])
+
+    def raise_failure_of_branch(self) -> None:
+        """Spares an asyncio task around a call that is no step, because such a call may fail without an await."""
+        for branch, error in self._host.tasks.failed:
+            call = branch.watched.inner
+            if branch.is_seen or _is_cancel(error) or (
+                    isinstance(call, AsyncPending) and not isinstance(call._pending, _Step)):
+                continue
+            if branch.has_called:
+                raise error
+            self.flow.steps.stacks.log(f"nobody has retrieved an exception of a branch of task '{self._run.id}'", error)

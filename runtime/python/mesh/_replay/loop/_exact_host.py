@@ -1,0 +1,181 @@
+"""Joins the waits on a run's own loop with the requests and the steps on the worker's loop."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from typing import Any, Awaitable, ContextManager, cast
+
+from ..._core._background import _running_loop
+from ..._core._errors import _Left
+from ..._core._values import Seconds, T, _millis
+from ..._core._waiting import _awaited_outcome, _LoopBell, _Outcome, _outcome_of, _settle
+from ..flow._flow import _Flow
+from ..flow._pending import Pending
+from ..flow._tries import _Step
+from ..flow._turns import _Host, _Wait
+from ._event_loop import _RULE_5
+from ._loop_tasks import _LoopTask, _LoopTasks
+from ._loop_timers import _DurableTimers
+
+
+class _ExactHost(_Host):
+    """Lets one wait end, and then the handler run until the queue of its loop is empty."""
+
+    MAX_SLICES = 1000  # in one turn; a branch that needs more polls for something that only a later turn can bring
+    MAX_UNWINDINGS = 100  # for branches that catch their cancels, and wait again
+
+    def __init__(self, flow: _Flow) -> None:
+        super().__init__(flow.turns)
+        self.tasks = _LoopTasks(flow.run, self._awaits_cancel)
+        self.loop = flow.run.handler_loop = self.tasks.loop
+        self.timers = _DurableTimers(flow, self.loop)
+        self.calls: dict[_Wait, asyncio.Future[_Outcome]] = {}  # the open waits of the branches
+        self.own_task = cast("asyncio.Task[Any]", asyncio.current_task())  # that of the run, on the worker's loop
+        self._flow = flow
+        self._run = flow.run
+        self._request: tuple[Awaitable[Any], asyncio.Future[_Outcome]] | None = None
+        self._is_time_out = False  # whether a timer of the loop has begun this turn
+        self._bell: _LoopBell | None = None
+
+    # -- for the branches
+
+    def is_handler(self) -> bool:
+        return _running_loop() is self.loop
+
+    async def wait(self, wait: _Wait) -> None:
+        if self.loop.is_ending:
+            if self.is_handler():
+                raise asyncio.CancelledError()
+            return await super().wait(wait)  # the run itself waits for the steps that its handler has left
+        self.turns.open.append(wait)
+        future = self.calls[wait] = asyncio.Future(loop=self.loop)
+        try:
+            (await future).get()
+        except asyncio.CancelledError:
+            if self.calls.pop(wait, None) is not None:
+                self.turns.open.remove(wait)
+                self.abandon(wait.sources)
+            raise
+
+    def abandon(self, sources: list[Pending[Any]]) -> None:
+        """Follows asyncio, which has cancelled a wait."""
+        for step in () if self.loop.is_ending else sources:
+            if isinstance(step, _Step) and not any(step in it.sources for it in self.calls):
+                step.is_drained = not self._is_time_out
+                self._flow.steps.abandon(step)
+
+    async def perform(self, request: Awaitable[T]) -> T:
+        """Stops all branches during the request. So they keep their order in a run that needs no such request."""
+        if not self.is_handler():
+            return await request
+        future: asyncio.Future[_Outcome] = asyncio.Future(loop=self.loop)
+        self._request, self.loop.is_paused = (request, future), not self.loop.is_ending
+        result: T = (await future).get()
+        return result
+
+    def holding_cancels(self) -> ContextManager[None]:
+        branch = asyncio.current_task() if self.is_handler() else None
+        if isinstance(branch, _LoopTask) and not branch.block:
+            return branch.holding_cancels()
+        return contextlib.nullcontext()
+
+    def _awaits_cancel(self, branch: _LoopTask) -> bool:
+        return self._flow.cancels.is_sticking() and not branch.block and (self.timers.has_unshielded(branch) or any(
+            future is branch.watched.awaited and not wait.shields for wait, future in self.calls.items()))
+
+    def note_timer(self, entry: str, span: Seconds) -> None:
+        self.timers.note_start(entry, _millis(span) / 1000)
+
+    def note_outcome(self, entry: str) -> None:
+        self.timers.note_outcome(entry)
+
+    # -- for _Turns
+
+    async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
+        await self._flow.history.flush()
+        if self._run.HAS_PARALLEL_STEPS:
+            self._flow.steps.start(due, False)
+        else:
+            await self._run.aside(self._flow.steps.start, due, False)
+
+    async def await_work(self, poll: float | None) -> None:
+        steps, history = self._flow.steps, self._flow.history
+        if not self._bell:
+            self._bell = _LoopBell(self.loop.outer)
+            steps.on_end = self._bell.ring
+        if not (steps.has_ends() or self._run.end):
+            await history.flush()
+        if not steps.has_ends():
+            await self._bell.wait(poll)
+        if poll:
+            await history.refresh()  # events during a step come before that step's end
+        steps.record_ends()
+
+    # -- for the driver
+
+    async def until_idle(self) -> None:
+        loop, slices = self.loop, 0
+        while True:
+            loop.run_ready(self.own_task)
+            if self._request:
+                (request, future), self._request = self._request, None
+                outcome = await _awaited_outcome(request)
+                if isinstance(outcome.error, asyncio.CancelledError):
+                    raise outcome.error
+                loop.resume(future, outcome)
+            elif loop.ready:
+                slices += 1
+                if slices == self.MAX_SLICES:
+                    raise loop.refuse("a branch of the handler spins, so no wait of its task can end", _RULE_5,
+                                      "await an asyncio.Event, and do not poll with asyncio.sleep(0)")
+                await asyncio.sleep(0)
+            else:
+                self.tasks.release_cancels()
+            self._run.check_goes_on()
+            if not loop.ready:
+                return
+
+    async def take_turn(self) -> None:
+        """Works until a wait can end, and ends it. Raises _Left at the end of the run."""
+        turns, poll = self.turns, self.FIRST_POLL
+        if len(self.calls) > 1:
+            turns.check_no_rivals()
+        while not (wait := turns.choose()):
+            await turns.advance(self, poll)
+            poll = min(2 * poll, self.LONGEST_POLL)
+        outcome = _outcome_of(turns.finish, wait)
+        self._run.check_goes_on()
+        self._is_time_out = wait not in self.calls
+        if self._is_time_out:
+            self.timers.finish(wait, outcome.error)
+        else:
+            self.loop.inject(_settle, self.calls.pop(wait), outcome)
+        self.loop.begin_turn()
+
+    def drop(self, wait: _Wait) -> None:
+        """Cancels the wait of a call. Its steps go on."""
+        self.turns.open.remove(wait)
+        self.loop.inject(self.calls.pop(wait).cancel)
+
+    def close(self, main: _LoopTask | None) -> None:
+        """Takes the handler out of its wait, cancels its other branches, and closes the loop."""
+        loop = self.loop
+        loop.is_ending, loop.is_paused = True, False
+        if main and main.watched.awaited in self.calls.values():
+            loop.inject(_settle, main.watched.awaited, _Outcome(None, _Left()))
+        self.calls.clear()
+        self.turns.open.clear()
+        for _ in range(self.MAX_UNWINDINGS + len(self.tasks.open)):
+            if not loop.ready:
+                for branch in filter(None, (main, *self.tasks.open)):
+                    if not branch.done():
+                        loop.inject(branch.cancel)
+            if not loop.ready:
+                break
+            _outcome_of(loop.run_ready, self.own_task)  # the end of the run is decided
+        self.tasks.close()
+        self._run.handler_loop = None
+
+    def release(self) -> None:
+        self._flow.use_plain_host()
