@@ -3,8 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import io
 import sys
 from typing import Any, Callable, Iterable, NamedTuple
+
+from .._core._errors import _flat_name, _with_causes
+
+_MAX_BODY_BYTES = 64 * 1024
 
 
 class _Recipe(NamedTuple):
@@ -12,7 +17,28 @@ class _Recipe(NamedTuple):
     make: Callable[..., Any]  # takes the class and the parts
 
 
+class _ReadBody(io.BytesIO):
+    """The body of an error of urllib."""
+
+    __module__ = _flat_name(__name__)
+
+
+def _read_http_bodies(failure: BaseException) -> None:
+    """Gives each error of urllib among a failure's causes the start of its body in place of its connection. Blocks."""
+    http_error: Any = getattr(sys.modules.get("urllib.error"), "HTTPError", ())
+    for error in _with_causes(failure):
+        if isinstance(error, http_error) and getattr(error, "fp", None):
+            body = b""
+            with contextlib.suppress(Exception), contextlib.closing(error.fp):
+                body = error.fp.read(_MAX_BODY_BYTES)
+            for method in vars(error).keys() & dir(_ReadBody):  # the error remembers those that the step has used
+                delattr(error, method)
+            http_error.__init__(error, error.url, error.code, error.reason, error.headers, _ReadBody(body))
+
+
 def _recipe_for(kind: type) -> _Recipe | None:
+    if kind is _ReadBody:
+        return _Recipe(lambda it: [it.getvalue()], lambda _, body: _ReadBody(body))
     return _RECIPES.get((str(kind.__module__).partition(".")[0], kind.__qualname__))
 
 

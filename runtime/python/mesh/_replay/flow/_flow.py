@@ -50,7 +50,7 @@ class _Flow:
         self.task_run = TaskRun(run.claimed) if interceptors.all else None
         self.history = history
         self.values = _RunValues(self.history, rules, match_parts)
-        self.steps = _Steps(run, self.history, rules.times_steps)
+        self.steps = _Steps(run, self.history, rules)
         self.signals = _Signals(self.history)
         self.names = naming(self.history, rules, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)

@@ -19,7 +19,9 @@ from ..._core._waiting import _outcome_of
 from ..._http._transport import OutcomeUnknown
 from ..._stored._entries import _EntryKind
 from ..._stored._failures import _thaw
+from ..._stored._library_objects import _read_http_bodies
 from ..history._history import _Entry, _History
+from ..history._rules import _HandlerRules
 from ..history._stacks import _copy_tracebacks, _Stacks
 from ..host._run import _Run
 from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
@@ -30,7 +32,7 @@ class _Steps:
 
     MAX_PARALLEL = 32
 
-    def __init__(self, run: _Run, history: _History, times_steps: bool) -> None:
+    def __init__(self, run: _Run, history: _History, rules: _HandlerRules) -> None:
         self.run = run
         self.history = history
         self.stacks = _Stacks(history)
@@ -38,7 +40,7 @@ class _Steps:
         self.running: dict[_Step, None] = {}
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
         self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
-        self._times_steps = times_steps
+        self.rules = rules
         self._on_loop: dict[_Step, asyncio.Task[None]] = {}
         self._begun: set[_Step] = set()  # the running steps whose end is sure to come
         self._abandoned: set[_Step] = set()  # whose work on the loop is cancelled
@@ -165,11 +167,14 @@ class _Steps:
         for step in due:
             del self._queued[step]
             self.running[step] = None
+        return due
+
+    def mark_starts(self, due: list[_Step]) -> None:
+        for step in due:
             if step.is_at_most_once:  # a later run finds this, unless the real outcome follows
                 unknown = OutcomeUnknown(f"step '{step.name}' has begun, but its outcome is unknown; check whether it"
                                          " has had its effect")
                 self._store_unseen(step, step._flow.values.freeze(unknown, f"the failure of step '{step.name}'"))
-        return due
 
     def start(self, due: list[_Step], is_all_awaited: bool) -> None:
         """Starts steps, once the mesh has all requests. The only one that anything waits for works on this thread."""
@@ -201,6 +206,8 @@ class _Steps:
                 if step.may_end_late:
                     _finish(self.history.unsent.late.send_if_lost())
         except BaseException as error:
+            if self.rules.keeps_http_bodies:
+                _read_http_bodies(error)
             self._end(step, error)
 
     def _attempt_on_loop(self, current: _Try) -> None:
@@ -254,7 +261,7 @@ class _Steps:
 
     def _took(self, step: _Step) -> int:
         """Returns the milliseconds of the try that ends now; 0 unless the run times its steps."""
-        return int(1000 * (self.run.clock() - step.began_at)) if self._times_steps else 0
+        return int(1000 * (self.run.clock() - step.began_at)) if self.rules.times_steps else 0
 
     def _end(self, step: _Step, outcome: bytes | BaseException) -> None:
         if not isinstance(outcome, bytes):

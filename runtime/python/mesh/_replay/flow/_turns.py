@@ -275,9 +275,13 @@ class _Turns:
         due = steps.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
         if not steps.running:
             return await self._wait_for(events + [it.retry_timer() for it in (*own, *steps.paused)])
+        if not steps.rules.notes_before_marks:
+            steps.mark_starts(due)
         if due or (oldest.call, self._contested) != self._noted:
             self._noted, self._history.awaited = (oldest.call, self._contested), _bounded(_entries_of(awaited))
             self._note()
+        if steps.rules.notes_before_marks:
+            steps.mark_starts(due)
         for step in due:
             if step.is_shielded:
                 self._history.mark_uncancellable(step._entry())

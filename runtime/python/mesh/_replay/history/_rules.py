@@ -36,6 +36,19 @@ class _HandlerRules(NamedTuple):
         return self.is_exact
 
     @property
+    def keeps_http_bodies(self) -> bool:
+        return self.is_exact
+
+    @property
+    def notes_before_marks(self) -> bool:
+        """Whether the note of starting steps comes before their marks for at_most_once, as in the other libraries."""
+        return self.is_exact
+
+    @property
+    def warns_of_no_retries(self) -> bool:
+        return not self.is_exact
+
+    @property
     def times_steps(self) -> bool:
         return self.is_exact
 
