@@ -73,7 +73,7 @@ final class ModelTask {
     /** Whether a repair has cut the history. */
     boolean isRepaired;
 
-    SeedChecks.Work work = new SeedChecks.Work();
+    TaskSeedChecks.Work work = new TaskSeedChecks.Work();
 
     Generation(int number, Bytes payload) {
       this.number = number;

@@ -235,7 +235,7 @@ final class RepairChecks {
     }
     history.isRetried |= history.hasRetriedStep();
     history.isRepaired = true;
-    history.work = new SeedChecks.Work();
+    history.work = new TaskSeedChecks.Work();
     history.hasWaited = false;
     history.stored.remove("begun:"); // a page of ended tasks may have lost this mark
     if (repair.check() != 0) {

@@ -27,7 +27,7 @@ final class World {
 
   final Scenario scenario;
   final SeededRandom draws;
-  final SeedChecks seeds = new SeedChecks();
+  final TaskSeedChecks seeds = new TaskSeedChecks();
   final Caches caches = new Caches();
   final Coverage coverage;
   final EventQueue events = new EventQueue();

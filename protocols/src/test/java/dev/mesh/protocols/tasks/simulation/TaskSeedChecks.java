@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Checks that two runs get the same seed exactly if they do the same work. */
-final class SeedChecks {
+final class TaskSeedChecks {
   /** The work of a task and its clean-up, until the task continues as new or is run again. */
   static final class Work {
     private Optional<Seed> seed = Optional.empty();
