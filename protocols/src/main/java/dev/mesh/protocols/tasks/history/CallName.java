@@ -2,10 +2,10 @@ package dev.mesh.protocols.tasks.history;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -114,7 +114,7 @@ public final class CallName {
   }
 
   private static String decode(String id) {
-    ByteArrayOutputStream utf8 = new ByteArrayOutputStream();
+    BinaryWriter utf8 = new BinaryWriter(MAX_ID);
     int at = 0;
     while (at < id.length()) {
       boolean isEscape =
@@ -122,9 +122,9 @@ public final class CallName {
               && at + 2 < id.length()
               && HexFormat.isHexDigit(id.charAt(at + 1))
               && HexFormat.isHexDigit(id.charAt(at + 2));
-      utf8.write(isEscape ? HexFormat.fromHexDigits(id, at + 1, at + 3) : id.charAt(at));
+      utf8.u8(isEscape ? HexFormat.fromHexDigits(id, at + 1, at + 3) : id.charAt(at));
       at += isEscape ? 3 : 1;
     }
-    return utf8.toString(UTF_8);
+    return utf8.done().asUtf8();
   }
 }
