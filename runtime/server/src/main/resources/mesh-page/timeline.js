@@ -2,6 +2,7 @@
 
 import { call, pause } from './api.js';
 import { chart } from './bars.js';
+import { EXACT } from './calls.js';
 import { badge, el, fill } from './dom.js';
 import { foldLoops } from './loops.js';
 import { spansOf } from './spans.js';
@@ -55,7 +56,8 @@ async function historyOf(task) {
   try {
     return { task, entries: task.attempt > 0 || task.steps?.length > 0 ? await entriesOf(task.id) : [] };
   } catch (failure) {
-    const entries = (task.steps ?? []).map(({ name, time, peer, preview = '' }) =>
+    // These entries lack the lengths of their steps, so they must not pass for an exact history.
+    const entries = (task.steps ?? []).filter(it => it.name !== EXACT).map(({ name, time, peer, preview = '' }) =>
       ({ name, at: time, peer, text: preview, largeBytes: largeBytesOf(preview) }));
     return { task, entries, problem: failure.message, mayMend: !(failure.status < 500) };
   }

@@ -140,7 +140,7 @@ public record WorkflowCalls(TaskCalls tasks) {
           it.largeBytes() == 0
               ? it.bytes()
               : tasks.values().read(id, LargeValue.referredBy(it.bytes()).orElseThrow());
-      entries.add(new TaskHistory.Entry(it.name(), it.at(), it.peer(), value, it.tookMillis()));
+      entries.add(new TaskHistory.Entry(it.name(), it.at(), it.peer(), value));
     }
     return new TaskHistory(entries, page.next());
   }

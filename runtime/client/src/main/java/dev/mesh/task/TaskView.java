@@ -119,19 +119,9 @@ public record TaskView(
    *
    * @param peer empty for a signal
    * @param preview the beginning of the step's result
-   * @param tookMillis the length of the step's last try. Only exact kinds store it; otherwise 0
    */
   public record Step(
-      String name,
-      Instant time,
-      Optional<PeerId> peer,
-      @Wire.Note @Wire.Sparse Bytes preview,
-      @Wire.Sparse long tookMillis) {
-    /** Creates a step without a duration. */
-    public Step(String name, Instant time, Optional<PeerId> peer, Bytes preview) {
-      this(name, time, peer, preview, 0);
-    }
-  }
+      String name, Instant time, Optional<PeerId> peer, @Wire.Note @Wire.Sparse Bytes preview) {}
 
   /**
    * An event in the life of a task.

@@ -20,13 +20,6 @@ public record TaskHistory(List<Entry> entries, Optional<Integer> next) {
    * An entry with its whole value. The manual's page on histories explains the names.
    *
    * @param peer the worker that has stored the entry
-   * @param tookMillis the length of the step's last try. Only exact kinds store it; otherwise 0
    */
-  public record Entry(
-      String name, Instant at, Optional<PeerId> peer, Bytes value, long tookMillis) {
-    /** Creates an entry without a duration. */
-    public Entry(String name, Instant at, Optional<PeerId> peer, Bytes value) {
-      this(name, at, peer, value, 0);
-    }
-  }
+  public record Entry(String name, Instant at, Optional<PeerId> peer, Bytes value) {}
 }

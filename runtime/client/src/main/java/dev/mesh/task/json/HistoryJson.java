@@ -36,6 +36,7 @@ public record HistoryJson(List<Entry> entries, Optional<Integer> next) {
    * An entry, with the first of three forms that keeps its bytes.
    *
    * @param largeBytes the size of the large value, if {@code value} is a reference
+   * @param tookMillis the length of the step's last try; 0 unless its kind is exact
    */
   public record Entry(
       String name,
@@ -46,7 +47,7 @@ public record HistoryJson(List<Entry> entries, Optional<Integer> next) {
       Optional<String> base64,
       @Wire.Sparse int largeBytes,
       @Wire.Sparse long tookMillis) {
-    private static Entry of(TaskHistory.Entry entry) {
+    public static Entry of(TaskHistory.Entry entry, long tookMillis) {
       Optional<LargeValue> large =
           LargeValue.referredBy(entry.value()).filter(any -> Place.mayBeLarge(entry.name()));
       byte[] bytes = large.map(LargeValue::reference).orElse(entry.value()).toArray();
@@ -61,7 +62,7 @@ public record HistoryJson(List<Entry> entries, Optional<Integer> next) {
           text,
           other.filter(any -> text.isEmpty()).map(Base64.getEncoder()::encodeToString),
           large.map(LargeValue::length).orElse(0),
-          entry.tookMillis());
+          tookMillis);
     }
 
     /** Returns the stored bytes, which may be a reference. */
@@ -73,7 +74,8 @@ public record HistoryJson(List<Entry> entries, Optional<Integer> next) {
   }
 
   public static HistoryJson of(TaskHistory page) {
-    return new HistoryJson(page.entries().stream().map(Entry::of).toList(), page.next());
+    return new HistoryJson(
+        page.entries().stream().map(it -> Entry.of(it, 0)).toList(), page.next());
   }
 
   private static Optional<JsonNode> exactJson(byte[] bytes) {

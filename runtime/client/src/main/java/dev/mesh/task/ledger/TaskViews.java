@@ -215,7 +215,6 @@ public final class TaskViews {
 
   public static TaskView.Step step(HistoryEntry step) {
     Optional<PeerId> peer = Optional.of(step.peer()).filter(id -> !id.isEmpty()).map(PeerId::new);
-    return new TaskView.Step(
-        step.name(), Instant.ofEpochMilli(step.at()), peer, step.result(), step.tookMillis());
+    return new TaskView.Step(step.name(), Instant.ofEpochMilli(step.at()), peer, step.result());
   }
 }

@@ -153,12 +153,7 @@ record CallValues(
                 it ->
                     EntryKind.STATE.matches(it.name())
                         ? it
-                        : new TaskView.Step(
-                            it.name(),
-                            it.time(),
-                            it.peer(),
-                            preview(it.preview()),
-                            it.tookMillis()))
+                        : new TaskView.Step(it.name(), it.time(), it.peer(), preview(it.preview())))
             .toList();
     return new TaskView(
         task.id(),

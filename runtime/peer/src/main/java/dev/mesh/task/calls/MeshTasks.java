@@ -36,6 +36,7 @@ import dev.mesh.task.calls.WatchedSubmissions.Watched;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.json.HistoryJson;
 import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.task.service.AwaitedTasks;
@@ -64,7 +65,13 @@ import java.util.function.Supplier;
  * large values.
  */
 public final class MeshTasks
-    implements ActivityReads, BriefReads, ReplyReads, RunCalls, Tasks, WatchedSubmissions {
+    implements ActivityReads,
+        BriefReads,
+        HistoryReads,
+        ReplyReads,
+        RunCalls,
+        Tasks,
+        WatchedSubmissions {
   private final LedgerClient ledgers;
   private final Handlers handlers;
   private final TaskReads reads;
@@ -209,6 +216,11 @@ public final class MeshTasks
   @Override
   public CompletionStage<TaskHistory> history(String id, int from) {
     return repairs.history(id, from);
+  }
+
+  @Override
+  public CompletionStage<HistoryJson> timedHistory(String id, int from) {
+    return repairs.timedHistory(id, from);
   }
 
   // ---- changing

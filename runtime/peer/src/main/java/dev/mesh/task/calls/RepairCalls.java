@@ -17,6 +17,7 @@ import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.json.HistoryJson;
 import dev.mesh.task.ledger.ArgumentChecks;
 import dev.mesh.task.ledger.TaskViews;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,12 +53,30 @@ final class RepairCalls {
   }
 
   CompletionStage<TaskHistory> history(String id, int from) {
+    return read(id, from).thenCompose(stored -> pageOf(id, from, stored));
+  }
+
+  CompletionStage<HistoryJson> timedHistory(String id, int from) {
+    return read(id, from)
+        .thenCompose(
+            stored -> pageOf(id, from, stored).thenApply(page -> timed(page, stored.entries())));
+  }
+
+  private static HistoryJson timed(TaskHistory page, List<HistoryEntry> stored) {
+    return new HistoryJson(
+        IntStream.range(0, page.entries().size())
+            .mapToObj(i -> HistoryJson.Entry.of(page.entries().get(i), stored.get(i).tookMillis()))
+            .toList(),
+        page.next());
+  }
+
+  private CompletionStage<Answer.History> read(String id, int from) {
     if (from < 0) {
       throw new InvalidTaskException(
           "position %d is not in a history, which begins at 0".formatted(from));
     }
     return call(id, number -> new OperatorCall.ReadHistory(number, id, from))
-        .thenCompose(page -> pageOf(id, from, (Answer.History) page));
+        .thenApply(Answer.History.class::cast);
   }
 
   /** Ends a page with the first large value that must be read. */
@@ -79,10 +99,7 @@ final class RepairCalls {
     return (isLarge(step)
             ? values.resolve(id, step.result())
             : CompletableFuture.completedStage(step.result()))
-        .thenApply(
-            value ->
-                new TaskHistory.Entry(
-                    shown.name(), shown.time(), shown.peer(), value, shown.tookMillis()));
+        .thenApply(value -> new TaskHistory.Entry(shown.name(), shown.time(), shown.peer(), value));
   }
 
   CompletionStage<TaskRepair.Plan> plan(String id, TaskRepair repair) {

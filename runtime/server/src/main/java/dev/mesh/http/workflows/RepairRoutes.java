@@ -10,8 +10,8 @@ import dev.mesh.http.route.Route;
 import dev.mesh.http.scope.Reach;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
+import dev.mesh.task.calls.HistoryReads;
 import dev.mesh.task.data.TaskRepair;
-import dev.mesh.task.json.HistoryJson;
 import dev.mesh.task.json.Requests;
 import dev.mesh.wire.Wire;
 import java.util.List;
@@ -29,9 +29,8 @@ public record RepairRoutes(ServedPeer mesh) {
 
   private CompletionStage<Response> history(Call call) {
     int from = call.number("from", 0, Integer.MAX_VALUE).orElse(0L).intValue();
-    return mesh.tasks()
-        .history(Task.checkId(call.path("id")), from)
-        .thenApply(page -> JsonResponses.ok(Wire.write(HistoryJson.of(page))));
+    return HistoryReads.timedHistory(mesh.tasks(), Task.checkId(call.path("id")), from)
+        .thenApply(page -> JsonResponses.ok(Wire.write(page)));
   }
 
   private CompletionStage<Response> repair(Call call) {

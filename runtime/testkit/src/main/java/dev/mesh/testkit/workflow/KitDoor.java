@@ -178,8 +178,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
         shown.name(),
         shown.time(),
         shown.peer(),
-        isAlwaysSmall ? step.result() : ledger.unpack(step.result()),
-        shown.tookMillis());
+        isAlwaysSmall ? step.result() : ledger.unpack(step.result()));
   }
 
   @Override
