@@ -60,6 +60,7 @@ async def plain(agent: Agent[Any], text: str = "Hello", **options: Any) -> Any:
 
 class Case(unittest.TestCase):
     retries = 0  # of the kind
+    is_exact = False
 
     def setUp(self) -> None:
         logging.disable()
@@ -91,7 +92,7 @@ class Case(unittest.TestCase):
         return function_tool(call, name_override=name, **options)
 
     def start(self, body: Callable[[mesh.AsyncTask], Awaitable[Any]], **options: Any) -> str:
-        kind = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=self.retries)
+        kind = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=self.retries, exact=self.is_exact)
 
         async def handle(task: mesh.AsyncTask) -> Any:
             with durable(task, **{"backoff": (0.01, 0.01), **options}):

@@ -7,16 +7,17 @@ import contextlib
 import functools
 import gc
 import importlib.util
+import sys
 import unittest
 from typing import Any, AsyncIterator
 from unittest import mock
 
 import internals
 import mesh
-from test_branches import block, needs_3_11
 from test_exact import Case
 from test_frameworks import FRAMEWORK
 
+needs_3_11 = unittest.skipIf(sys.version_info < (3, 11), "asyncio has no timeout() and no TaskGroup")
 needs_anyio = unittest.skipUnless(importlib.util.find_spec("anyio"), "anyio is not installed")
 
 
@@ -24,6 +25,11 @@ def handler_of(body: Any) -> Any:
     async def handler(task: mesh.AsyncTask) -> Any:
         return await body(task)
     return handler
+
+
+async def block(work: Any, seconds: float) -> Any:
+    async with asyncio.timeout(seconds):
+        return await work
 
 
 async def in_scope(work: Any, seconds: float) -> Any:

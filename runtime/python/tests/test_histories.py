@@ -411,7 +411,13 @@ class Run(internals._Run):
 
 
 class Suite(unittest.TestCase):
-    def test_each_run_has_its_trace_and_its_end(self) -> None:
+    def test_each_exact_run_has_its_trace_and_its_end(self) -> None:
+        self.check(are_exact=True)
+
+    def test_each_other_run_has_its_trace_and_its_end(self) -> None:
+        self.check(are_exact=False)
+
+    def check(self, are_exact: bool) -> None:
         paths = sorted(SUITE.glob("*.json"))
         self.assertTrue(paths, f"{SUITE} has no files")
         for path in paths:
@@ -419,6 +425,9 @@ class Suite(unittest.TestCase):
             self.assertTrue(file["runs"], path.name)
             for (number, run), style in itertools.product(enumerate(file["runs"]), STYLES):
                 program = file["programs"][run["program"]]
+                is_exact = "mesh.exact=true" in run.get("history", []) + run.get("trace", []) and bool(run.get("exact"))
+                if is_exact != are_exact:
+                    continue
                 if style == "plain" and any(it["op"] == "BRANCHES" for it in statements(program)):
                     continue
                 with self.subTest(file=path.name, run=number, style=style):

@@ -35,7 +35,7 @@ class PackagesIT {
   void agentsOfOpenAisSdkAreDurable(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
     String recordings = "test_recordings.Recordings.test_histories_of_agents_go_on";
-    unittest(cluster, FIND_TESTS, "openai_agents_{cases,parity,changes} " + recordings);
+    unittest(cluster, FIND_TESTS, "openai_agents_{cases,exact,parity,changes} " + recordings);
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -57,6 +57,12 @@ class PackagesIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfTheAiSdkAreDurable(MeshCluster cluster) throws Exception {
     nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test/ai-sdk", 0);
+  }
+
+  @Test
+  void theOldestPythonForExactKindsPassesTheirTests() throws Exception {
+    String script = Runtimes.EXACT_PYTHON.orSkip() + "python3 -B tests/test_without_guesses.py";
+    assertHas("\nOK", shell(Languages.PYTHON, script));
   }
 
   @Test
