@@ -196,7 +196,7 @@ class Case(unittest.TestCase):
             self.assertEqual(last[:len(seen)], seen)
         self.assertEqual(len(program.tries), len({key for tries in program.tries.values() for key, _ in tries}))
         for (what, _), tries in program.tries.items():
-            keys, numbers = map(set, zip(*tries))
+            keys, numbers = {key for key, _ in tries}, {number for _, number in tries}
             self.assertEqual((1, set(range(1, len(numbers) + 1))), (len(keys), numbers))
             if what == "once" or not program.peer.crashes:
                 self.assertEqual(len(numbers), len(tries))

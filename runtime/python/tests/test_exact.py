@@ -97,6 +97,11 @@ class Ids(Case):
 
 
 class OtherRules(Case):
+    def deploy(self, handler: Any, exact: bool) -> None:
+        worker = mesh.Worker(self.kit.client)
+        worker.handle(mesh.Kind(self.task.get()["kind"], exact=exact))(handler)
+        self.kit.use(worker)
+
     def test_another_kind_passes_an_id_to_work_that_takes_it_and_else_ignores_it(self) -> None:
         def handler(task: mesh.Task) -> Any:
             task.timer("late", 1, id=1).get()
@@ -114,13 +119,23 @@ class OtherRules(Case):
         task = self.start(handler, exact=False)
         self.kit.run_until_idle()
         for exact in (True, False):
-            worker = mesh.Worker(self.kit.client)
-            worker.handle(mesh.Kind("kind0", exact=exact))(handler)
-            self.kit.use(worker)
+            self.deploy(handler, exact)
             task.signal("next", id=str(exact))
             self.kit.run_until_idle()
             self.assertEqual(["mesh.exact", "pay~1"], self.entries()[:2])
         self.assertRaisesRegex(mesh.NotCompleted, "left out 'mesh.exact'", task.result)
+
+    def test_an_open_task_matches_its_calls_as_its_first_kind_did(self) -> None:
+        def handler(task: mesh.Task) -> list[str]:
+            return [(task.step("poll", lambda it: it, it, id=it), task.timer("pause", 10, id=it).get())[0]
+                    for it in hosts]
+
+        for strict, expected in ((True, "bac"), (False, "abc")):
+            hosts, task = "abc", self.start(handler, exact=False, strict=strict)
+            self.kit.run_for(25)
+            hosts = "bac"
+            self.deploy(handler, exact=True)
+            self.assertEqual(list(expected), task.result())
 
     def test_an_older_mesh_gets_no_exact_history(self) -> None:
         with self.assertLogs("mesh", logging.WARNING) as logs:

@@ -38,6 +38,7 @@ class _GuessedNames(_CallNaming):
         self.pauses = 0  # the sleeps, timers and signals that the handler has asked for
         # Takes a call's series, its entry and its effect, and returns the calls that it might have changed places with.
         self.rivals_of: Callable[[str, str, object], list[str]] | None = None
+        self._is_strict = rules.is_strict
         self._child_waits = 0  # the outcomes of children that the handler has got
         self._has_moved_child = False  # whether a child has had another payload or place in an earlier run
         self._uses: dict[str, _Namesakes] = {}
@@ -54,6 +55,8 @@ class _GuessedNames(_CallNaming):
             for word in filter(None, map(_USE_IN_NOTE.fullmatch, words)):  # another library has another form
                 self._note(entry, int(word[1]), _Use(word[2], word[3].split(",")))
         self._is_changed, self._has_moved_child = False, _MOVED in self._words
+        if self._rules.has_exact_kind:  # the task may have begun under a kind that was not strict
+            self._is_strict = not any(it.is_loosened_by_waits() for it in self._uses.values())
 
     def _uses_of(self, entry: str) -> _Namesakes:
         if entry not in self._uses:
@@ -111,12 +114,12 @@ class _GuessedNames(_CallNaming):
 
     def of_step(self, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
                 is_at_most_once: bool, call_id: object) -> str:
-        is_strict = self._rules.reads_strictly or is_at_most_once
+        is_strict = self._is_strict or is_at_most_once
         call = _fingerprint((work, *args, *sorted(keywords.items()))) if self._wants_fingerprint(is_strict) else None
         return self.unique(_EntryKind.STEP, name, call, is_strict)
 
     def of_child(self, name: str, kind: object, payload: Any, call_id: object) -> str:
-        is_strict = self._rules.reads_strictly
+        is_strict = self._is_strict
         call = _fingerprint((kind, payload), is_copied=True) if self._wants_fingerprint(is_strict) else None
         return self.unique(_EntryKind.CHILD, name, call, is_strict)
 

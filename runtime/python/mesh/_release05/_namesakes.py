@@ -67,6 +67,10 @@ class _Namesakes:
     def has_loose_use(self) -> bool:
         return len(self._not_loose) < len(self.noted)
 
+    def is_loosened_by_waits(self) -> bool:
+        """A strict kind also has loose uses, but its last one is loose only if two calls share it."""
+        return len(self.noted) > 1 and not self._not_loose and len(self.noted[max(self.noted)].owners) == 1
+
     def varies_between_runs(self, call: _Fingerprint) -> bool:
         """Returns whether arguments have differed between runs. Soft parts count only if the firm ones are equal."""
         if self.has_loosened or self.has_loose_use():

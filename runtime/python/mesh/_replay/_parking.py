@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Callable
 
+from .._codec._losses import _log_once
 from .._core._errors import MeshError
 from .._core._values import Json
 from .._stored._entries import _EntryKind
@@ -71,7 +72,8 @@ class _Parking:
     def _may_park(self) -> bool:
         flow = self._flow
         if flow.history.unsent.has_chunks_outside_steps:
-            flow.values.warn("the handler emits outside steps, so its runs are not kept alive; emit inside a step")
+            warn = flow.values.warn if flow.rules.warns_of_correct_programs else _log_once
+            warn("the handler emits outside steps, so its runs are not kept alive; emit inside a step")
             return False
         run, home = self._run, self._home
         return not run.is_forked() and flow.host.may_park() and home.stays_known(run) and home.may_park(run)

@@ -75,7 +75,8 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
         step.timeout = _seconds(timeout)
     if is_final:
         step.is_final, step.is_at_most_once = is_final, is_at_most_once
-    step.names_no_retries = options.get("retries") == 0 and flow.rules.warns_of_no_retries and not flow.run.acts_as_0_4
+    step.names_no_retries = (options.get("retries") == 0 and flow.rules.warns_of_correct_programs
+                             and not flow.run.acts_as_0_4)
     if flow.cancels.shields > 0:
         step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS)
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()

@@ -45,7 +45,8 @@ class _HandlerRules(NamedTuple):
         return self.is_exact
 
     @property
-    def warns_of_no_retries(self) -> bool:
+    def warns_of_correct_programs(self) -> bool:
+        """Whether mere advice, such as that about 0 retries, is shown as a warning of the task."""
         return not self.is_exact
 
     @property
