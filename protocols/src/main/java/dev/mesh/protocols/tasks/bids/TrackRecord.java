@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What this leader has seen of one worker's tries. All bids of a program share one record. */
+/** One worker's tries, as this leader has seen them. All bids of a program share one record. */
 final class TrackRecord {
   /** Beyond so many kinds, the one that was tried first is forgotten. */
   private static final int MAX_KINDS = 2_000;

@@ -7,7 +7,8 @@ import dev.mesh.protocols.tasks.spec.Moment;
 import dev.mesh.protocols.tasks.state.LedgerState;
 
 /**
- * What all parts of a desk read and write. A part takes what it needs from here when it is built.
+ * The state that all parts of a desk read and write. A part takes what it needs from here when it
+ * is built.
  *
  * <ul>
  *   <li>the size and the work of an entry: {@link Drafts};

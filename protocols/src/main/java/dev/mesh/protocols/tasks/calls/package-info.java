@@ -1,5 +1,5 @@
 /**
- * What the leader of a ledger does for each call. Begin with {@link
+ * The leader of a ledger answers each call here. Begin with {@link
  * dev.mesh.protocols.tasks.calls.CallHandler}.
  */
 @API(status = API.Status.INTERNAL)

@@ -148,7 +148,7 @@ public sealed interface WorkerCall extends Call {
   }
 
   /**
-   * What a program says about itself.
+   * A program's own report of its load.
    *
    * @param slots the tasks that it runs at once; 0 lets the leader infer them from the claims
    * @param cpuPercent the load of its machine, or {@link Heat#UNKNOWN_PERCENT}

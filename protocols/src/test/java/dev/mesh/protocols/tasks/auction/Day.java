@@ -4,7 +4,8 @@ import dev.mesh.protocols.simulation.SeededRandom;
 import java.util.List;
 
 /**
- * What one seed fixes: three workers, a steady stream of tasks, and a trouble that comes and goes.
+ * The scenario of one seed: three workers, a steady stream of tasks, and a trouble that comes and
+ * goes.
  *
  * @param sorts the sort of each worker; the first one has the trouble, unless it hits all
  * @param hasSteps whether a task has a step, a sleep, and the step that may fail
