@@ -6,11 +6,12 @@
       <filelist dir="mesh" files="__init__.py"/>
       <filelist dir="mesh/_core" files="_errors.py _values.py _blocks.py _modes.py _background.py _waiting.py"/>
       <filelist dir="mesh/_codec" files="_hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py
-          _simple.py _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py"/>
+          _simple.py _typed.py _kinds.py _projection.py _tagger.py _packing.py _state_parts.py _unknown_fields.py
+          _identities.py"/>
       <filelist dir="mesh/_stored" files="_entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py
           _failures.py"/>
-      <filelist dir="mesh/_http" files="_routes.py _interceptors.py _connections.py _transport.py _headers.py
-          _large.py _streams.py"/>
+      <filelist dir="mesh/_http" files="_routes.py _interceptors.py _connections.py _type_fields.py _transport.py
+          _headers.py _large.py _streams.py"/>
       <filelist dir="mesh/_replay/host" files="_leases.py _reports.py _run.py _cache.py _kept.py"/>
       <filelist dir="mesh/_replay/history" files="_rules.py _late.py _unsent.py _history.py _notes.py _stacks.py
           _run_values.py"/>

@@ -65,13 +65,14 @@ class Program:
         self.lines = [HEAD]
         self.must_travel = True  # unless a part is drawn that may only give a warning
         self.has_any = False
+        self.is_exact = seed % 5 < 2  # then the types declare their subclasses
         drawn = self.draw(1 + seed % 3, False)
         exec(compile("\n".join(self.lines), self.name, "exec", dont_inherit=True), vars(self.module))
         self.hint, self.value = eval(f"list[{drawn.hint}]", vars(self.module)), [drawn.make(), drawn.make()]
         if seed % 2 and not isinstance(self.value[0], (bytes, type(None))):
             self.hint, self.value = self.hint.__args__[0], self.value[0]
-        self.is_strict = self.has_any and self.must_travel  # only then does all travel under Any
-        self.kind = mesh.Kind(self.name, self.hint, self.hint, retries=0, strict=self.is_strict)
+        self.is_strict = self.is_exact or (self.has_any and self.must_travel)  # only then does all travel under Any
+        self.kind = mesh.Kind(self.name, self.hint, self.hint, retries=0, strict=self.is_strict, exact=self.is_exact)
         self.signal = mesh.Signal("value", self.hint, reply=self.hint)
         self.seen: list[Any] = []
 
@@ -100,7 +101,7 @@ class Program:
             kind = choice([set, frozenset])
             return Drawn(f"{kind.__name__}[{key.hint}]", lambda: kind(some(key)))
         if shape == "dict":
-            kind = dict if in_model else choice([dict, dict, collections.OrderedDict])
+            kind = dict if in_model or self.is_exact else choice([dict, dict, collections.OrderedDict])
             self.must_travel &= not (in_model and key.hint == "Color")  # Pydantic cannot read the key "2"
             return Drawn(f"dict[{key.hint}, {it.hint}]", lambda: kind((name, it.make()) for name in some(key)))
         if shape == "any":
@@ -134,10 +135,12 @@ class Program:
             given = {**{key: it.make() for key, it in fields.items()}, **self.random.choice([{}, optional])}
             return getattr(self.module, name + suffix)(**given)
 
-        return Drawn(f"Union[{name}, {name}Twin]" if has_twin else name, make)
+        classes = [name, *[name + "Twin"] * has_twin, *[name + "Sub"] * self.is_exact]
+        return Drawn(f"Union[{', '.join(classes)}]", make)
 
     def register(self, kit: WorkflowKit) -> None:
-        echo = mesh.Kind(self.name + ".echo", self.hint, self.hint, retries=0, strict=self.is_strict)
+        echo = mesh.Kind(self.name + ".echo", self.hint, self.hint, retries=0, strict=self.is_strict,
+                         exact=self.is_exact)
 
         @kit.worker.handle(echo)
         def keep(task: mesh.Task, value: Any) -> Any:

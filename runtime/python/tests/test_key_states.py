@@ -61,11 +61,12 @@ class Gift(Payment):
 
 
 class States(Kit):
-    def update(self, stored: Any, hint: Any, change: Callable[[Any], Any], strict: bool = False) -> mesh.Handle[Any]:
+    def update(self, stored: Any, hint: Any, change: Callable[[Any], Any], strict: bool = False,
+               exact: bool = False) -> mesh.Handle[Any]:
         self.key = uuid.uuid4().hex
         self.start(lambda task: task.set_key_state(stored), key=self.key, strict=True).result()
         task = self.start(lambda task: task.set_key_state(change(task.key_state(type=hint))), key=self.key,
-                          strict=strict)
+                          strict=strict, exact=exact)
         self.kit.run_for(0)
         return task
 
@@ -158,7 +159,8 @@ class UnknownFields(States):
     def test_follow_their_objects_through_drawn_changes(self) -> None:
         for seed in range(FIRST, FIRST + COUNT):
             before = shelf(*random.Random(seed).choices("xy", k=6))
-            task = self.update(before, Shelf, lambda it, seed=seed: shuffle(it, seed, Item, vars), strict=True)
+            task = self.update(before, Shelf, lambda it, seed=seed: shuffle(it, seed, Item, vars), strict=True,
+                               exact=seed % 4 < 2)
             self.assertEqual(shuffle(copy.deepcopy(before), seed, dict, lambda it: it), self.state(), seed)
             self.assertNotIn("warnings", task.get())
 
@@ -206,6 +208,38 @@ class UnknownFields(States):
         task = self.start(lambda task: task.key_state(), key=self.key)
         task.result()
         self.assertIn("is read as plain JSON", task.get()["warnings"][0])
+
+
+class ByIdentity(States):
+    def test_a_drawn_copy_is_a_wrong_version_or_loses_nothing(self) -> None:
+        a, b, c, d = ({"sku": it, "count": 1, "to": it} for it in "abcd")
+        before, refused = {"named": {"a": a, "b": b}, "listed": [c], "main": d, "unique": [], "top": 1}, set()
+        for seed in range(FIRST, FIRST + COUNT):
+            def change(cart: Cart, seed: int = seed) -> Cart:
+                rework(cart, seed, Line, dataclasses.replace, vars)
+                return dataclasses.replace(cart)
+
+            rework(expected := copy.deepcopy(before), seed, dict, lambda it, **new: {**it, **new}, lambda it: it)
+            refused.add(is_refused := "a copy may lose it" in str(self.update(before, Cart, change, exact=True).get()))
+            self.assertEqual(before if is_refused else expected, self.client.key(self.key)["state"], seed)
+        self.assertEqual({True, False}, refused)
+
+    def test_any_other_write_is_a_wrong_version_unless_the_state_was_removed(self) -> None:
+        for states, is_refused in (([[Item("a")]], True), ([[{"sku": "a"}]], True), ([[], [Item("a")]], True),
+                                   ([[], None, [Item("a")]], False), ([[]], False)):
+            def handler(task: mesh.Task, *, states: Any = states) -> None:
+                task.key_state(type=list[Item])
+                for state in states:
+                    task.set_key_state(state)
+
+            self.update([{"sku": "a", "to": 1}], list[Item], lambda it: it, exact=True).result()
+            task = self.start(handler, key=self.key, exact=True)
+            self.kit.run_for(0)
+            self.assertEqual(is_refused, "value[*].to is unknown" in task.get().get("error", ""), states)
+
+    def test_an_unchanged_state_of_another_language_stays(self) -> None:
+        self.update(stored := b'[{"sku":"a","to":1}] \t \t', list[Item], lambda it: it, exact=True).result()
+        self.assertEqual(stored.hex(), self.stored())
 
 
 class OtherLanguages(States):

@@ -80,9 +80,9 @@ class Kit(unittest.TestCase):
         self.client = self.kit.client
 
     def start(self, handler: Callable[..., Any], payload: Any = None, *types: Any, strict: bool = False,
-              **fields: Any) -> mesh.Handle[Any]:
+              exact: bool = False, **fields: Any) -> mesh.Handle[Any]:
         """Submits the payload as plain JSON, like the command line."""
-        kind = mesh.Kind(uuid.uuid4().hex, *types, retries=0, strict=strict)
+        kind = mesh.Kind(uuid.uuid4().hex, *types, retries=0, strict=strict or exact, exact=exact)
         self.kit.worker.handle(kind)(handler)
         return self.client.task(self.client.submit(kind.name, payload, **fields), kind)
 

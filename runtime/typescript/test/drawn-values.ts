@@ -94,7 +94,11 @@ export function draw(seed: string): Drawn {
   const type = drawType(chance, 3);
   const value = type.value();
   const schema = chance(2) ? type.schema : undefined;
-  const [parent, echo] = ["parent", "echo"].map((it) => kind(it, { payload: schema, result: schema, retries: 0 })) as [Kind, Kind];
+  // A codec that works beside a transform without a way back has no way back either.
+  const isMixed = type.travels === "with schema" && picture(value).match(/\b(4200|100)\b/) !== null;
+  const isSafe = type.travels === "always" || (type.travels === "with schema" && !!schema && !isMixed);
+  const exact = isSafe && chance(2) === 0;
+  const [parent, echo] = ["parent", "echo"].map((it) => kind(it, { payload: schema, result: schema, retries: 0, exact })) as [Kind, Kind];
   const asked = signal("asked", { value: schema, reply: schema });
   const seen: Record<string, string> = {};
   const handler: ContextHandler = async (payload, task) => {
@@ -111,9 +115,7 @@ export function draw(seed: string): Drawn {
     await task.sleep(1);
     return value;
   };
-  // A codec that works beside a transform without a way back has no way back either.
-  const isMixed = type.travels === "with schema" && picture(value).match(/\b(4200|100)\b/) !== null;
-  return { value, isSafe: type.travels === "always" || (type.travels === "with schema" && !!schema && !isMixed), parent, echo, asked, handler, seen };
+  return { value, isSafe, parent, echo, asked, handler, seen };
 }
 
 async function replay(seed: string, claimed: Claimed): Promise<Record<string, string>> {

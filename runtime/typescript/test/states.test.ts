@@ -17,15 +17,15 @@ interface Outcome {
   readonly isWrongVersion: boolean;
 }
 
-async function run(stored: string, handler: ContextHandler, strict: boolean): Promise<Outcome> {
-  const ledger = Object.assign(new Ledger(), { level: 3 });
+async function run(stored: string, handler: ContextHandler, strict: boolean | "exact"): Promise<Outcome> {
+  const ledger = Object.assign(new Ledger(), { level: strict === "exact" ? 4 : 3 });
   ledger.entries.push({ name: "key:", value: stored });
-  const report = await ledger.run(kind("old", { strict }), handler);
+  const report = await ledger.run(kind("old", strict === "exact" ? { exact: true } : { strict }), handler);
   const text = report?.steps?.find((it) => it.name === "note:key")?.value ?? stored;
   return { text, warnings: ledger.notes.get("note:warnings") ?? "", log: ledger.warnings.join("\n"), error: report?.error, isWrongVersion: report?.wrongVersion === true };
 }
 
-function update<T>(stored: unknown, schema: Schema<T> | undefined, change: (it: T) => unknown, strict = true): Promise<Outcome> {
+function update<T>(stored: unknown, schema: Schema<T> | undefined, change: (it: T) => unknown, strict: boolean | "exact" = true): Promise<Outcome> {
   const text = typeof stored === "string" ? stored : JSON.stringify(stored);
   return run(text, async (_, task) => task.setKeyState(change((await task.keyState(schema))!) as T, schema), strict);
 }
@@ -65,7 +65,7 @@ test("unknown fields follow their objects through drawn changes", async () => {
     };
     const stored = JSON.stringify(whole);
     for (const change of drawn) change(whole); // the oracle: the same changes, on objects that have all fields
-    await gives(run(stored, handler, true), whole).catch((cause: unknown) => {
+    await gives(run(stored, handler, seed % 2 ? true : "exact"), whole).catch((cause: unknown) => {
       throw new Error(`seed ${seed}`, { cause });
     });
   }
@@ -100,9 +100,20 @@ test("a changed copy keeps its own unknown fields wherever it moves, or the run 
       return state;
     };
     const { text, isWrongVersion } = await update(whole, State, change);
+    const exact = await update(whole, State, change, "exact");
+    if (moves.every(({ to }) => to === 6) || !exact.isWrongVersion) assert.deepEqual([seed, JSON.parse(exact.text)], [seed, change(structuredClone(whole))]);
     const isOrdinary = moves.every(({ from, to }) => to === 6 || (from === to && to < 3));
     if (isOrdinary || !isWrongVersion) assert.deepEqual([seed, JSON.parse(text)], [seed, change(whole)]);
   }
+});
+
+test("in an exact kind, only the top object and the objects that were read keep unknown fields", async () => {
+  const [State, stored] = [z.object({ map: z.record(z.string(), N) }), { map: { a: { n: 1, x: 1 } }, top: 1 }];
+  await gives(update(stored, State, ({ map }) => ({ map: { b: map["a"], a: { n: 1, extra: 1 } } }), "exact"), { map: { b: stored.map.a, a: { n: 1 } }, top: 1 });
+  assert.ok((await update(stored, State, (it) => structuredClone(it), "exact")).isWrongVersion);
+  const reopen: ContextHandler = async (_, task) => task.setKeyState({ n: (await task.keyState(z.union([N.extend({ paid: z.int() }), N])))!.n }, N);
+  await gives(run('{"n":1,"paid":1}', reopen, "exact"), { n: 1 });
+  assert.ok((await run('{"n":1,"paid":1,"x":1}', reopen, "exact")).isWrongVersion);
 });
 
 test("a field that the schema consumes is dropped, and the others stay", async () => {

@@ -84,7 +84,7 @@ class Client(_Calls, _Transport):
 
     def task(self, task_id: str, kind: Any = None) -> Handle[Any]:
         """Returns the handle of an existing task, without a request."""
-        return Handle(self, task_id, getattr(kind, "result", Any), getattr(kind, "strict", False))
+        return Handle(self, task_id, getattr(kind, "result", Any), kind)
 
     @overload
     def memory(self, namespace: str, type: type[T]) -> Memory[T]: ...
@@ -139,7 +139,7 @@ class AsyncClient(_Calls, _AsyncTransport):
 
     def task(self, task_id: str, kind: Any = None) -> AsyncHandle[Any]:
         """Returns the handle of an existing task, without a request."""
-        return AsyncHandle(self, task_id, getattr(kind, "result", Any), getattr(kind, "strict", False))
+        return AsyncHandle(self, task_id, getattr(kind, "result", Any), kind)
 
     @overload
     def memory(self, namespace: str, type: type[T]) -> AsyncMemory[T]: ...

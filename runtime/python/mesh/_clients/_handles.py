@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, AsyncGenerator, Generic
 
-from .._codec._kinds import R, Signal
+from .._codec._kinds import Kind, R, Signal
 from .._core._errors import _flat_name
 from .._core._modes import _Async, _call, _calls, _finish, _Plain, _written
 from .._core._values import Json, Seconds, T, _field
@@ -16,11 +16,11 @@ from ._task_calls import _name_in, _TaskCalls
 class _TaskHandle(Generic[R]):
     """The calls of Handle and AsyncHandle."""
 
-    def __init__(self, client: _TaskCalls, task_id: str, result: Any, is_strict: bool = False) -> None:
+    def __init__(self, client: _TaskCalls, task_id: str, result: Any, kind: Kind[Any, Any] | str | None = None) -> None:
         self.id = task_id
         self._client = client
         self._result = result
-        self._is_strict = is_strict
+        self._kind = kind
 
     @_call
     async def result(self, timeout: Seconds | None = None) -> R:
@@ -32,7 +32,7 @@ class _TaskHandle(Generic[R]):
     async def ask(self, name: str | Signal[Any], value: Any = None, *, id: str | None = None,
                   timeout: Seconds | None = None) -> Any:
         """Sends a request, once for each id, and waits for its reply. Raises NoReply or TimeoutError."""
-        return await self._client._ask(self.id, name, value, id, timeout, self._is_strict)
+        return await self._client._ask(self.id, name, value, id, timeout, self._kind)
 
     @_calls
     def stream(self, *, after: int = 0, timeout: Seconds | None = None) -> AsyncGenerator[StreamEvent, None]:
@@ -58,7 +58,7 @@ class _TaskHandle(Generic[R]):
         value: up to 4 KiB, which a button with the `label` sends; without a value, the page sends its own
         signal_id: of the passes with one signal and id, only the first used one counts
         """
-        fixed = {} if value is ... else _field("value", self._client._signal_data(name, value, self._is_strict))
+        fixed = {} if value is ... else _field("value", self._client._signal_data(name, value, self._kind))
         fields = {"origin": origin, "signal": _name_in(name), "signalId": signal_id, "label": label, **fixed}
         return await _make_pass(self._client, self.id, ttl, fields)
 
@@ -99,7 +99,7 @@ class _TaskHandle(Generic[R]):
         return dict(await _written(_TaskCalls.repair)(self._client, self.id, action, preview=preview, **fields))
 
     async def _signal(self, name: str | Signal[T], value: T | None, id: str | None) -> None:
-        await self._client._signal(self.id, name, value, id, self._is_strict)
+        await self._client._signal(self.id, name, value, id, self._kind)
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.id!r})"

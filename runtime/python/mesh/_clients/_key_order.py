@@ -13,11 +13,12 @@ from .._core._errors import MeshError, _log
 from .._core._values import Json
 from .._http._headers import _announcing_headers
 from .._http._transport import _Call, _Peers
+from .._http._type_fields import _ASKS_FOR_TYPES
 
 _MAX_CALLS_OF_KEY = 100_000
 _MAX_BATCH_TASKS = 500
 _MAX_BATCH_BYTES = 1 << 20
-_LINES = {"Content-Type": "application/x-ndjson", "Mesh-Values": "references"}
+_LINES = {"Content-Type": "application/x-ndjson", "Mesh-Values": "references", **_ASKS_FOR_TYPES}
 
 
 class _Submission:

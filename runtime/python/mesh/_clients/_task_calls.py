@@ -31,6 +31,7 @@ from .._http._routes import (
 )
 from .._http._streams import StreamEvent, _events_of, _WholeCharacters
 from .._http._transport import _Call, _Peers
+from .._http._type_fields import _ASKS_FOR_TYPES
 from ._key_order import _submit_in_turn
 
 
@@ -75,15 +76,16 @@ class _TaskCalls(_Peers):
         return await self._intercept(task, lambda it: self._send_new(kind, it, data, payload, wait))
 
     def _payload_for(self, kind: str | Kind[Any, Any], payload: Any) -> bytes:
-        hint, is_strict = (kind.payload, kind.strict) if isinstance(kind, Kind) else (Any, False)
-        return self._data_of(payload, f"the payload of kind '{_name_in(kind)}'", hint, is_strict)
+        hint = kind.payload if isinstance(kind, Kind) else Any
+        return self._data_of(payload, f"the payload of kind '{_name_in(kind)}'", hint, kind)
 
-    def _signal_data(self, name: str | Signal[Any], value: Any, is_strict: bool) -> bytes:
+    def _signal_data(self, name: str | Signal[Any], value: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
         hint = name.value if isinstance(name, Signal) else Any
-        return self._data_of(value, f"the signal '{_name_in(name)}'", hint, is_strict)
+        return self._data_of(value, f"the signal '{_name_in(name)}'", hint, receiver)
 
-    def _data_of(self, value: Any, name: str, hint: Any, is_strict: bool) -> bytes:
-        return _write(value) if self._compat.is_0_4 and not is_strict else _pack_at_client(value, name, hint, is_strict)
+    def _data_of(self, value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
+        is_plain = self._compat.is_0_4 and not getattr(receiver, "strict", False)
+        return _write(value) if is_plain else _pack_at_client(value, name, hint, receiver)
 
     async def _intercept(self, task: Json, start: Callable[[Json], Awaitable[T]]) -> T:
         """Starts a task with the headers and the trace that the interceptors give it."""
@@ -228,9 +230,10 @@ class _TaskCalls(_Peers):
 
         A Signal is always queued, under a random id by default.
         """
-        await self._signal(task_id, name, value, id, False)
+        await self._signal(task_id, name, value, id, None)
 
-    async def _signal(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None, is_strict: bool) -> None:
+    async def _signal(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None,
+                      receiver: Kind[Any, Any] | str | None) -> None:
         if id is None and isinstance(name, Signal):
             id = str(uuid.uuid4())
 
@@ -238,7 +241,7 @@ class _TaskCalls(_Peers):
             path = _path(task_id, "signals", _name_in(name)) + _query(id=id)
             await self._fetch(_Call("POST", path, await _store_large(self, task_id, None, data)).briefly())
 
-        await _send_signal(send, self._signal_data(name, value, is_strict))
+        await _send_signal(send, self._signal_data(name, value, receiver))
 
     @_call
     async def signal_or_start(self, /, task_id: str, name: str | Signal[Any], value: Any = None, *,
@@ -254,7 +257,7 @@ class _TaskCalls(_Peers):
         own = self._payload_for(kind, payload)
         task = _new_task(kind, {**fields, "id": task_id}, self._team_prefix)
         path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
-        packed = self._signal_data(name, value, getattr(kind, "strict", False))
+        packed = self._signal_data(name, value, kind)
 
         async def send(task: Json) -> str:
             stored = await self._with_payload(task, own)
@@ -282,14 +285,14 @@ class _TaskCalls(_Peers):
 
         If the task fails first, a MeshError has the code "no-reply-yet". Ask with the same id after a retry.
         """
-        return await self._ask(task_id, name, value, id, timeout, False)
+        return await self._ask(task_id, name, value, id, timeout, None)
 
     async def _ask(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None, timeout: Seconds | None,
-                   is_strict: bool) -> Any:
+                   receiver: Kind[Any, Any] | str | None) -> Any:
         request_id = str(uuid.uuid4()) if id is None else id
         with await self._spare_slot_for(task_id, is_request=True):
             return await _send_signal(lambda data: self._await_reply(task_id, name, data, request_id, timeout),
-                                      self._signal_data(name, value, is_strict))
+                                      self._signal_data(name, value, receiver))
 
     async def _await_reply(self, task_id: str, name: str | Signal[Any], data: bytes, request_id: str,
                            timeout: Seconds | None) -> Any:
@@ -355,7 +358,7 @@ class _TaskCalls(_Peers):
 
         "state" is decoded like a result, and is None if the key has no state.
         """
-        found = await self._json(_Call("GET", _route("serial-keys", str(key)), headers={}))
+        found = await self._json(_Call("GET", _route("serial-keys", str(key)), headers=_ASKS_FOR_TYPES))
         found["state"] = _read_as(data, type) if (data := _bytes_of(found, "state")) else None
         found.pop("stateBase64", None)
         return found

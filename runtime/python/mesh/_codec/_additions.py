@@ -1,4 +1,4 @@
-"""The additions to a value's JSON. They travel as white space after the JSON, which every reader skips."""
+"""The additions to a value's JSON. They are stored as white space after the JSON, which every reader skips."""
 
 from __future__ import annotations
 
@@ -44,19 +44,28 @@ _STANDARD: dict[str, Any] = {it.__name__: it for it in (
 
 
 def _with_additions(text: bytes, tags: Json) -> bytes:
-    if not tags:
-        return text
-    packed = zlib.compress(_dump(tags), 9)
+    return text + _blanks_for(zlib.compress(_dump(tags), 9)) if tags else text
+
+
+def _blanks_for(packed: bytes) -> bytes:
     bits = f"{int.from_bytes(packed, 'big'):0{8 * len(packed)}b}".encode()
-    return text + _ADDITIONS_MARK + bits.translate(_TO_WHITE_SPACE) + b" "
+    return _ADDITIONS_MARK + bits.translate(_TO_WHITE_SPACE) + b" "
+
+
+def _packed_additions(data: bytes) -> tuple[bytes, bytes]:
+    """Returns the JSON and the compressed tags, which may be empty."""
+    if data.endswith(b" ") and data.startswith(_ADDITIONS_MARK, len(text := data.rstrip(b" \t"))):
+        bits = data[len(text) + len(_ADDITIONS_MARK):-1].translate(_TO_BITS)
+        if bits and len(bits) % 8 == 0:
+            return text, int(bits, 2).to_bytes(len(bits) // 8, "big")
+    return data, b""
 
 
 def _split_additions(data: bytes) -> tuple[bytes, Json]:
     """Returns the JSON and its tags. White space of another library, or of a user, has no tags."""
-    if data.endswith(b" ") and data.startswith(_ADDITIONS_MARK, len(text := data.rstrip(b" \t"))):
-        bits = data[len(text) + len(_ADDITIONS_MARK):-1].translate(_TO_BITS)
-        with contextlib.suppress(ValueError, OverflowError, RecursionError, zlib.error):
-            packed = int(bits, 2).to_bytes(len(bits) // 8, "big")
+    text, packed = _packed_additions(data)
+    if packed:
+        with contextlib.suppress(ValueError, RecursionError, zlib.error):
             if isinstance(tags := json.loads(zlib.decompressobj().decompress(packed, 4 * _MAX_LARGE_BYTES)), dict):
                 return text, tags
     return data, {}

@@ -122,6 +122,16 @@ def _has_hooks(model: Any) -> bool:
                 or any(hasattr(it, "func") for field in model.model_fields.values() for it in field.metadata))
 
 
+@functools.lru_cache(maxsize=1024)
+def _fields_left_to_dump(model: Any) -> frozenset[str]:
+    """Returns the fields that a model's dump may leave out, or writes with a serializer of the user."""
+    hooks = model.__pydantic_decorators__
+    named = {name for it in hooks.field_serializers.values() for name in it.info.fields}
+    return frozenset(name for name, field in model.model_fields.items()
+                     if hooks.model_serializers or named & {name, "*"} or field.exclude
+                     or getattr(field, "exclude_if", None) or any(hasattr(it, "when_used") for it in field.metadata))
+
+
 def _keys_of_field(model: Any, name: str) -> list[str]:
     """Returns the keys in the JSON that a model reads a field from, or writes it to."""
     field = model.model_fields[name]

@@ -14,7 +14,7 @@ from decimal import Decimal
 from typing import Any, Container, Iterator, NamedTuple
 
 from .._core._errors import _log
-from ._hints import _is_model, _is_record
+from ._hints import _fields_left_to_dump, _is_model, _is_record
 from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order
 
 _DECLARE = "declare a type that describes it, or convert it yourself"
@@ -56,10 +56,12 @@ def _log_once(warning: str) -> None:
     _log.warning("%s", warning)
 
 
-def _differences(value: Any, copy: Any, path: str = "value", in_unions: Container[int] = ()) -> Iterator[_Loss]:
+def _differences(value: Any, copy: Any, path: str = "value", in_unions: Container[int] = (),
+                 is_exact: bool = False) -> Iterator[_Loss]:
     """Yields the losses of a copy. An int may become an equal number of the declared type, and a dict its record.
 
     in_unions: the ids of the parts whose declared type is a union
+    is_exact: whether the declared type decides, so that a model loses nothing by its own dump
     """
     if type(value) is type(copy) and type(value) in _SCALARS and value == copy:
         return
@@ -70,10 +72,20 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
         elif not (kind is int and other in (float, Decimal) and value == copy):
             is_fatal = id(value) in in_unions and _is_record(kind) and _is_record(other) and other not in kind.__mro__
             remedy = "tell the classes apart by a field with a Literal" if is_fatal else _DECLARE
+            if is_exact and other in kind.__mro__:
+                remedy = f"declare a union like {other.__name__} | {kind.__name__}, or pass the declared class"
             yield _Loss(path, f"changes its class from {kind.__name__} to {other.__name__}", remedy, is_fatal)
+    elif is_exact and _is_model(kind):
+        skipped = _fields_left_to_dump(kind)
+        for name, it in {**_fields_in(value), **(value.model_extra or {})}.items():
+            if name not in skipped:
+                arrived = vars(copy).get(name, (copy.model_extra or {}).get(name))
+                yield from _differences(it, arrived, _path_to(path, name), in_unions, is_exact)
+        if copy.model_fields_set - value.model_fields_set:
+            yield _Loss(path, _LOSES_UNSET)
     elif (parts := _paired_parts(value, copy, path)) is not None:
         for part in parts:
-            yield from _differences(*part, in_unions)
+            yield from _differences(*part, in_unions, is_exact)
         yield from _hidden_differences(value, copy, path)
     elif isinstance(value, (datetime, time_of_day)) and _zone_of(value) != _zone_of(copy):
         yield _Loss(path, "loses its time zone", "use a ZoneInfo or a fixed offset")

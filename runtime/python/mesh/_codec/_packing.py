@@ -13,13 +13,16 @@ from .._core._values import _MAX_LARGE_BYTES, _decode
 from ._additions import _STANDARD, _split_additions, _with_additions
 from ._hints import _is_model, _is_record, _options_of
 from ._json_forms import _class_of, _fields_in, _write, _write_json
+from ._kinds import Kind
 from ._losses import _LOSES_UNSET, _differences, _log_once, _Loss, _masked, _path_to
+from ._projection import _projected
 from ._simple import _is_simple
 from ._tagger import _Tagger, _Undeclared
 from ._typed import _Converter, _is_raw
 
 _MAX_LOSSES = 5  # that are named for one value
 _UNREADABLE = "cannot be read as its declared type"
+_UNDECLARED = "is no part of its declared type"
 _DECLARE_OR_STRICT = "declare its type, or make the kind strict"
 
 
@@ -36,6 +39,7 @@ class _Place(NamedTuple):
     undeclared: _Undeclared = _Undeclared.NOTHING
     only_warns: bool = False  # whether even a strict kind accepts a value whose JSON lacks something
     is_known_to_0_4: bool = True  # whether MESH_COMPAT=0.4 applies
+    is_exact: bool = False  # whether nothing beyond the declared type is stored
 
 
 class _Packed(NamedTuple):
@@ -55,7 +59,12 @@ class _Packed(NamedTuple):
 
 def _pack(value: Any, place: _Place) -> _Packed:
     """Raises TypeError or ValueError if the value has no JSON. Leaves the check of the size to the caller."""
+    if place.is_exact and not _is_simple(value, place.hint):
+        with contextlib.suppress(Exception):  # also from a user's class. The check of the value names that fault
+            value = _projected(value, place.hint)
     packed = _pack_for(value, place)
+    if place.is_exact:
+        return _Packed(packed.data, [*packed.losses, *(it._replace(change=_UNDECLARED) for it in packed.hidden)])
     if not packed.losses or place.undeclared is _Undeclared.ALL:
         return packed
     if_strict = {(it.path, it.change) for it in _pack_for(value, place._replace(undeclared=_Undeclared.ALL)).losses}
@@ -72,22 +81,22 @@ def _pack_for(value: Any, place: _Place) -> _Packed:
         raise (TypeError if isinstance(error, TypeError) else ValueError)(f"{path}: {error}") from error
     if hint is Any and place.is_open:
         hint, is_own = _own_type(value), True
-    if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, limit=1)):
+    if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, (), place.is_exact, 1)):
         return _Packed(data, [])
     if data is value and losses[0].change != _UNREADABLE:  # bytes go as they are, and may be JSON already
         return _Packed(data, losses if bytes in _options_of(hint) else [])
-    tagger, tags = _Tagger(is_own, place.undeclared), dict[str, Any]()
+    tagger, tags = _Tagger(is_own, place.undeclared, place.is_exact), dict[str, Any]()
     if not (hint is Any or hint is object or _is_raw(hint, is_own)):
         with contextlib.suppress(Exception):  # such as an annotation that cannot be read
             tags = tagger.tags(value, hint)
     obstacle, remaining = "", None
     if tags or (data is value and bytes in _options_of(hint)):
         richer = _with_additions(_write_json(value), tags)
-        remaining = _losses_of(value, richer, hint, is_own, tagger.in_unions)
+        remaining = _losses_of(value, richer, hint, is_own, tagger.in_unions, place.is_exact)
         obstacle = place.obstacle or ("make the value smaller" if len(richer) > place.max_bytes else "")
         if not obstacle and not any(it.change == _UNREADABLE for it in remaining):
             return _Packed(richer, remaining, tuple(_first_losses(tagger.hidden)))
-    losses = _losses_of(value, data, hint, is_own, tagger.in_unions)
+    losses = _losses_of(value, data, hint, is_own, tagger.in_unions, place.is_exact)
     return _Packed(data, [it._replace(remedy=obstacle) for it in losses] if remaining == [] else losses)
 
 
@@ -120,10 +129,10 @@ def _own_type(value: Any) -> Any:
 
 
 def _losses_of(value: Any, data: bytes, hint: Any, is_own: bool, in_unions: Container[int] = (),
-               limit: int | None = None) -> list[_Loss]:
+               is_exact: bool = False, limit: int | None = None) -> list[_Loss]:
     try:
         copy = _Converter(is_own).read(data, hint)
-        return _first_losses(itertools.islice(_differences(value, copy, in_unions=in_unions), limit))
+        return _first_losses(itertools.islice(_differences(value, copy, "value", in_unions, is_exact), limit))
     except Exception as error:  # also from the code of a user's class, which must not fail what can be stored
         return [_Loss(_masked(getattr(error, "path", "value")), _UNREADABLE, "correct the value or the type")]
 
@@ -132,9 +141,10 @@ def _first_losses(losses: Iterable[_Loss]) -> list[_Loss]:
     return list(itertools.islice(sorted(dict.fromkeys(losses), key=lambda it: not it.is_fatal), _MAX_LOSSES))
 
 
-def _pack_at_client(value: Any, name: str, hint: Any, is_strict: bool) -> bytes:
+def _pack_at_client(value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
     """Logs the losses of a value, or raises ValueError."""
-    place = _Place(name, hint, undeclared=_Undeclared.ALL if is_strict else _Undeclared.NOTHING)
+    is_strict, is_exact = getattr(receiver, "strict", False), getattr(receiver, "exact", False)
+    place = _Place(name, hint, undeclared=_Undeclared.ALL if is_strict else _Undeclared.NOTHING, is_exact=is_exact)
     return _pack(value, place).accept(place, is_strict, _log_once)
 
 

@@ -14,6 +14,7 @@ from .._core._values import Json
 from ._additions import _STANDARD, _class_in_tags, _name_in_tags
 from ._hints import (
     _base_and_arguments,
+    _fields_left_to_dump,
     _hints_of_fields,
     _hints_of_items,
     _is_model,
@@ -24,6 +25,7 @@ from ._hints import (
 )
 from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order, _plain, _write_json
 from ._losses import _differences, _Loss, _path_to
+from ._projection import _is_declared
 from ._typed import _COLLECTIONS, _MAPPINGS, _Converter, _parsed
 
 
@@ -50,11 +52,12 @@ def _missing_in(dumped: Any, stored: Any, path: str) -> Iterator[str]:
 class _Tagger:
     """Writes the tags that _Converter reads. It tags only what the declared type does not tell."""
 
-    def __init__(self, is_own: bool, undeclared: _Undeclared) -> None:
+    def __init__(self, is_own: bool, undeclared: _Undeclared, is_exact: bool = False) -> None:
         self.in_unions: set[int] = set()  # the ids of the parts whose declared type is a union
         self.hidden: list[_Loss] = []  # the fields in the tags that the dump of their model leaves out
         self._is_own = is_own
         self._undeclared = undeclared
+        self._is_exact = is_exact
 
     def tags(self, value: Any, hint: Any, is_key: bool = False) -> Json:
         if not is_key and (value is None or (type(value) in _SCALARS and (hint is Any or hint is type(value)))):
@@ -67,7 +70,7 @@ class _Tagger:
             return self._of_plain(value, hint, is_key)
         if len(options) > 1:
             self.in_unions.add(id(value))
-        if (actual := _narrowed(hint, kind)) is not None:
+        if (actual := _narrowed(hint, kind)) is not None and (not self._is_exact or _is_declared(kind, hint)):
             tag = self._of_content(value, actual)
             if self._is_evident(value, options, hint, tag, is_key):
                 return tag
@@ -140,7 +143,8 @@ class _Tagger:
             copy = self._copy(_write_json(model), type(model))
             for name, it in _fields_in(model).items():
                 other = getattr(copy, name)
-                if any(_differences(it, other)) and not declared[name].exclude:  # an excluded one may be a secret
+                may_be_secret = name in _fields_left_to_dump(type(model)) if self._is_exact else declared[name].exclude
+                if any(_differences(it, other, is_exact=self._is_exact)) and not may_be_secret:
                     with contextlib.suppress(TypeError, ValueError):
                         fields[name] = self._of_field(it, other, declared[name].annotation)
                         if "json" in fields[name]:

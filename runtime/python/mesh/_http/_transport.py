@@ -23,6 +23,7 @@ from .._stored._old_releases import _Compat, _is_answer_of_0_3, _is_missing_rout
 from ._connections import _AsyncConnection, _Connection
 from ._interceptors import Interceptor, _Interceptors
 from ._routes import _asked_id, _safe_form, _shows_task, _team_prefix_of
+from ._type_fields import _ASKS_FOR_TYPES, _join_type_fields, _with_type_fields
 
 _ABORTED = 499  # in place of a proxy's 400 for a claim that a stopping worker has half closed
 _MAX_IDLE_CONNECTIONS = 256  # to each peer
@@ -46,7 +47,7 @@ class _Call(NamedTuple):
     body: Json | bytes | None = None
     timeout: float = 15  # the seconds for one try
     waiting: set[socket.socket] | None = None  # has the request's socket until the answer has come
-    headers: Mapping[str, str] = {"Accept": "application/json", "Mesh-Values": "references"}
+    headers: Mapping[str, str] = {"Accept": "application/json", "Mesh-Values": "references", **_ASKS_FOR_TYPES}
     refusals: tuple[str, ...] = ()  # the codes of errors that count as answers
     sha256: str = ""  # asks for plain bytes with this digest
     is_repeatable: bool = True  # otherwise it is sent again only if it has surely had no effect
@@ -83,6 +84,8 @@ async def _read_answer(call: _Call, connection: _Connection) -> _Answer:
     value, task_id = _decode(data), _asked_id(call.method, call.path, call.body)
     if task_id and status < 300 and not _shows_task(value, task_id):
         raise ConnectionError(f"asked for task '{task_id}', and got another answer")
+    if b'Types"' in data and "Mesh-Types" in call.headers:
+        _join_type_fields(value)
     link = "link" in headers and re.search(r'(\?[^>]*)>; *rel="next"', headers["link"])
     return _Answer(status, value, link[1] if link else None, headers)
 
@@ -132,6 +135,7 @@ class _Peers:
         self._team_prefix = _team_prefix_of(token or "")
         self._patience = _seconds(patience)
         self._current = 0
+        self._takes_type_fields = False  # as the mesh has said in its latest answer
         self._handshakes: list[None] = []  # a counter that needs no lock
         # Each with the id of its process, because a fork in C may skip _leave_sockets_to_parent().
         self._idle: list[list[tuple[int, _Connection]]] = [[] for _ in self._peers]
@@ -233,6 +237,9 @@ class _Peers:
             raise ValueError(f"{line!r:.200} is no request; encode the names in its path with urllib.parse.quote()")
         body = json.dumps(call.body) if isinstance(call.body, dict) else call.body or b""
         data = body.encode() if isinstance(body, str) else body
+        if self._takes_type_fields and "Mesh-Types" in call.headers:
+            parameter, data = _with_type_fields(call.path, data)
+            line += parameter and ("&" if "?" in line else "?") + parameter
         headers = "".join([f"{name}: {it}\r\n" for name, it in {**self._headers, **call.headers}.items()])
         length = f"Content-Length: {len(data)}\r\n" if data or call.method != "GET" else ""
         return f"{line} HTTP/1.1\r\nHost: {self._hosts[index]}\r\n{headers}{length}\r\n".encode("latin-1") + data
@@ -253,6 +260,8 @@ class _Peers:
             raise
         finally:
             waiting.discard(connection.sock)
+        if "Mesh-Types" in call.headers:
+            self._takes_type_fields = "mesh-types" in answer.headers
         if answer.value is not connection:
             if connection.is_reusable and len(self._idle[index]) < _MAX_IDLE_CONNECTIONS:
                 self._idle[index].append((os.getpid(), connection))

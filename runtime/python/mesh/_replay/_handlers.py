@@ -88,7 +88,7 @@ class _Handler:
         if rules := self._exact_rules:
             history.run.acts_as_0_4 = False  # also in the kit
             if history.try_exact():
-                return _Flow(history, rules, self._payload, self.interceptors, _ExactNames, _match_by_resemblance)
+                return _Flow(history, rules, self._payload, self.interceptors, _ExactNames, None)
             if self.is_async:
                 _fix_start_order()
         return _Flow(history, self.rules, self._payload, self.interceptors, _GuessedNames, _match_by_resemblance)

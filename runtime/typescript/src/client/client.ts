@@ -118,7 +118,7 @@ export class Client {
     const declared = signalOf(name);
     const taskId = idOf(taskOptions, this.#api.teamPrefix);
     const its = this.#kindToSubmit(kind);
-    const encoded = encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(its.strict));
+    const encoded = encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(its));
     const values = Promise.all([this.#encodePayload(its, payload), encoded]);
     await this.#begin(its, taskId, taskOptions, values, signal, (task, [own, data]) => ({
       send: async () => {
@@ -212,7 +212,7 @@ export class Client {
   }
 
   async #encodePayload(kind: Kind, payload: unknown): Promise<Data> {
-    return encode(`the payload of '${kind.name}'`, payload, kind.payload, this.#api.rules(kind.strict));
+    return encode(`the payload of '${kind.name}'`, payload, kind.payload, this.#api.rules(kind));
   }
 
   /** Returns the handle of a task, without a request. The kind gives the result its type. */

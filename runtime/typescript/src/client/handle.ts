@@ -26,8 +26,8 @@ export class TaskHandle<R = unknown> {
   readonly #api: Api;
   readonly #path: string;
   readonly #schema: Schema<R> | undefined;
-  readonly #isStrict: boolean;
   readonly #isAs04: boolean;
+  readonly #receiver: Pick<Kind, "strict" | "exact"> | undefined;
   readonly #kind: string | undefined;
 
   constructor(api: Api, readonly id: string, kind?: Kind<unknown, R>) {
@@ -36,7 +36,7 @@ export class TaskHandle<R = unknown> {
     this.#isAs04 = api.isAs04 && !kind?.exact;
     this.#kind = kind?.name;
     this.#schema = kind?.result;
-    this.#isStrict = kind?.strict === true;
+    this.#receiver = kind;
   }
 
   /** Waits for the result. Throws NotCompleted if the task ends without one. */
@@ -96,7 +96,7 @@ export class TaskHandle<R = unknown> {
   }
 
   async #encode({ name, value: schema }: Signal, value: unknown): Promise<Data> {
-    return encode(`signal '${name}'`, value, schema, this.#api.rules(this.#isStrict));
+    return encode(`signal '${name}'`, value, schema, this.#api.rules(this.#receiver));
   }
 
   /** Makes a pass with which a browser follows the stream. */

@@ -27,7 +27,7 @@ export class Schedules {
     const { signal, task = {}, ...rules } = checked("a schedule", options, "zone", "missed", "overlap", "task");
     const declared = kindOf(kind);
     checkPolicy(kind, this.#api.warn);
-    const data = await encode(`the payload of schedule '${name}'`, payload, declared.payload, this.#api.rules(declared.strict));
+    const data = await encode(`the payload of schedule '${name}'`, payload, declared.payload, this.#api.rules(declared));
     const fields = taskFields(task);
     const body = JSON.stringify({ ...rules, when, task: { ...fields, kind: declared.name, ...field("payload", data) } });
     const path = route`/v1/schedules/${name}` + query(guardsOf(fields));

@@ -9,6 +9,7 @@ import { MeshError } from "../workflow/errors.js";
 import type { Interceptors } from "../workflow/interceptors.js";
 import { query, route } from "./routes.js";
 import { type Answer, type Call, refusalOf, type Transport, unless } from "./transport.js";
+import { joinTypeFields } from "./type-fields.js";
 
 /** The parameter `wait` of a long poll, and the time for its answer. */
 export const POLL = { wait: "20s", timeoutMillis: 30_000 };
@@ -55,6 +56,7 @@ export class Api {
     } catch (cause) {
       throw new MeshError(`the answer '${text.slice(0, 80)}' is not JSON; check the address and any proxy`, answer.status, "", { cause });
     }
+    if (text.includes('Types"')) joinTypeFields(value);
     if (value?.warning) this.warn(value.warning);
     return value as T;
   }
@@ -68,9 +70,9 @@ export class Api {
     }
   }
 
-  /** Returns the rules for the values that a client sends. A client can only log a loss. */
-  rules(isStrict = false): Rules {
-    return { isStrict, keepsTypes: true, isAs04: this.isAs04, warn: (it) => isNewToLog(this, it) && this.warn(it) };
+  /** Returns the rules for the values that a client sends to a kind. A client can only log a loss. */
+  rules({ strict = false, exact = false }: { readonly strict?: boolean; readonly exact?: boolean } = {}): Rules {
+    return { isStrict: strict || exact, isExact: exact, keepsTypes: true, isAs04: this.isAs04, warn: (it) => isNewToLog(this, it) && this.warn(it) };
   }
 
   /** Stores a large value for a task, and returns its name. A new task needs its kind. */

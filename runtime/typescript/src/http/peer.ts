@@ -6,6 +6,7 @@ import { urlToHttpOptions } from "node:url";
 import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import { safeForm } from "./routes.js";
 import { type Answer, type Call, refusalOf } from "./transport.js";
+import { withTypeFields } from "./type-fields.js";
 
 const CONNECT_MILLIS = 3_000;
 const ANSWER_MILLIS = 15_000;
@@ -23,8 +24,10 @@ export class Peer {
   readonly #url: string;
   readonly #prefix: string;
   readonly #target: http.RequestOptions;
-  readonly #headers: Record<string, string> = { "content-type": "application/json", "mesh-values": "references" };
+  readonly #headers: Record<string, string> = { "content-type": "application/json", "mesh-values": "references", "mesh-types": "fields" };
   #hasAnswered = false;
+  /** As this peer has said in its latest answer. */
+  #takesTypeFields = false;
 
   constructor(address: string, { token, ca }: Credentials) {
     const url = URL.canParse(address) ? new URL(address) : undefined;
@@ -42,8 +45,9 @@ export class Peer {
 
   /** Tries a call once. Throws MeshError without a whole answer. */
   async send(call: Call): Promise<Answer> {
-    const safe = safeForm(call);
+    const safe = safeForm(this.#takesTypeFields ? withTypeFields(call) : call);
     const answer = await this.#exchange(safe);
+    this.#takesTypeFields = "mesh-types" in answer.headers;
     const needsPlainForm = // peers of 0.3 refuse the safe one
       safe !== call && !answer.headers["mesh-api"] && [400, 404, 405].includes(answer.status) && refusalOf(answer).code;
     return needsPlainForm ? this.#exchange(call) : answer;

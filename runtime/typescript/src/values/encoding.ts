@@ -11,6 +11,7 @@ import { bytesOf, type Data, MAX_LARGE_BYTES, sizeOf, textOf } from "./data.js";
 import { type Difference, differences, isEqual, isSameJson, type Path } from "./differences.js";
 import { InvalidValue, messageOf } from "./errors.js";
 import { describeLosses, isSibling, placeOf } from "./losses.js";
+import { project } from "./projection.js";
 import { bytes, inputFor, type Issue, type Schema, type Validated } from "./schema.js";
 import { parseTagged, withoutTags } from "./tags.js";
 import { undeclaredAmong, wasWrittenBy04 } from "./undeclared.js";
@@ -20,6 +21,8 @@ import { write, type Written } from "./writer.js";
 export interface Rules {
   /** Whether a value that would change is refused. */
   readonly isStrict: boolean;
+  /** Whether the rules of exact kinds hold: the fields that a schema strips are not stored, and are no loss. */
+  readonly isExact?: boolean;
   /** Whether tags may follow the JSON. */
   readonly keepsTypes: boolean;
   /** Whether a value that its schema rejects is a mere loss. Its reader may have another schema. */
@@ -61,9 +64,24 @@ export function encode(what: string, value: unknown, schema: Schema<unknown> | u
     if (!(value instanceof Uint8Array)) throw new InvalidValue(`${what} has the schema 'bytes', but is no Uint8Array; convert it`);
     return checkSize(what, new Uint8Array(value), rules);
   }
+  if (schema && rules.isExact) return encodeProjected(what, value, schema, rules);
   const json = hasValuesOf04(rules) ? jsonOf04(what, value, schema) : undefined;
   if (json === undefined) return encodeClosest(what, value, schema, rules);
   return soon(schema && validate(schema, parse(json)), (read) => (read?.issues ? encodeClosest(what, value, schema, rules) : checkSize(what, json, rules)));
+}
+
+/** Projects only a value that is refused as it is, so that the others cost no further reading. */
+function encodeProjected(what: string, value: unknown, schema: Schema<unknown>, rules: Rules): Soon<Data> {
+  const retry = (error: unknown): Soon<Data> => {
+    if (!(error instanceof InvalidValue) || !isObject(value) || "then" in value) throw error;
+    return soon(project(what, value, schema), (it) => encodeClosest(what, it, schema, rules));
+  };
+  try {
+    const data = encodeClosest(what, value, schema, rules);
+    return data instanceof Promise ? data.catch(retry) : data;
+  } catch (error) {
+    return retry(error);
+  }
 }
 
 /** Returns the JSON that release 0.4 wrote; undefined if that release refused the value. */

@@ -31,6 +31,9 @@ function typeOf(it: unknown): string {
 
 function remedyFor(before: unknown, after: unknown, hasSchema: boolean, keepsTypes: boolean): string {
   if (after === undefined) return hasSchema ? "add it to the schema, or remove it from the value" : "move it to a field of a plain object";
+  if (hasSchema && isObject(before) && isObject(after) && classesOf(before).indexOf(Object.getPrototypeOf(after)) > 0) {
+    return "declare the subclass in a union, or pass an object of the declared class";
+  }
   if (hasSchema) return "let the schema return its own output unchanged, or use a codec for its transform";
   if (!keepsTypes && builtinOf(before)) return "convert it, because only JSON travels in a published state and below feature level 3";
   return "convert it, or name a schema that restores it";

@@ -11,18 +11,18 @@ import { InvalidValue, messageOf } from "./errors.js";
 import { parseJson } from "./json.js";
 
 const BLANKS = " \t\n\r";
-const MARK = toBlanks("ts");
+export const MARK = toBlanks("ts");
 
 /** The letters of tagged values, by their numbers in rising order. */
 export type Tags = Map<number, string>;
 
-function toBlanks(text: string): string {
+export function toBlanks(text: string): string {
   let blanks = "";
   for (const it of text) for (const shift of [6, 4, 2, 0]) blanks += BLANKS.charAt((it.charCodeAt(0) >> shift) & 3);
   return blanks;
 }
 
-function fromBlanks(blanks: string): string {
+export function fromBlanks(blanks: string): string {
   return blanks.replace(/.{4}/gs, (four) => String.fromCharCode([...four].reduce((code, it) => 4 * code + BLANKS.indexOf(it), 0)));
 }
 

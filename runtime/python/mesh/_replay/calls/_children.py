@@ -26,7 +26,8 @@ from ._votes import _VOTE_KIND
 def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: Any, is_detached: bool,
                  fields: Json, call_id: _CallId) -> Pending[Any]:
     entry = flow.names.of_child(name, getattr(kind, "name", kind), payload, call_id)
-    place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
+    place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any),
+                   is_exact=getattr(kind, "exact", False))
     is_started = _EntryKind.START.entry(entry) in flow.history
     data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))
     try:

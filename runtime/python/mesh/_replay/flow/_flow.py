@@ -42,7 +42,7 @@ class _Flow:
     """
 
     def __init__(self, history: _History, rules: _HandlerRules, payload_type: Any, interceptors: _Interceptors,
-                 naming: type[_CallNaming], match_parts: _PartMatcher) -> None:
+                 naming: type[_CallNaming], match_parts: _PartMatcher | None) -> None:
         self.run = run = history.run
         self.rules = rules
         self.payload_type = payload_type

@@ -12,6 +12,7 @@ from ..._codec._additions import (
     _tags_of_parts,
     _with_lineage,
 )
+from ..._codec._identities import _IdentityMatcher
 from ..._codec._json_forms import _write_json
 from ..._codec._losses import _differences, _Loss, _masked
 from ..._codec._packing import _first_losses, _own_type, _pack, _Packed, _Place
@@ -39,7 +40,8 @@ class _RunValues:
 
     KEY_STATE = "the state of the key"
 
-    def __init__(self, history: _History, rules: _HandlerRules, match_parts: _PartMatcher) -> None:
+    def __init__(self, history: _History, rules: _HandlerRules, match_parts: _PartMatcher | None) -> None:
+        """match_parts: None if only identity counts"""
         self.warn = _Warnings(history).add
         self.choices = _Choices(history)
         self._history = history
@@ -50,8 +52,11 @@ class _RunValues:
         self.has_additions = history.run.has(_Feature.ADDITIONS) and not self._is_plain
         self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
         self._match_parts = match_parts
-        self._unknown_fields = _UnknownFields(match_parts)
+        self._unknown_fields = self._new_unknown_fields()
         self._states_set = 0
+
+    def _new_unknown_fields(self) -> _UnknownFields:
+        return _UnknownFields(self._match_parts or _IdentityMatcher())
 
     def write(self, value: Any, place: _Place, is_strict: bool = False) -> bytes:
         """Returns the bytes to store, or fails the task for good. is_strict: whether the receiver's kind is strict."""
@@ -64,7 +69,7 @@ class _RunValues:
         """Writes like write(), but raises PermanentFailure. A subject names the value in the errors of its JSON."""
         place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
         if is_strict or self._is_strict:
-            place = place._replace(undeclared=_Undeclared.ALL)
+            place = place._replace(undeclared=_Undeclared.ALL, is_exact=place.is_exact or self._rules.is_exact)
         is_plain = self._is_plain and place.is_known_to_0_4 and not is_strict
         try:
             packed = _Packed(place.write(value), []) if is_plain else _pack(value, place)
@@ -100,12 +105,17 @@ class _RunValues:
         with contextlib.suppress(TypeError, ValueError):  # the next state may replace one of another type
             if place.hint is not Any or not _names_other_class(stored, type(state)):
                 old = _Converter(True, defaults).read(stored, hint)
+        if self._rules.is_exact and not stored:  # the handler has removed the state, with its unknown fields
+            self._unknown_fields = self._new_unknown_fields()
         merged, losses = self._unknown_fields.merge(old, stored, state, data, hint), []
         if merged.doubts and self._is_strict:
             raise self._run.wrong_version(". And ".join(it.describe(place.name) for it in _first_losses(merged.doubts)))
         if not isinstance(state, bytes) and _has_foreign_additions(stored):
+            unchanged = self._new_unknown_fields()
+            if self._rules.is_exact:
+                unchanged.remember(old, stored)
             if not (defaults or any(_differences(state, old))) and (
-                    merged.data == _UnknownFields(self._match_parts).merge(old, stored, old, data, hint).data):
+                    merged.data == unchanged.merge(old, stored, old, data, hint).data):
                 return stored
             losses.append(_FOREIGN_TYPES)
         obstacle = self._obstacle or ("make the state smaller" if len(merged.data) > place.max_bytes else "")
@@ -114,7 +124,8 @@ class _RunValues:
         if not obstacle:
             _log_kept_fields(merged.kept, f"the state of a key of kind '{self._run.claimed['kind']}'",
                              "read and set the state as a dict")
-            data = _with_lineage(merged.data, type(state))
+            is_declared = self._rules.is_exact and place.hint is not Any
+            data = merged.data if is_declared else _with_lineage(merged.data, type(state))
             data = data if len(data) <= place.max_bytes else merged.data
         try:
             return self._accept(_Packed(data, _first_losses(losses)), place)

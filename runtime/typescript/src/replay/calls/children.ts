@@ -29,7 +29,7 @@ export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | st
     const { host, names, values } = door.flow;
     const entry = names.named("child:", name, id, [its.name, payload], values.rules.isStrict);
     checkPolicy(kind, (it) => host.run.warn(it));
-    const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true };
+    const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true, isExact: values.rules.isExact === true || its.exact === true };
     const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
     requestChild(door.flow, entry, its.name, fields, data, detached);
     return new Source(entry, its.result);

@@ -1,6 +1,7 @@
 /** The plugins of an exact run. They know a call by its name and its id, and watch nothing. */
 
 import { inspect } from "node:util";
+import { matchByIdentity } from "../../values/identities.js";
 import { checkName } from "../../workflow/kinds.js";
 import type { CallId } from "../../workflow/task.js";
 import { nameWithId } from "../history/identities.js";
@@ -50,7 +51,7 @@ const UNOBSERVED: CallObserver = {
 
 export const EXACT_PLUGINS: Plugins = {
   branches: UNWATCHED,
-  matchParts: (_stored, _ids, next) => ({ merged: next.value, doubts: [{ path: [], isKept: false }] }),
+  matchParts: matchByIdentity,
   createNaming: (host) => new ExactNaming(host),
   createObserver: () => UNOBSERVED,
 };

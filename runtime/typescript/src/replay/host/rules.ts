@@ -2,6 +2,8 @@
 export interface RunRules {
   /** Whether the run may guess what its handler means. If not, a call is known only by its name and its id. */
   readonly guesses: boolean;
+  /** Whether nothing beyond its schema is stored of a value. */
+  readonly projectsValues: boolean;
   /** Whether the history begins with `mesh.exact`, which stands for `begun:` and `mesh.additions`. */
   readonly marksHistory: boolean;
   /** Whether the outcome of a step says how long its last try took. */
@@ -16,6 +18,7 @@ export interface RunRules {
 
 export const EXACT_RULES: RunRules = {
   guesses: false,
+  projectsValues: true,
   marksHistory: true,
   timesSteps: true,
   warnsOfCopies: false,
@@ -25,6 +28,7 @@ export const EXACT_RULES: RunRules = {
 
 export const RULES_OF_05: RunRules = {
   guesses: true,
+  projectsValues: false,
   marksHistory: false,
   timesSteps: false,
   warnsOfCopies: true,

@@ -21,8 +21,11 @@ export function formatted(text) {
 /** Works like {@link formatted} where there is little room: a long value begins folded. */
 export function foldedValue(text) {
   const tree = treeOf(text);
-  return tree?.members ? el('div.json', line(tree, '', false, 0)) : preview('pre', text);
+  return tree?.members ? el('div.json', line(tree, '', false, 0)) : preview('pre', withoutNotes(text));
 }
+
+/** Returns JSON without the white space in which a library notes types, and any other text as it is. */
+export const withoutNotes = text => /\s$/.test(text) && treeOf(text) ? text.trimEnd() : text;
 
 /** Returns nothing unless the text is JSON. A node has its first `token`, and may have a `name` and `members`. */
 function treeOf(text) {

@@ -1,6 +1,7 @@
 // The shared memory: its namespaces, and the entries of one. Reads are stale, so they need no majority.
 
 import { ago, el, lines, number, preview, table } from './dom.js';
+import { withoutNotes } from './json.js';
 import { pageLinks, prefixFilter, withQuery } from './paging.js';
 
 const ADDRESS = '#/memory';
@@ -48,4 +49,4 @@ function entries(namespace, filter, live) {
 }
 
 const value = ({ value: text, valueBase64 }) =>
-  [preview('pre', text ?? valueBase64), text === undefined && el('div.quiet.small', 'in Base64')];
+  [preview('pre', withoutNotes(text ?? valueBase64)), text === undefined && el('div.quiet.small', 'in Base64')];

@@ -2,6 +2,7 @@
 
 import { call } from './api.js';
 import { ago, badge, el, figure, fill, form, table, time } from './dom.js';
+import { withoutNotes } from './json.js';
 import { pageLinks, withQuery } from './paging.js';
 import { stateWord, taskLink } from './taskapi.js';
 
@@ -64,7 +65,7 @@ export const schedule = ({ id, live }) => [
   ])),
 ];
 
-const payload = (title, text) => text && [el('h2', title), el('pre.card', text)];
+const payload = (title, text) => text && [el('h2', title), el('pre.card', withoutNotes(text))];
 
 function actions({ name, paused }) {
   const post = action => call('POST', `${schedulePath(name)}/${action}`);

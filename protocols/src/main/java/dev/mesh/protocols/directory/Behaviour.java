@@ -188,6 +188,8 @@ public enum Behaviour {
 
   /** A kind can keep the rules of release 0.4. Before, the level decides for all kinds. */
   COMPAT_KINDS(LEVEL_4),
+  /** Notes on types travel over HTTP in fields of their own. Before, they are white space. */
+  TYPE_FIELDS(LEVEL_4),
   /** Bids tell the slots and the processor load. Before, no work moves from hot to cold. */
   LOAD_IN_BIDS(LEVEL_4),
   /** A leader shows its workers and their bids, and drains programs. Before, that is refused. */

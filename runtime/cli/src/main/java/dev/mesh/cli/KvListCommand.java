@@ -5,6 +5,7 @@ import dev.mesh.cli.client.Table;
 import dev.mesh.client.RemoteMemory;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.TypeNotes;
 import java.time.Instant;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,7 +46,7 @@ final class KvListCommand implements Runnable {
 
   /** Returns the beginning of a value, or the value's size if the value is not text. */
   static String shorten(Bytes value) {
-    return JsonFields.utf8(value.toArray())
+    return JsonFields.utf8(TypeNotes.strip(value).toArray())
         .map(text -> text.length() <= SHOWN_CHARS ? text : text.substring(0, SHOWN_CHARS) + "...")
         .orElse("(" + value.length() + " bytes)");
   }

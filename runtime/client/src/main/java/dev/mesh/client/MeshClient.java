@@ -11,6 +11,7 @@ import dev.mesh.task.json.Place;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.Refusal;
+import dev.mesh.wire.TypeFields;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
 import java.io.ByteArrayInputStream;
@@ -30,6 +31,7 @@ import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,6 +84,7 @@ public final class MeshClient {
 
   private final HttpClient http;
   private final SafeForms forms;
+  private final TypeForms types;
   private final Interceptors interceptors;
 
   /**
@@ -111,6 +114,7 @@ public final class MeshClient {
         .ifPresentOrElse(builder::sslContext, () -> NoTls.applyIfPlain(builder, peers));
     this.http = builder.build();
     this.forms = new SafeForms();
+    this.types = new TypeForms();
     this.interceptors = new Interceptors();
     this.answerTimeout = answerTimeout;
     this.peers = Urls.ofPeers(peers);
@@ -142,6 +146,7 @@ public final class MeshClient {
       boolean takesReferences) {
     this.http = other.http;
     this.forms = other.forms;
+    this.types = other.types;
     this.interceptors = other.interceptors;
     this.peers = other.peers;
     this.token = other.token;
@@ -195,7 +200,7 @@ public final class MeshClient {
 
   /** Sends a GET request. The peer may delay its answer for up to {@code wait} (long polling). */
   public JsonNode get(String path, Duration wait) {
-    return json(send(new Call("GET", path, wait, JSON, BodyPublishers.noBody())));
+    return fetch(new Call("GET", path, wait, JSON, BodyPublishers.noBody()));
   }
 
   /**
@@ -208,8 +213,8 @@ public final class MeshClient {
         BodyPublishers.ofInputStream(
             () ->
                 new ByteArrayInputStream(
-                    ExactJson.text(body.get()).getBytes(StandardCharsets.UTF_8)));
-    return json(send(new Call("POST", path, wait, JSON, content)));
+                    types.write(path, body.get()).getBytes(StandardCharsets.UTF_8)));
+    return fetch(new Call("POST", path, wait, JSON, content));
   }
 
   public JsonNode post(String path, JsonNode body) {
@@ -225,38 +230,48 @@ public final class MeshClient {
   }
 
   private JsonNode send(String method, String path, JsonNode body, Duration wait) {
-    BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
-    return json(send(new Call(method, path, wait, JSON, content)));
+    BodyPublisher content = BodyPublishers.ofString(types.write(path, body));
+    return fetch(new Call(method, path, wait, JSON, content));
   }
 
   /** Posts bytes. Repeats the request if its outcome is unknown. */
   public JsonNode post(String path, byte[] body) {
     BodyPublisher content = BodyPublishers.ofByteArray(body);
-    return json(send(new Call("POST", path, Duration.ZERO, OCTETS, content)));
+    return fetch(new Call("POST", path, Duration.ZERO, OCTETS, content));
   }
 
   /**
    * Posts bytes without copying them at once. The peer may delay its answer for up to {@code wait}.
    */
   JsonNode post(String path, Bytes body, Duration wait) {
-    return json(send(new Call("POST", path, wait, OCTETS, publisherOf(body))));
+    return postValue(path, body, wait, Map.of());
   }
 
   /** Posts bytes for a caller that does not need the steps of a task in the answer. */
   JsonNode postBriefly(String path, Bytes body, Duration wait) {
-    return json(send(new Call("POST", path, wait, OCTETS, publisherOf(body), MINIMAL, true)));
+    return postValue(path, body, wait, MINIMAL);
+  }
+
+  private JsonNode postValue(String path, Bytes value, Duration wait, Map<String, String> headers) {
+    Optional<String> signal = types.wrapSignal(path, value);
+    if (signal.isEmpty()) {
+      return fetch(new Call("POST", path, wait, OCTETS, publisherOf(value), headers, true));
+    }
+    String target = new Line("POST", path).with(TypeFields.WITH_TYPES, "true").target();
+    return fetch(
+        new Call("POST", target, wait, JSON, BodyPublishers.ofString(signal.get()), headers, true));
   }
 
   /** Reads tasks whose steps the caller does not need. */
   @API(status = API.Status.INTERNAL)
   public JsonNode getBriefly(String path) {
-    return json(
-        send(new Call("GET", path, Duration.ZERO, JSON, BodyPublishers.noBody(), MINIMAL, true)));
+    return fetch(
+        new Call("GET", path, Duration.ZERO, JSON, BodyPublishers.noBody(), MINIMAL, true));
   }
 
   @API(status = API.Status.INTERNAL)
   public void postBriefly(String path, JsonNode body) {
-    BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
+    BodyPublisher content = BodyPublishers.ofString(types.write(path, body));
     send(new Call("POST", path, Duration.ZERO, JSON, content, MINIMAL, true));
   }
 
@@ -272,7 +287,7 @@ public final class MeshClient {
   }
 
   public JsonNode delete(String path) {
-    return json(send(new Call("DELETE", path, Duration.ZERO, JSON, BodyPublishers.noBody())));
+    return fetch(new Call("DELETE", path, Duration.ZERO, JSON, BodyPublishers.noBody()));
   }
 
   /**
@@ -280,7 +295,7 @@ public final class MeshClient {
    */
   public List<JsonNode> postLines(String path, List<? extends JsonNode> lines) {
     StringBuilder body = new StringBuilder();
-    lines.forEach(line -> body.append(ExactJson.text(line)).append('\n'));
+    lines.forEach(line -> body.append(types.write(path, line)).append('\n'));
     BodyPublisher content = BodyPublishers.ofString(body.toString());
     String text = send(new Call("POST", path, Duration.ZERO, NDJSON, content));
     List<JsonNode> answers = text.lines().map(MeshClient::json).toList();
@@ -321,8 +336,8 @@ public final class MeshClient {
 
   /** Posts JSON like {@link #write}, with further headers. */
   public JsonNode postOnce(String path, Map<String, String> headers, JsonNode body) {
-    BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
-    return json(send(new Call("POST", path, Duration.ZERO, JSON, content, headers, false)));
+    BodyPublisher content = BodyPublishers.ofString(types.write(path, body));
+    return fetch(new Call("POST", path, Duration.ZERO, JSON, content, headers, false));
   }
 
   /**
@@ -385,6 +400,19 @@ public final class MeshClient {
   /** Turns to the next peer, unless another thread has done so. */
   private void leave(int peer) {
     current.compareAndSet(peer, (peer + 1) % peers.size());
+  }
+
+  /** Returns the JSON of an answer, with each value as the mesh stores it. */
+  private JsonNode fetch(Call call) {
+    HttpResponse<byte[]> response = exchange(call.with(TypeFields.HEADER, TypeFields.FIELDS));
+    types.answered(response);
+    String text = new String(response.body(), StandardCharsets.UTF_8);
+    JsonNode answer = json(text);
+    if (text.contains(TypeFields.SUFFIX + '"')
+        && !response.headers().allValues("Content-Type").contains(OCTETS)) {
+      TypeFields.join(answer);
+    }
+    return answer;
   }
 
   private String send(Call call) {
@@ -575,6 +603,12 @@ public final class MeshClient {
       boolean repeatable) {
     Call(String method, String path, Duration maxWait, String type, BodyPublisher body) {
       this(method, path, maxWait, type, body, Map.of(), true);
+    }
+
+    Call with(String header, String value) {
+      Map<String, String> all = new HashMap<>(headers);
+      all.put(header, value);
+      return new Call(method, path, maxWait, type, body, all, repeatable);
     }
 
     boolean isRead() {

@@ -117,7 +117,8 @@ public record ValueCalls(MeshClient client) {
     if (large.isEmpty()) {
       return task;
     }
-    ObjectNode copy = task.<ObjectNode>deepCopy().without(List.of("payload", "payloadBase64"));
+    ObjectNode copy =
+        task.<ObjectNode>deepCopy().without(List.of("payload", "payloadBase64", "payloadTypes"));
     JsonFields.putBytes(
         copy,
         "payload",

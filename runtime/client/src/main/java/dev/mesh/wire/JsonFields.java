@@ -221,8 +221,17 @@ public final class JsonFields {
   /**
    * Reads a field as bytes. A JSON string gives its text, and any other value gives its compact
    * JSON form. Alternatively, the bytes may be given as base64 in the field {@code <name>Base64}.
+   * The {@link TypeNotes} in the field {@code <name>Types} become a part of the bytes.
    */
   public static Optional<Bytes> bytes(JsonNode object, String name) {
+    Optional<Bytes> value = bytesWithoutNotes(object, name);
+    Optional<String> notes = text(object, name + TypeFields.SUFFIX);
+    return notes.isEmpty()
+        ? value
+        : notes.map(it -> new TypeNotes(value.orElse(Bytes.EMPTY), it).join(name));
+  }
+
+  private static Optional<Bytes> bytesWithoutNotes(JsonNode object, String name) {
     Optional<String> base64 = text(object, name + "Base64");
     Optional<JsonNode> value = find(object, name);
     if (base64.isPresent()) {

@@ -115,7 +115,9 @@ final class RecordForm {
       if (isFlat) {
         return of((Class<?>) type).names.stream();
       }
-      return type == Bytes.class && !isNote ? Stream.of(name, name + "Base64") : Stream.of(name);
+      return type == Bytes.class && !isNote
+          ? Stream.of(name, name + "Base64", name + TypeFields.SUFFIX)
+          : Stream.of(name);
     }
 
     void write(Object component, ObjectNode json) {

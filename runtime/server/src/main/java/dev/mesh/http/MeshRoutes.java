@@ -12,6 +12,7 @@ import dev.mesh.http.route.ScopeRule;
 import dev.mesh.http.scope.Admission;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.values.Transfers;
+import dev.mesh.http.values.TypedAnswers;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.http.workers.WorkerRoutes;
 import dev.mesh.http.workflows.CompatRoutes;
@@ -21,7 +22,9 @@ import dev.mesh.http.workflows.SignalRoutes;
 import dev.mesh.http.workflows.StreamRoute;
 import dev.mesh.mcp.McpRoute;
 import dev.mesh.mcp.tools.AgentsRoute;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.wire.TypeFields;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -39,6 +42,7 @@ import java.util.stream.Stream;
 final class MeshRoutes implements AutoCloseable {
   private static final Set<String> PROBES = Set.of("/", "/v1/ready", "/v1/health", "/metrics");
 
+  private final ServedPeer mesh;
   private final MetricRoutes metrics;
   private final EventRoutes events;
   private final List<Route> routes;
@@ -48,6 +52,7 @@ final class MeshRoutes implements AutoCloseable {
    * @param threads runs the work that would hold up an event loop
    */
   MeshRoutes(ServedPeer mesh, HttpSettings settings, Executor threads) {
+    this.mesh = mesh;
     Tokens tokens = new Tokens(mesh);
     Admission admission = new Admission(mesh, tokens);
     this.metrics = new MetricRoutes(mesh, threads);
@@ -107,7 +112,10 @@ final class MeshRoutes implements AutoCloseable {
   }
 
   CompletionStage<Response> answer(Exchange exchange) {
-    return metrics.timed(exchange, router::answer);
+    CompletionStage<Response> answer = metrics.timed(exchange, router::answer);
+    return exchange.header(TypeFields.HEADER).isPresent() && mesh.has(Behaviour.TYPE_FIELDS)
+        ? answer.thenApply(TypedAnswers::withFields)
+        : answer;
   }
 
   private CompletionStage<Response> read(String path, Call other) {

@@ -152,8 +152,9 @@ final class TaskLines implements Exchange.BodyReader {
       byte[] json = line.content().orElseThrow(this::tooLong).toArray();
       exchange.memory().checkFits(Json.treeBytes(json));
       Submission sent = Errors.contain(() -> parser.apply(json));
-      unsubmitted.add(new Line(line.number(), json.length, sent.tracedBy(call), answer));
-      heldBytes += json.length;
+      int bytes = Math.max(json.length, sent.task().payload().length()); // notes on types grow
+      unsubmitted.add(new Line(line.number(), bytes, sent.tracedBy(call), answer));
+      heldBytes += bytes;
     } catch (RuntimeException e) {
       call.audit().part(ACTION, Audit.Kind.CHANGE).ended(e);
       settle(answer, refusal(line.number(), e));

@@ -267,6 +267,13 @@ public class ServedPeer {
         .isPresent();
   }
 
+  /** Returns whether all peers know a feature; false while this peer starts. */
+  public boolean has(Behaviour feature) {
+    return tasksIfStarted()
+        .filter(it -> it instanceof StoredValues values && feature.isAt(values.level()))
+        .isPresent();
+  }
+
   /** Refuses a feature that some peers may not know yet. {@code what} is a plural. */
   public void checkHas(Behaviour needed, String what) {
     if (!needed.isAt(values().level())) {

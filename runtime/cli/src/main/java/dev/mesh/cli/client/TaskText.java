@@ -9,6 +9,7 @@ import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.TypeNotes;
 import dev.mesh.wire.Wire;
 import java.util.Base64;
 import java.util.List;
@@ -56,7 +57,7 @@ public final class TaskText {
 
   /** Does the same for any value. */
   public static String textOf(Bytes value) {
-    byte[] bytes = value.toArray();
+    byte[] bytes = TypeNotes.strip(value).toArray();
     return JsonFields.utf8(bytes).orElseGet(() -> Base64.getEncoder().encodeToString(bytes));
   }
 
@@ -155,7 +156,7 @@ public final class TaskText {
     } else if (task.has("payloadBase64")) {
       console.print("payload   (base64) " + task.path("payloadBase64").asText());
     } else if (!task.path("payload").asText().isEmpty()) {
-      console.printData("payload   " + task.path("payload").asText());
+      console.printData("payload   " + textOf(Bytes.utf8(task.path("payload").asText())));
     }
   }
 

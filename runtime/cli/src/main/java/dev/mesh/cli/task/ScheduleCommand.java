@@ -12,6 +12,7 @@ import dev.mesh.cli.client.TagOptions;
 import dev.mesh.client.RemoteSchedules;
 import dev.mesh.client.RemoteSchedules.Status;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.TypeNotes;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
@@ -160,7 +161,7 @@ public final class ScheduleCommand implements Runnable {
           it.timing().when(),
           it.timing().zone(),
           it.paused() ? "paused" : next(it),
-          it.kind() + " " + JsonFields.utf8(it.payload().toArray()).orElse(""));
+          it.kind() + " " + JsonFields.utf8(TypeNotes.strip(it.payload()).toArray()).orElse(""));
     }
     return String.join("\n", table.lines());
   }

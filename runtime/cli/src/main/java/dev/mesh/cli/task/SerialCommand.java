@@ -10,6 +10,7 @@ import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.json.Answers;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.TypeNotes;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -105,7 +106,7 @@ public final class SerialCommand implements Runnable {
             + key.state()
                 .map(
                     it ->
-                        JsonFields.utf8(it.toArray())
+                        JsonFields.utf8(TypeNotes.strip(it).toArray())
                             .orElse(it.length() + " bytes; --json shows them"))
                 .orElse("none"));
     return String.join("\n", lines);

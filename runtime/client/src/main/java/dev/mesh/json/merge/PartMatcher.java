@@ -23,8 +23,7 @@ public interface PartMatcher {
   /**
    * The fields that have found an owner.
    *
-   * @param possibleCopies the paths of new objects that may be changed copies of objects from other
-   *     places
+   * @param possibleCopies the paths at which a changed copy may lose or gain unknown fields
    */
   record Match(List<Field> fields, List<String> possibleCopies) {}
 
@@ -36,4 +35,12 @@ public interface PartMatcher {
    * @param isSameTop false if the top object has become another subtype
    */
   Match match(Optional<Reading> present, List<Reading> handedOut, Part next, boolean isSameTop);
+
+  /** Notes that the value was removed, with its unknown fields. */
+  default void forget() {}
+
+  /** Returns how a program avoids {@link Match#possibleCopies}. */
+  default String remedy() {
+    return "keep each object under one key of a map";
+  }
 }

@@ -86,6 +86,7 @@ public final class UnknownFields {
 
   /** Forgets all objects, because the state was removed. */
   public synchronized void forget() {
+    matcher.forget();
     handedOut.clear();
     latest = Optional.empty();
     latestJson = new byte[0];
@@ -221,7 +222,7 @@ public final class UnknownFields {
     }
   }
 
-  private static List<Loss> doubtsOf(Optional<Reading> present, PartMatcher.Match match) {
+  private List<Loss> doubtsOf(Optional<Reading> present, PartMatcher.Match match) {
     List<Loss> doubts = new ArrayList<>();
     for (String path : present.map(it -> it.collapsed).orElse(List.of())) {
       doubts.add(
@@ -235,7 +236,7 @@ public final class UnknownFields {
           lossAt(
               path,
               "a changed copy may lose the fields that this code does not know, or get those of another object",
-              "keep each object under one key of a map"));
+              matcher.remedy()));
     }
     return doubts;
   }

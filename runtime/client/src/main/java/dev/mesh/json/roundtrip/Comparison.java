@@ -195,7 +195,7 @@ final class Comparison {
         nameOf(arrived),
         isSibling
             ? "name the subtypes with @JsonTypeInfo and @JsonSubTypes"
-            : "declare that class, or name the subtypes with @JsonTypeInfo");
+            : "declare that class or a sealed type, or name the subtypes with @JsonTypeInfo");
   }
 
   static Stream<Class<?>> supertypesOf(Class<?> type) {

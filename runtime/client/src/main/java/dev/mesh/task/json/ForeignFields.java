@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Turns;
+import dev.mesh.wire.TypeNotes;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
 import java.time.Instant;
@@ -39,7 +40,8 @@ public final class ForeignFields {
    * for a field of its own, so another shape and a near miss get only the warning.
    */
   private static final Set<String> LATER =
-      Stream.concat(Wire.fields(Turns.class).stream(), Stream.of("tags", NewTask.HEADERS))
+      Stream.concat(
+              Wire.fields(Turns.class).stream(), Stream.of("tags", NewTask.HEADERS, "payloadTypes"))
           .collect(Collectors.toUnmodifiableSet());
 
   private static final Set<String> RELEASED =
@@ -260,6 +262,7 @@ public final class ForeignFields {
       case "tags", NewTask.HEADERS ->
           value.isObject() && value.valueStream().allMatch(JsonNode::isTextual);
       case "fairWeight" -> value.isIntegralNumber();
+      case "payloadTypes" -> TypeNotes.isValid(value.asText());
       default -> value.isTextual();
     };
   }
@@ -269,6 +272,7 @@ public final class ForeignFields {
       case "limits" -> "an array of objects with 'key' and 'max'";
       case "tags", NewTask.HEADERS -> "an object of strings";
       case "fairWeight" -> "a whole number";
+      case "payloadTypes" -> "a library's notes on types";
       default -> "a string";
     };
   }

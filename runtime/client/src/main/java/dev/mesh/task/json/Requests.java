@@ -18,6 +18,9 @@ public final class Requests {
   public record SignalOrStart(
       @Wire.Required("{\"kind\":\"cart\"}") ObjectNode task, @Wire.Base64 Bytes value) {}
 
+  /** A signal whose notes on types have a field of their own. */
+  public record Signal(@Wire.Base64 Bytes value) {}
+
   public record Retention(Optional<Duration> retention) {}
 
   /** The release whose rules a kind gets. */

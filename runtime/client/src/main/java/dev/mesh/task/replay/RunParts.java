@@ -1,5 +1,7 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.json.merge.IdentityMatcher;
+import dev.mesh.json.merge.PartMatcher;
 import dev.mesh.release05.Namesakes;
 import dev.mesh.release05.Origins;
 import dev.mesh.release05.Repeats;
@@ -150,7 +152,7 @@ final class RunParts {
     defaults =
         new StoredDefaults(history, host, gate, values, warnings, threads::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);
-    keyState = new KeyState(history, gate, typed, end, cancels, Origins::match);
+    keyState = new KeyState(history, gate, typed, end, cancels, this::newMatcher);
     Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
     names = new CallNames(end, present, naming);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
@@ -198,6 +200,10 @@ final class RunParts {
       history.makeExact();
     }
     plugins().naming().load();
+  }
+
+  private PartMatcher newMatcher() {
+    return rules.isExact() ? new IdentityMatcher() : Origins::match;
   }
 
   CallObserver observer() {

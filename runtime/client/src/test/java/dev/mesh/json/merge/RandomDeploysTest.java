@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -78,10 +79,11 @@ class RandomDeploysTest {
     final Random random;
     final Map<String, Tagged> expected = new TreeMap<>();
     final Map<String, Line> lines = new TreeMap<>();
-    final UnknownFields unknown = new UnknownFields(Origins::match);
+    final UnknownFields unknown;
     final byte[] stored;
 
-    Deploy(int seed, boolean mayHaveTwins) {
+    Deploy(int seed, boolean mayHaveTwins, PartMatcher matcher) {
+      unknown = new UnknownFields(matcher);
       random = new Random(new Random(seed).nextLong());
       for (String place : PLACES) {
         if (random.nextInt(3) > 0) {
@@ -144,9 +146,25 @@ class RandomDeploysTest {
 
   @Test
   void eachRecordKeepsItsOwnFieldsOrIsDoubted() {
+    int doubted = countDoubted(() -> Origins::match);
+    assertTrue(doubted > 0 && doubted < SEEDS / 2, doubted + " writes were doubted");
+    assertTrue(countDoubted(IdentityMatcher::new) > doubted);
+  }
+
+  @Test
+  void identityAloneFollowsMovesAndRemovals() {
+    for (int seed = 1; seed <= SEEDS; seed++) {
+      Deploy deploy = new Deploy(seed, false, new IdentityMatcher());
+      deploy.move(deploy.anyPlace(), deploy.anyPlace());
+      deploy.remove(deploy.anyPlace());
+      assertEquals(List.of(), deploy.write(seed), "seed " + seed);
+    }
+  }
+
+  private static int countDoubted(Supplier<PartMatcher> matcher) {
     int doubted = 0;
     for (int seed = 1; seed <= SEEDS; seed++) {
-      Deploy deploy = new Deploy(seed, true);
+      Deploy deploy = new Deploy(seed, true, matcher.get());
       for (int i = deploy.random.nextInt(3); i >= 0; i--) {
         String place = deploy.anyPlace();
         if (deploy.random.nextBoolean()) {
@@ -160,13 +178,13 @@ class RandomDeploysTest {
       }
       doubted += deploy.write(seed).isEmpty() ? 0 : 1;
     }
-    assertTrue(doubted > 0 && doubted < SEEDS / 2, doubted + " writes were doubted");
+    return doubted;
   }
 
   @Test
   void updatesUnderKeysUnchangedCopiesAndRemovalsAreCertain() {
     for (int seed = 1; seed <= SEEDS; seed++) {
-      Deploy deploy = new Deploy(seed, false);
+      Deploy deploy = new Deploy(seed, false, Origins::match);
       for (String place : PLACES) {
         switch (deploy.random.nextInt(3)) {
           case 0 -> deploy.remove(place);

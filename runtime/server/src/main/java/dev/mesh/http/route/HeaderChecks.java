@@ -3,6 +3,7 @@ package dev.mesh.http.route;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.task.json.Place;
+import dev.mesh.wire.TypeFields;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -95,13 +96,18 @@ public final class HeaderChecks {
             });
   }
 
-  /** Refuses an unknown wish for the form of large values. */
+  /** Refuses an unknown wish for the form of large values, or of notes on types. */
   static void checkValues(Exchange exchange) {
-    Optional<String> wish = exchange.header(Place.HEADER);
-    if (wish.isPresent() && !wish.get().equals(Place.REFERENCES)) {
+    checkWish(exchange, Place.HEADER, Place.REFERENCES);
+    checkWish(exchange, TypeFields.HEADER, TypeFields.FIELDS);
+  }
+
+  private static void checkWish(Exchange exchange, String header, String known) {
+    Optional<String> wish = exchange.header(header);
+    if (wish.isPresent() && !wish.get().equals(known)) {
       throw Problem.invalid(
-          "the header Mesh-Values is '%.60s'; send it as 'references', or leave it out"
-              .formatted(wish.get()));
+          "the header %s is '%.60s'; send it as '%s', or leave it out"
+              .formatted(header, wish.get(), known));
     }
   }
 }

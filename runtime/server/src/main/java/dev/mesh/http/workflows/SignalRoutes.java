@@ -23,6 +23,7 @@ import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Requests;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.TypeFields;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -36,10 +37,8 @@ public record SignalRoutes(
   public List<Route> routes() {
     ScopeRule changes = new Reach(mesh).changes();
     return List.of(
-        Route.post(
-                "/v1/tasks/{id}/signals/{name}",
-                call -> checkValue(call, Bytes.wrap(call.body())).thenCompose(any -> signal(call)))
-            .taking("id", "wait")
+        Route.post("/v1/tasks/{id}/signals/{name}", this::signal)
+            .taking("id", "wait", TypeFields.WITH_TYPES)
             .scoped(changes),
         Route.get("/v1/tasks/{id}/signals/{name}/reply", this::readReply)
             .taking("id")
@@ -54,22 +53,32 @@ public record SignalRoutes(
   }
 
   private CompletionStage<Response> signal(Call call) {
+    byte[] value =
+        call.flag(TypeFields.WITH_TYPES).orElse(false)
+            ? Wire.parse("a signal with types", call.json(), Requests.Signal.class)
+                .value()
+                .toArray()
+            : call.body();
+    return checkValue(call, Bytes.wrap(value)).thenCompose(any -> signal(call, value));
+  }
+
+  private CompletionStage<Response> signal(Call call, byte[] value) {
     String id = Task.checkId(call.path("id"));
     String name = call.path("name");
     Optional<Duration> wait = call.waitUpTo(maxWait);
     if (wait.isPresent()) {
       return ((ReplyReads) mesh.tasks())
-          .requestForClient(id, name, signalId(call), call.body(), wait.get())
+          .requestForClient(id, name, signalId(call), value, wait.get())
           .thenCompose(reply -> replied(call, id, reply));
     }
     if (call.prefersMinimal() && call.parameter("id").isPresent()) {
       return mesh.tasks()
-          .postSignal(id, name, signalId(call), call.body())
+          .postSignal(id, name, signalId(call), value)
           .thenApply(done -> JsonResponses.ok(minimal(id)));
     }
     return call.parameter("id")
-        .map(signalId -> mesh.tasks().queueSignal(id, name, signalId, call.body()))
-        .orElseGet(() -> mesh.tasks().signal(id, name, call.body()))
+        .map(signalId -> mesh.tasks().queueSignal(id, name, signalId, value))
+        .orElseGet(() -> mesh.tasks().signal(id, name, value))
         .thenCompose(task -> inliner.answer(call, 200, TaskJson.write(task)));
   }
 

@@ -31,6 +31,7 @@ final class Journey {
   static final Signal<Void> END = Signal.of("end", Void.class);
 
   final DrawnValue drawn;
+  private final boolean isExact;
   final Kind<Object, Object> kind;
   final Kind<Object, Object> child;
   final Request<Object, Object> request;
@@ -40,9 +41,14 @@ final class Journey {
 
   Journey(long seed) {
     drawn = new DrawnValue(seed);
-    kind = Kind.of("journey", drawn.type, drawn.type);
-    child = Kind.of("child", drawn.type, drawn.type);
+    isExact = seed % 2 == 0 && !drawn.mayBeLossy;
+    kind = drawnFrom(Kind.of("journey", drawn.type, drawn.type));
+    child = drawnFrom(Kind.of("child", drawn.type, drawn.type));
     request = Request.of("ask", drawn.type, drawn.type);
+  }
+
+  private Kind<Object, Object> drawnFrom(Kind<Object, Object> plain) {
+    return isExact ? plain.exact() : plain;
   }
 
   Object run(Object payload, Steps steps) throws Exception {

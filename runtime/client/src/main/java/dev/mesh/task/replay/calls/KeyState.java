@@ -21,6 +21,7 @@ import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -35,7 +36,11 @@ public final class KeyState {
   private final RunValues values;
   private final RunEnd end;
   private final Cancellation cancels;
-  private final UnknownFields unknown;
+  private final Supplier<PartMatcher> matcher;
+
+  /** Null until the first use, when the rules of the run are known. */
+  private UnknownFields unknown;
+
   private volatile Optional<Bytes> next = Optional.empty();
 
   /** The type of the latest reading. It is also that of a next state which fits it. */
@@ -52,13 +57,20 @@ public final class KeyState {
       RunValues values,
       RunEnd end,
       Cancellation cancels,
-      PartMatcher matcher) {
-    this.unknown = new UnknownFields(matcher);
+      Supplier<PartMatcher> matcher) {
+    this.matcher = matcher;
     this.cancels = cancels;
     this.history = history;
     this.gate = gate;
     this.values = values;
     this.end = end;
+  }
+
+  private synchronized UnknownFields unknown() {
+    if (unknown == null) {
+      unknown = new UnknownFields(matcher.get());
+    }
+    return unknown;
   }
 
   private Bytes stored() {
@@ -89,7 +101,7 @@ public final class KeyState {
         value = values.read(EntryKind.KEY.entry(), bytes, type, ReadValue::checkNoneIsRenamed);
       }
       StateClass.findLoss(bytes, value).ifPresent(it -> values.warn(PLACE, it));
-      unknown.remember(bytes, value, type);
+      unknown().remember(bytes, value, type);
       return Optional.ofNullable(value);
     } catch (IllegalArgumentException e) {
       throw end.wrongVersion("the handler cannot use the state of its key: " + e.getMessage());
@@ -108,7 +120,7 @@ public final class KeyState {
 
   private Bytes bytesOf(Object value, Bytes present) {
     if (value == null || value instanceof byte[]) {
-      unknown.forget();
+      unknown().forget();
     }
     Bytes bytes;
     try {
@@ -133,7 +145,7 @@ public final class KeyState {
       return values.accept(PLACE, WrittenValue.of(value, declared, values.classes()));
     }
     UnknownFields.Next state =
-        unknown.writeOver(present.toArray(), readAs, value, declared, values.classes());
+        unknown().writeOver(present.toArray(), readAs, value, declared, values.classes());
     if (values.isStrict() && !state.doubts().isEmpty()) {
       throw end.wrongVersion("the mesh " + state.doubts().get(0).describe(PLACE));
     }
@@ -144,7 +156,10 @@ public final class KeyState {
           "the state of the key keeps the fields %s, which this code does not know; to erase them, set the state to null first"
               .formatted(state.kept()));
     }
-    return values.hasAdditions() ? StateClass.note(state.bytes(), value) : state.bytes();
+    boolean isClassOpen = declared.isEmpty() || !values.keepsToDeclaredTypes();
+    return values.hasAdditions() && isClassOpen
+        ? StateClass.note(state.bytes(), value)
+        : state.bytes();
   }
 
   /** Returns the requests that must go with a result; none if the state stays as it is. */

@@ -57,6 +57,11 @@ public final class RunValues {
     return value.accept(place, isStrict(), this::warn);
   }
 
+  /** Returns whether nothing is stored beyond a declared type. */
+  boolean keepsToDeclaredTypes() {
+    return rules.get().isExact();
+  }
+
   boolean isStrict() {
     return rules.get().isStrict();
   }
@@ -100,7 +105,9 @@ public final class RunValues {
   <T> T read(String source, byte[] json, Type type, Consumer<ReadValue> check) {
     ReadValue read = defaults.read(source, json, type);
     check.accept(read);
-    boolean hasDefaults = !isPlain() && defaults.keep(source, read, isStrict());
+    boolean hasDefaults =
+        !isPlain()
+            && defaults.keep(source, read, isStrict() && !rules.get().mayHaveBegunLeniently());
     return (T) (hasDefaults ? defaults.read(source, json, type) : read).value();
   }
 }
