@@ -13,7 +13,9 @@ final class TypeRoutes {
   private TypeRoutes() {}
 
   static void use(RouteRecorder peer) {
-    peer.ok("POST /v1/tasks", "{'id':'noted','kind':'noted','payload':'7','payloadTypes':'ts0D'}");
+    peer.call("POST /v1/tasks")
+        .json("{'id':'noted','kind':'noted','payload':'7','payloadTypes':'ts0D'}")
+        .expect(202);
     JsonNode payload = peer.ok("GET " + TASK).get("payload");
     assertEquals(STORED, payload.asText());
     peer.ok("POST /v1/tasks", "{'id':'noted','kind':'noted','payload':%s}".formatted(payload));
