@@ -51,7 +51,7 @@ def _projected(value: Any, hint: Any, in_model: bool = False) -> Any:
         return value
     if _is_model(base):
         return _projected_model(value, base)
-    if dataclasses.is_dataclass(kind) and (base is kind or (in_model and dataclasses.is_dataclass(base))):
+    if dataclasses.is_dataclass(kind) and (base is kind or (in_model and hasattr(base, "__dataclass_fields__"))):
         record = copy.copy(value) if base is kind else object.__new__(base)
         for name, own in _hints_of_fields(hint).items():
             object.__setattr__(record, name, _projected(getattr(value, name), own, in_model))

@@ -138,12 +138,13 @@ class _Tagger:
         return {}
 
     def _of_model(self, model: Any) -> Json:
-        declared, fields = type(model).model_fields, {}
+        kind: Any = type(model)
+        declared, fields = kind.model_fields, {}
         with contextlib.suppress(ValueError):  # the check of the whole value reports that
             copy = self._copy(_write_json(model), type(model))
             for name, it in _fields_in(model).items():
                 other = getattr(copy, name)
-                may_be_secret = name in _fields_left_to_dump(type(model)) if self._is_exact else declared[name].exclude
+                may_be_secret = name in _fields_left_to_dump(kind) if self._is_exact else declared[name].exclude
                 if any(_differences(it, other, is_exact=self._is_exact)) and not may_be_secret:
                     with contextlib.suppress(TypeError, ValueError):
                         fields[name] = self._of_field(it, other, declared[name].annotation)
