@@ -68,7 +68,8 @@ def _field(name: str, data: bytes) -> Json:
 
 
 def _bytes_of(fields: Json, name: str) -> bytes:
-    return base64.b64decode(fields.get(name + "Base64", "")) or fields.get(name, "").encode()
+    encoded = fields.get(name + "Base64")
+    return base64.b64decode(encoded) if encoded else fields.get(name, "").encode()
 
 
 def _iso_span(text: str) -> timedelta:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import functools
 import hashlib
 import re
 from typing import Literal, NamedTuple, Sequence
@@ -121,6 +122,7 @@ _EXACT_STEP = "mesh.exact"  # marks the history of exact runs
 _ESCAPED_IN_ID = re.compile(rb"[^A-Za-z0-9.-]")
 
 
+@functools.lru_cache(maxsize=4096)
 def _kind_of(entry: str) -> _EntryKind:
     """Returns the kind with the longest prefix that fits a name."""
     head, colon, rest = entry.partition(":")

@@ -271,7 +271,7 @@ class _UnsentRequests:
 
     async def make_room_for(self, end: Json) -> None:
         """Sends the requests unless they fit into one report with the end of the run."""
-        if self._bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
+        if not self.is_empty() and self._bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
             await self.flush()
 
     def rest(self, end: Json) -> list[Json]:
