@@ -7,6 +7,12 @@ import unittest
 import openai_agents_cases
 
 
+class Models(openai_agents_cases.Case):
+    is_exact = True
+    test_a_cancel_closes_the_request = (
+        openai_agents_cases.Models.test_text_streams_before_its_call_ends_and_a_cancel_closes_the_request)
+
+
 class Tools(openai_agents_cases.Tools):
     is_exact = True
 

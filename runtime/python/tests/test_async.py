@@ -32,6 +32,7 @@ class Mesh:
         self.random = random.Random(seed)
         self.token = 0
         self.takes_notes = True
+        self.sticky = False
         self.kind: mesh.Kind[Any, Any] | None = None  # with one, the mesh is at level 3
         self.lock = threading.Lock()
         self.worker: Keeper | None = None  # with one, runs are cached and kept
@@ -64,7 +65,7 @@ class Mesh:
         with self.lock:
             self.token += 1
             token, run = self.token, Run(self)
-        end = self.worker.run(run, handler) if self.worker else internals.execute(run, handler, False, self.kind)
+        end = self.worker.run(run, handler) if self.worker else internals.execute(run, handler, self.sticky, self.kind)
         waits = [{"name": "note:", "value": ""}] if end and "waitFor" in end else []  # the mesh replaces that note
         if not (end and self.store(token, end["steps"] + waits)):
             return None
@@ -121,7 +122,7 @@ class Keeper:
         return self.ends.get(timeout=60)
 
     def execute(self, run: Run, handler: Any) -> None:
-        end = internals.finish(run, internals._Handler(handler, False, self.peer.kind), self.home)
+        end = internals.finish(run, internals._Handler(handler, self.peer.sticky, self.peer.kind), self.home)
         if not run.is_parked:
             self.ends.put(end)
 

@@ -66,7 +66,7 @@ class Program:
         self.reads_clock = self.style != "plain"
         self.permits = draw.choice([1, 2])
         self.peer = ExactMesh(crashes=draw.choice([0, 0.15, 0.3]), seed=seed, **({"key:": ""} if seed % 4 else {}))
-        self.peer.cancels = draw.choice([0, 0, 0.2])
+        self.peer.cancels, self.peer.sticky = draw.choice([0, 0.2]), seed % 5 > 0
         self.peer.draw_keeping(seed)
         self.peer.kind = mesh.Kind("k", retries=0, exact=True, keep_alive=seed % 3 // 2)
         self.tries: dict[Any, list[tuple[str, int]]] = defaultdict(list)  # by call: the key and the number of each

@@ -200,6 +200,19 @@ class Cancels(Case):
             self.assertCountEqual(names, self.effects)
             self.assertEqual("completed", self.kit.client.get(task.id + ":cleanup")["status"])
 
+    def test_a_sleeping_branch_cleans_up_when_the_handler_returns(self) -> None:
+        async def remind(task: mesh.AsyncTask) -> None:
+            try:
+                await asyncio.sleep(60)
+            except asyncio.CancelledError:
+                await task.step("stop", lambda: self.effects.append("stop"))
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            await asyncio.wait([asyncio.ensure_future(remind(task))], timeout=1)
+
+        self.result(handler)
+        self.assertEqual(["stop"], self.effects)
+
     def test_each_branch_gets_the_cancel_also_in_a_sleep_of_asyncio(self) -> None:
         self.check(asyncio.gather)
 

@@ -150,7 +150,7 @@ class _Steps:
     def abandon(self, step: _Step) -> None:
         """Gives a step up, and cancels its work on the event loop."""
         self.give_up(step)
-        if step in self._on_loop and self._on_loop[step].cancel():
+        if step in self._on_loop and self.run.cancel_work(self._on_loop[step]):
             self._abandoned.add(step)
 
     def is_idle(self) -> bool:
@@ -230,7 +230,7 @@ class _Steps:
 
         def time_out() -> None:
             self._end(step, current.time_out())
-            task.cancel()
+            self.run.cancel_work(task)
 
         def end_unbegun() -> None:
             if not current.has_timed_out:

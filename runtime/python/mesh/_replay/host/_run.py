@@ -84,6 +84,7 @@ class _Run:
         self.is_released = False  # whether the mesh has confirmed that the run no longer holds the task
         self.on_late_call: Callable[[], None] | None = None  # is told of each call that comes after the end
         self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
+        self.cancels_once = False  # whether async work gets no second cancel, which could cut its `finally`
         self.has_run_step = False
         self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
         self.begun = _BEGUN  # the request that tells it so
@@ -142,8 +143,14 @@ class _Run:
                 _call_on(task.get_loop(), self._cancel, task)
 
     def _cancel(self, task: asyncio.Task[Any]) -> None:
-        if task in self._on_loop:
-            task.cancel()
+        if self._on_loop.get(task):
+            self.cancel_work(task)
+
+    def cancel_work(self, task: asyncio.Task[Any]) -> bool:
+        """Cancels async work on the caller's thread. Returns False if that work has ended."""
+        if self.cancels_once and task in self._on_loop:
+            self._on_loop[task] = False
+        return task.cancel()
 
     @_block
     def cancelled_by_loss(self, task: asyncio.Task[Any]) -> Iterator[None]:

@@ -31,6 +31,7 @@ class _ExactDriver:
         self._host = _ExactHost(flow)
         self._main: _LoopTask | None = None
         self._end: _Outcome | None = None  # of the handler itself
+        self._has_cancelled_rest = False
 
     async def call(self, handler: Callable[[], Any]) -> _Outcome:
         """Gives the handler its turns until it has ended."""
@@ -76,6 +77,8 @@ class _ExactDriver:
                 continue
             has_timers = bool(host.timers.open or host.loop.new_timers)
             if self._end and not (host.calls or (has_timers and self._outlasts_handler())):
+                if self._cancel_rest():
+                    continue
                 return self._end
             if has_timers:
                 host.timers.follow(host.calls)
@@ -91,6 +94,13 @@ class _ExactDriver:
         for wait in dropped:
             self._host.drop(wait)
         return bool(dropped)
+
+    def _cancel_rest(self) -> bool:
+        """Cancels the branches that await no call, once, while they can still clean up. Returns whether it has."""
+        rest, self._has_cancelled_rest = () if self._has_cancelled_rest else self._host.tasks.open, True
+        for branch in rest:
+            self._host.loop.inject(branch.cancel)
+        return bool(rest)
 
     def _outlasts_handler(self) -> bool:
         """Returns whether a branch sleeps inside uncancellable(), or has yet to get Cancelled in its sleep."""

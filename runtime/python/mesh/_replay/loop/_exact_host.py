@@ -34,6 +34,7 @@ class _ExactHost(_Host):
         self.own_task = cast("asyncio.Task[Any]", asyncio.current_task())  # that of the run, on the worker's loop
         self._flow = flow
         self._run = flow.run
+        self._run.cancels_once = True  # the run may end in the same round of the worker's loop as its first cancel
         self._request: tuple[Awaitable[Any], asyncio.Future[_Outcome]] | None = None
         self._is_time_out = False  # whether a timer of the loop has begun this turn
         self._bell: _LoopBell | None = None
