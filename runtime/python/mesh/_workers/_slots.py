@@ -86,7 +86,9 @@ class _Slots:
             return
         run = self._new_run(claimed.task, claimed.asked_at)
         self.runs[run] = claimed
-        if not self._handlers[claimed.task["kind"]].is_async:
+        handler = self._handlers[claimed.task["kind"]]
+        run.acts_as_0_4 &= not handler.rules.has_exact_kind
+        if not handler.is_async:
             self._plain_runs.put(run)
             return
         run.step_threads = _Threads("mesh-step") if run.acts_as_0_4 else self._step_threads

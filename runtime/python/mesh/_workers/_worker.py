@@ -240,7 +240,7 @@ class Worker:
     def _new_run(self, claimed: Json, asked_at: float) -> _Run:
         run = _Run(self.client, claimed, self._keeper, asked_at)
         run.line, run.loop_line, run.loop = self._line, self._loop_line, self._loop
-        run.acts_as_0_4 = self._compat.is_0_4 and not self._handlers[claimed["kind"]].rules.has_exact_kind
+        run.acts_as_0_4 = self._compat.is_0_4
         self._keeper.hold(run)
         return run
 
