@@ -59,6 +59,23 @@ class PackagesIT {
     nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test/ai-sdk", 0);
   }
 
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void bunAndDenoPassTheHistoriesAndRunAWorker(MeshCluster cluster) throws Exception {
+    String setUp = Runtimes.BUN.orSkip() + Runtimes.DENO.orSkip();
+    Languages.buildTypeScript();
+    String script =
+        """
+        export MESH_URL=$1 DO_NOT_TRACK=1 DENO_NO_UPDATE_CHECK=1
+        bun test ./dist/test/histories.test.js &&
+          deno test --no-check --no-lock --allow-read --allow-env dist/test/histories.test.js &&
+          bun --no-install dist/test/any-runtime.js &&
+          deno run --no-lock --allow-net --allow-env --allow-sys dist/test/any-runtime.js
+        """;
+    assertHas(
+        "the worker has passed\n".repeat(2),
+        shell(Languages.TYPESCRIPT, setUp + script, cluster.urls()));
+  }
+
   @Test
   void theOldestPythonForExactKindsPassesTheirTests() throws Exception {
     String script = Runtimes.EXACT_PYTHON.orSkip() + "python3 -B tests/test_without_guesses.py";

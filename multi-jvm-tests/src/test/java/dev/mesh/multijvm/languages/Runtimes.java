@@ -15,7 +15,9 @@ enum Runtimes {
   EXACT_PYTHON("python3"), // the oldest for exact kinds
   NEWEST_PYTHON("python3"),
   OLDEST_NODE("node"),
-  NEWEST_NODE("node");
+  NEWEST_NODE("node"),
+  BUN("bun"),
+  DENO("deno");
 
   private final String program;
   private final String variable = "MESH_TEST_" + name();
