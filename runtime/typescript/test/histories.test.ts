@@ -257,7 +257,7 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
     download: async (name) => values.get(name)!,
     later: () => () => {},
     progress: () => {},
-    warn: (message) => /^peers of 0.3 ignore|has 0 retries|needs feature level 4, so/.test(message) || trace.push(message),
+    warn: (message) => /^peers of 0.3 ignore|has 0 retries|has no promise hooks|needs feature level 4, so/.test(message) || trace.push(message),
   };
   const report = await execute(run, given.exact ? exactProgram : program, async (part, task) => {
     const interpreter = new Interpreter(task, given, trace);
@@ -275,7 +275,8 @@ for (const file of files) {
   const { programs, runs } = JSON.parse(readFileSync(new URL(file, SUITE), "utf8")) as { programs: Record<string, Op[]>; runs: Given[] };
   assert.ok(runs.length > 0);
   for (const [number, given] of runs.entries()) {
-    test(`run ${number} of ${file} has its trace and its end`, async () => {
+    const isExact = given.exact && [...(given.history ?? []), ...(given.trace ?? [])].includes("mesh.exact=true");
+    test(`${isExact ? "exact " : ""}run ${number} of ${file} has its trace and its end`, async () => {
       assert.deepEqual(await carryOut(given, programs[given.program]!), { trace: given.trace ?? [], end: given.end });
     });
   }

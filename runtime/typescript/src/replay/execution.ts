@@ -17,7 +17,7 @@ import { Calls } from "./calls/calls.js";
 import { EXACT_PLUGINS } from "./flow/exact.js";
 import { Flow } from "./flow/flow.js";
 import { Door } from "./flow/pending.js";
-import { nextLoop, Turns } from "./flow/turns.js";
+import { Turns, untilRejectionsAreKnown } from "./flow/turns.js";
 import { PAYLOAD } from "./history/defaults.js";
 import { History } from "./history/history.js";
 import { EXACT, Host, ignore, LEFT } from "./host/host.js";
@@ -206,7 +206,7 @@ class HandlerRun implements Keepable {
       if (!this.isCancel(error)) throw error;
     }
     if ([...flow.steps.all].some((it) => it.isWanted && !it.isSeen)) await turns.run(turns.awaitStarted(false));
-    await new Promise((resolve) => nextLoop(resolve)); // Node reports unhandled rejections before that
+    await untilRejectionsAreKnown(host);
     for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
     host.checkGoesOn();
     flow.checkReplayed("has ended");

@@ -5,7 +5,7 @@ import { InvalidValue } from "../../values/errors.js";
 import { checkName } from "../../workflow/kinds.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
-import { nextLoop } from "../flow/turns.js";
+import { untilRejectionsAreKnown } from "../flow/turns.js";
 import { signalEntry } from "../history/sources.js";
 import { ignore } from "../host/host.js";
 import { scopes } from "../host/scope.js";
@@ -50,7 +50,7 @@ export async function continueAsNew(door: Door, payload?: unknown): Promise<neve
     door.flow.beginNew("continueAsNew:");
     if (history.has("cancel:")) throw cancels.cancel();
     return door.turns.chore(async () => {
-      await new Promise((resolve) => nextLoop(resolve)); // Node reports unhandled rejections before that
+      await untilRejectionsAreKnown(host);
       for (const error of host.unhandled.values()) throw error;
       await keyState.finish(cancels);
       const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));

@@ -3,7 +3,7 @@ import type { Soon } from "../../values/encoding.js";
 import { OLD_WAY } from "../history/history.js";
 import { NextSignal, type Source, Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
-import { ignore, RunEnded } from "../host/host.js";
+import { type Host, ignore, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
 import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
@@ -20,6 +20,11 @@ const nextTick = process.nextTick.bind(process);
 export const nextLoop = setImmediate;
 // Bun runs the first tick of a process before the pending microtasks, so that tick must not end a turn.
 nextTick(ignore);
+
+/** Resolves when the runtime has told which of a run's rejections are unhandled. Deno takes one back only in the round after its `catch`. */
+export function untilRejectionsAreKnown({ unhandled }: Host): Promise<void> {
+  return new Promise((resolve) => nextLoop(() => (unhandled.size > 0 ? nextLoop(resolve) : resolve())));
+}
 
 interface Settler {
   resolve(value: unknown): void;

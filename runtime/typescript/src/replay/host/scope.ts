@@ -50,7 +50,7 @@ export function watchRejections(): void {
   const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean;
   process.emit = ((event: string, ...args: object[]): boolean =>
     (event === "unhandledRejection" && takeRejection(args[0], args[1] as object)) ||
-    (event === "rejectionHandled" && takeBack(args[0] as object)) ||
+    (event === "rejectionHandled" && takeBack(args.at(-1) as object)) || // Deno passes the reason first
     emit(event, ...args)) as typeof process.emit;
   if (process.versions["bun"] ?? process.versions["deno"]) listen();
 }
@@ -59,10 +59,7 @@ export function watchRejections(): void {
 function listen(): void {
   process.on("rejectionHandled", takeBack);
   process.on("unhandledRejection", (reason, promise) => {
-    if (takeRejection(reason, promise) || process.listenerCount("unhandledRejection") > 1) return;
-    process.nextTick(() => {
-      throw reason;
-    });
+    if (!takeRejection(reason, promise) && process.listenerCount("unhandledRejection") === 1) throw reason;
   });
 }
 
