@@ -59,7 +59,10 @@ export function watchRejections(): void {
 function listen(): void {
   process.on("rejectionHandled", takeBack);
   process.on("unhandledRejection", (reason, promise) => {
-    if (!takeRejection(reason, promise) && process.listenerCount("unhandledRejection") === 1) throw reason;
+    if (takeRejection(reason, promise) || process.listenerCount("unhandledRejection") > 1) return;
+    setImmediate(() => {
+      throw reason;
+    });
   });
 }
 
