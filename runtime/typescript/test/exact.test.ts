@@ -59,6 +59,10 @@ test("a loop that has begun without strict may still pick other hosts, and a str
     while ((await ledger.run(kind("job", { strict }), poll("ab")))?.waitFor) ledger.entries.push(...ledger.coming.splice(0));
     assert.equal((await ledger.run(exact, poll("ba")))?.result, strict ? '"ba"' : '"ab"');
   }
+  const halfWay = atLevel4();
+  await halfWay.run(kind("job", { strict: true }), poll("ab"));
+  halfWay.entries.push(...halfWay.coming);
+  assert.ok((await halfWay.run(exact, poll("ba")))?.wrongVersion);
 });
 
 test("a key comes from the seed and the entry, and needs a seed", async () => {

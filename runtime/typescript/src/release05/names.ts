@@ -132,9 +132,10 @@ export class Names implements CallNaming {
     return entry;
   }
 
-  /** Returns whether the children of a name have a past that only a kind without `strict` can go on from. */
+  /** Returns whether the note shows the rounds of a loop, as only a kind without `strict` leaves them. */
   private needsLenience(base: string): boolean {
-    return this.mayHaveBeenLenient && (this.usesOf(base).displaced.size > 0 || this.noted.get(base)?.some((it) => it.startsWith(LOOSE)) === true);
+    const words = (this.mayHaveBeenLenient && this.noted.get(base)) || [];
+    return words.length > 1 && words.every((it) => it.startsWith(LOOSE)) && ownersOf(words.at(-1)!).length === 1;
   }
 
   /** Release 0.4 knew children only by their order. A name that has fingerprints from an earlier run keeps its rules. */
