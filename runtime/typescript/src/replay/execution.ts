@@ -64,7 +64,7 @@ function rulesOf(run: Run, history: History, kind: Kind): RunRules {
 
 function reportOf(end: End | undefined, steps: StepRequest[]): Report {
   const error = end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
-  return { ...end, ...(error !== undefined && { error: error || "an error without a message" }), steps };
+  return error === undefined ? { steps, ...end } : { steps, ...end, error: error || "an error without a message" };
 }
 
 class HandlerRun implements Keepable {

@@ -78,7 +78,8 @@ export class Keeping {
     host.leave(end);
     if (!kind.keepAlive || !waitingOf(host)) throw LEFT;
     if (chunks.hasEmittedOutside) {
-      values.warnings.add(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
+      const warn = host.rules.guesses ? values.warnings.add : values.warnings.log;
+      warn(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
     }
     if (!this.isIntact(end)) throw LEFT;
     history.addTags();

@@ -51,7 +51,7 @@ function requestChild(flow: Flow, name: string, kind: string, options: TaskOptio
   if (Object.keys(fields["tags"] ?? {}).length > 0) flow.host.requireNotes(`'${name}' has tags`);
   checkHeaders(flow, name, fields);
   const detached = isDetached || flow.cancels.isShielded;
-  const request = (it: Data, all = fields): StepRequest => ({ name, task: { ...all, kind, ...field("payload", it) }, check: kind, detached });
+  const request = (it: Data, all = fields): StepRequest => ({ name, task: { kind, ...all, ...field("payload", it) }, check: kind, detached });
   const data = flow.host.upload(`the payload of '${name}'`, payload());
   const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
   if (flow.cancels.isShielded) flow.history.markUncancellable(name);

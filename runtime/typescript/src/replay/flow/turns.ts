@@ -150,9 +150,9 @@ export class Turns {
         this.open = this.open.filter(goesOn);
       }
       this.isBetweenTurns = this.isAwaited;
-      if (this.isAwaited) await this.giveTurn();
-      else if (end) return code;
-      else await this.flow.observer.watchPause(host.pause());
+      if (end && !this.isAwaited) return code;
+      const turn = this.isAwaited ? this.giveTurn() : this.flow.observer.watchPause(host.pause());
+      if (turn) await turn;
     }
   }
 
@@ -161,16 +161,25 @@ export class Turns {
     return [...this.abandoned, ...this.open].map((it) => it.wait);
   }
 
-  private async giveTurn(): Promise<void> {
+  /** Returns a promise only if the turn has to wait, which keeps a replay cheap. */
+  private giveTurn(): Soon<void> {
     const chore = this.chores[0];
     if (chore) return this.settle(chore, chore.work, this.chores);
-    let next = this.choose();
-    for (let pollMillis = 20; !next; pollMillis = Math.min(2 * pollMillis, 500)) {
+    const next = this.choose();
+    return next ? this.endWait(next) : this.awaitTurn();
+  }
+
+  private async awaitTurn(): Promise<void> {
+    for (let pollMillis = 20; ; pollMillis = Math.min(2 * pollMillis, 500)) {
       await this.advance(pollMillis);
       this.flow.host.checkGoesOn();
-      next = this.choose();
+      const next = this.choose();
+      if (next) return this.endWait(next);
     }
-    return this.settle(next, () => this.finish(next), this.open, next.wait.sources);
+  }
+
+  private endWait(open: Open): Soon<void> {
+    return this.settle(open, () => this.finish(open), this.open, open.wait.sources);
   }
 
   private settle(settler: Settler, work: () => unknown, list: Settler[], sources: readonly Source[] = []): Soon<void> {

@@ -126,7 +126,7 @@ export class History {
   private addEntries(steps: readonly WireEntry[]): void {
     for (const step of steps) {
       const { name } = step;
-      const value = dataOf(step, "value");
+      const value = step.valueBase64 ? dataOf(step, "value") : (step.value ?? "");
       if (name === ADDITIONS) this.hasAdditions = true;
       else if (!this.has(name) || /^(ended|cause|retried):/.test(name)) this.append(name, value);
       else if (/^(start|note):/.test(name)) this.entries.set(name, { position: this.position(name), value });
@@ -252,7 +252,9 @@ export class History {
   }
 
   noteOf(working: Iterable<{ readonly entry: string }>): Unsent {
-    return storing("note:", [...working].map((it) => `start:${it.entry}`).concat(this.awaited).join(" "));
+    let starts = "";
+    for (const it of working) starts += `start:${it.entry} `;
+    return storing("note:", (starts + this.awaited.join(" ")).trimEnd());
   }
 
   note(working: Iterable<{ readonly entry: string }>): void {

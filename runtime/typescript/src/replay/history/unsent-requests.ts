@@ -200,10 +200,10 @@ export class UnsentRequests {
     // A refused end would let the clean-up begin without these results.
     if (this.late.isPending) await this.send(false).catch(ignore);
     this.isClosed = true;
-    await this.sending;
+    if (this.sending) await this.sending;
     const left = [...this.ahead, ...this.others];
     if (left.some(isPromised)) await sized(left);
-    const size = left.reduce((sum, it) => sum + it.size, sizeOf(JSON.stringify(end ?? {})));
+    const size = left.length && left.reduce((sum, it) => sum + it.size, sizeOf(JSON.stringify(end ?? {})));
     if (size > 2 * BATCH_BYTES) await this.flush()?.catch(ignore);
     this.stopLinger();
     const rest = [...this.opening, ...this.riders, ...this.ahead, ...this.others];
