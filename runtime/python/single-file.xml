@@ -25,6 +25,7 @@
       <filelist dir="mesh/_release05" files="_origins.py _fingerprints.py _namesakes.py _guessed_names.py _branches.py
           _start_order.py _loop_host.py _driver.py"/>
       <filelist dir="mesh/_replay" files="_parking.py _failed_attempts.py _execution.py _batches.py _handlers.py"/>
+      <filelist dir="mesh/_checks" files="_inputs.py _traces.py _dry_run.py _dry_replay.py"/>
       <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _schedules.py _passes.py _handles.py
           _watches.py _memory.py _locks.py _client.py"/>
       <filelist dir="mesh/_workers" files="_load.py _claims.py _slots.py _evictions.py _worker.py"/>

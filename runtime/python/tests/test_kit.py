@@ -211,7 +211,7 @@ class Kit(unittest.TestCase):
             done = subprocess.run([sys.executable, "-m", "pytest", "-p", "mesh.testing.pytest_plugin", folder],
                                   cwd=internals.FOLDER, env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
                                   capture_output=True, text=True, timeout=60)
-        self.assertIn("1 passed", done.stdout)
+        self.assertIn("2 passed", done.stdout)
 
 
 if __name__ == "__main__":

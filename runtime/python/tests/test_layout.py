@@ -18,7 +18,7 @@ import mesh
 
 ROOT = Path(__file__).parents[1]
 ROOMS = ["_core", "_codec", "_stored", "_http", "_replay/host", "_replay/history", "_replay/flow", "_replay/calls",
-         "_replay/loop", "_release05", "_replay", "_clients", "_workers"]
+         "_replay/loop", "_release05", "_replay", "_checks", "_clients", "_workers"]
 # A module is named by its path, like mesh/_core/_errors.
 TREES = {it.relative_to(ROOT).with_suffix("").as_posix(): ast.parse(it.read_bytes(), feature_version=(3, 9))
          for it in (ROOT / "mesh").rglob("*.py")}
@@ -28,7 +28,8 @@ ORDER = [f"{it.attrib['dir']}/{file.removesuffix('.py')}"
          for it in ElementTree.parse(ROOT / "single-file.xml").iter("filelist")
          for file in it.attrib["files"].split()][1:]
 KIT_ORDER = [f"mesh/testing/{it}" for it in ("_record", "_keys", "_ledger", "_replays", "_scheduler", "_door",
-                                             "_unread", "_exports", "_kit", "pytest_plugin", "__init__")]
+                                             "_unread", "_exports", "_clocks", "_new_process", "_kit",
+                                             "pytest_plugin", "__init__")]
 # The modules by which release 0.5 names classes in stored failures and pickles.
 HOMES = {"_async_task": "AsyncRequest AsyncTask", "_awaiting": "AsyncPending", "_client": "AsyncClient Client",
          "_errors": "_Left", "_handles": "AsyncHandle Handle", "_json_forms": "_OrderedFrozenSet _OrderedSet",

@@ -55,8 +55,8 @@ class _Execution:
     async def execute(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json | None:
         """Calls the handler, and returns the report of its end; None if the run is lost, or has sent that report."""
         run, home, parking, is_own_end = self.run, self._home, None, False
-        if home and self._kind and self._kind.keep_alive:
-            parking = _Parking(self.flow, home, self._kind.keep_alive, self._announce_policy)
+        if home and self._kind and (bound := self._kind.keep_alive or home.min_kept):
+            parking = _Parking(self.flow, home, bound, self._announce_policy)
             self.flow.turns.outlast = parking.outlast
         try:
             await self._begin()

@@ -73,7 +73,8 @@ class _Parking:
         flow = self._flow
         if flow.history.unsent.has_chunks_outside_steps:
             warn = flow.values.warn if flow.rules.warns_of_correct_programs else _log_once
-            warn("the handler emits outside steps, so its runs are not kept alive; emit inside a step")
+            if not self._home.min_kept:
+                warn("the handler emits outside steps, so its runs are not kept alive; emit inside a step")
             return False
         run, home = self._run, self._home
         return not run.is_forked() and flow.host.may_park() and home.stays_known(run) and home.may_park(run)

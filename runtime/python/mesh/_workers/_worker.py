@@ -17,6 +17,7 @@ import time
 import weakref
 from typing import Any, Callable, Iterable, TypeVar
 
+from .._checks._dry_replay import _DryReplay, _is_check_chosen
 from .._clients._client import AsyncClient, Client
 from .._clients._task_calls import _own_worker, _OwnWorker
 from .._codec._kinds import _BUILT_IN_KINDS, Kind, _handled_kinds
@@ -81,6 +82,7 @@ class Worker:
             raise ValueError(f"the history cache has {history_cache_bytes!r} bytes; choose a whole number from 0 on")
         self.client: Client = client._plain if isinstance(client, AsyncClient) else client or Client()
         self._compat = _Compat.of_environment()
+        self._checks_runs = _is_check_chosen()
         self._name = name
         self._claim: Json = {"capabilities": list(capabilities), "lease": _duration_text(lease)}
         self._wants_lease_process = lease_process
@@ -283,8 +285,11 @@ class Worker:
             elif time.monotonic() - run.renewed_at > self._lease / 2:
                 await run.aside(run.renew)  # the answer may have lain unread for longer than its lease
             await self._declare_kind(run, handler.rules.policy)
+            replay = _DryReplay(run, handler) if self._checks_runs else None
             end = None if run.is_lost else await handler.execute(run, slots.home)
             run.has_returned = True
+            if end and replay and (finding := await run.aside(replay.check, end)):
+                _log.warning("%s", finding)
             if end:
                 await self._report(run, end)
         except MeshError as error:

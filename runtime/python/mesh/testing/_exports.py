@@ -2,29 +2,24 @@
 
 from __future__ import annotations
 
-import asyncio
 import base64
 import contextlib
-import contextvars
 import copy
 import json
-import math
 import os
 from dataclasses import dataclass
 from typing import Any, Callable, Iterator, Sequence
 
 from .. import Worker
+from .._checks._dry_run import _DryRun
 from .._codec._classes import _UNSET
-from .._core._errors import _describe, _Left, _log
-from .._core._modes import _finish
+from .._core._errors import _Left, _log
 from .._core._values import Json, _bytes_of
 from .._http._large import _reference_in
 from .._replay._handlers import _Handler
 from .._replay.calls._base_task import _BaseTask
 from .._replay.history._stacks import _exceptions_in
-from .._replay.host._run import _Run
-from .._stored._entries import _EntryKind, _kind_of, _signal_in, _WaitNote
-from .._stored._old_releases import _Feature
+from .._stored._entries import _EXACT_STEP, _EntryKind, _kind_of, _signal_in, _WaitNote
 from ._unread import _PAYLOAD, _Finding, _place_of, _Type, _UnreadValues
 
 _FORMAT = 1
@@ -69,7 +64,7 @@ def _replay_export(file: str | os.PathLike[str], worker: Worker) -> ReplayResult
             continue
         claim = line["claim"]
         handler = worker._handlers.get(claim["kind"])
-        finding = (_DryRun(worker, claim, values).check(handler, line["begun"], line["signals"]) if handler
+        finding = (_ExportedRun(worker, claim, values).check(handler, line["begun"], line["signals"]) if handler
                    else _Finding(True, "its kind has no handler; register one, or export only other kinds"))
         values, tasks = {}, tasks + 1
         if finding:
@@ -108,13 +103,15 @@ def _lines_of(file: str | os.PathLike[str]) -> Iterator[Json]:
             raise unreadable
 
 
-class _DryRun(_Run):
-    """One run of an exported task. It stores nothing, and ends before the work of any step."""
+class _ExportedRun(_DryRun):
+    """One run of an exported task."""
 
     def __init__(self, worker: Worker, claimed: Json, values: dict[str, bytes]) -> None:
-        super().__init__(worker.client, claimed, worker._keeper, math.inf)
+        def load(data: bytes) -> bytes | None:
+            return values.get(reference[1].decode()) if (reference := _reference_in(data)) else None
+
+        super().__init__(worker.client, claimed, worker._keeper, load)
         self.acts_as_0_4 = worker._compat.is_0_4
-        self._values = values
         self._awaited: Sequence[str] = ()  # by the handler's latest wait
         self._stack = ""  # of this run's failure
         self._unread = _UnreadValues()
@@ -163,14 +160,7 @@ class _DryRun(_Run):
             return function(task, *payload)
 
         handler._function, handler.is_async = call, handler.is_async and has_begun
-        if handler.is_async:
-            end = asyncio.run_coroutine_threadsafe(handler.execute(self), self.move_to_loop()).result() or {}
-        else:
-            end = contextvars.copy_context().run(lambda: _finish(handler.execute(self)) or {})
-        self.has_returned = True
-        if end.get("error") == _describe(KeyboardInterrupt()):
-            raise KeyboardInterrupt
-        return end
+        return self.execute(handler)
 
     def _values_left_after(self, end: Json) -> dict[str, bytes]:
         """Returns the values that a later run could still read."""
@@ -200,7 +190,7 @@ class _DryRun(_Run):
 
     def _unreplayed_call(self) -> _Finding | None:
         for name in (it["name"] for it in self.claimed.get("steps", ())):
-            if _kind_of(name) in (_EntryKind.STEP, _EntryKind.VERSION):
+            if _kind_of(name) in (_EntryKind.STEP, _EntryKind.VERSION) and name != _EXACT_STEP:
                 return _Finding(False, f"it has '{name}', but no step or wait of its own,"
                                        " so its handler was not called")
         return None
@@ -215,16 +205,8 @@ class _DryRun(_Run):
     def _halt(self) -> _Left:
         return self.leave({"waitFor": list(self._awaited)})
 
-    def check_goes_on(self) -> None:
-        if self.has_run_step:  # which is set just before the first step starts
-            raise self._halt()
-        super().check_goes_on()
-
-    async def ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
-        if body is None:  # the run asks for the answer to a request that no mesh has got
-            raise self._halt()
-        self._take_note(body)
-        return {}
+    def _lack(self, what: str) -> _Left:
+        return self.leave({"error": f"{what} cannot be read: the export lacks this value"})
 
     def _take_note(self, report: Json) -> None:
         for request in report.get("steps", ()):
@@ -233,19 +215,3 @@ class _DryRun(_Run):
                 self._awaited = _WaitNote.parse(request.get("value", "")).awaited
             elif request["name"] == _EntryKind.STACK.entry():
                 self._stack = request["value"]
-
-    def upload(self, what: str, data: bytes, despite_loss: bool = False) -> bytes:
-        return data
-
-    def download(self, what: str, data: bytes) -> bytes:
-        if not (self.has(_Feature.LARGE_VALUES) and (reference := _reference_in(data))):
-            return data
-        if (value := self._values.get(reference[1].decode())) is None:
-            raise self.leave({"error": f"{what} cannot be read: the export lacks this value"})
-        return value
-
-    def renew(self, note: str | None = None) -> None:
-        """Has no lease to renew."""
-
-    def later(self, seconds: float, action: Callable[[], None]) -> None:
-        """Lets nothing leave by itself."""

@@ -12,6 +12,7 @@ from datetime import datetime, timezone
 from typing import Any, Callable, Iterable
 
 from .. import AsyncClient, Client, Interceptor, Worker
+from .._checks._dry_replay import _DryReplay
 from .._core._errors import _describe
 from .._core._modes import _finish
 from .._core._values import Json, Seconds, _millis, _seconds
@@ -19,15 +20,22 @@ from .._core._waiting import _Outcome, _outcome_of
 from .._http._interceptors import _Interceptors, _interceptors_of
 from .._http._transport import _Answer, _Call
 from .._replay._handlers import _Handler
+from .._replay.host._cache import _HistoryCache
+from .._replay.host._kept import _Home, _KeptRuns
 from .._replay.host._run import _Run
+from .._stored._entries import _EntryKind
 from .._stored._old_releases import _Compat
+from ._clocks import _later_clock, _shift
 from ._door import _Door
 from ._exports import ReplayResult, _replay_export
 from ._ledger import _Ledger
+from ._new_process import _Recording, _replay_in_new_process
 from ._record import _unmodelled
 from ._scheduler import _Scheduler
 
 _NO_ADDRESS = "http://test-kit.invalid"
+_ONLY_STRAIGHT = ("the test passes straight, but fails with a replay after each step, so a handler may break rule 1"
+                  " or rule 2 of docs/rules.md")
 
 
 class WorkflowKit:
@@ -44,10 +52,20 @@ class WorkflowKit:
     `worker` takes handlers, and needs no start. Async handlers run on an event loop in the background.
 
     replay_every_step: runs each handler again from its top after every step, and fails if it goes another way
+    keep_runs: keeps the run of a checked kind through its waits, for as long as the test itself waits
+    checks: whether the kit replays each run dryly, and fails if the handler breaks a rule; by default for exact kinds
     interceptors: those of the kit's clients and of all its handlers; without any, use() takes those of its worker
     """
 
-    def __init__(self, *, replay_every_step: bool = False, interceptors: Iterable[Interceptor] = ()) -> None:
+    def __init__(self, *, replay_every_step: bool = False, interceptors: Iterable[Interceptor] = (),
+                 keep_runs: bool = False, checks: bool | None = None) -> None:
+        if keep_runs and replay_every_step:
+            raise ValueError("a kit cannot both keep its runs and replay every step; use both_ways()")
+        self.checks = checks
+        self._keeps_runs = keep_runs
+        self._has_checked = False
+        self._exempt: set[tuple[str, str]] = set()
+        self._recordings: dict[str, _Recording] = {}  # of the latest run of each task
         self._ledger = _Ledger(_Compat.of_environment().is_0_4)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
         door = _Door(self._ledger, self._scheduler)
@@ -77,9 +95,20 @@ class WorkflowKit:
         """
         return _replay_export(export, self.worker)
 
+    def exempt(self, call: str, path: str = "") -> None:
+        """Lets the inputs of the steps or children with this name differ in a replay. path: only this input"""
+        self._exempt.add((call, path))
+
+    def replay_in_new_process(self, worker: str) -> int:
+        """Replays the checked tasks dryly in a process with another hash seed, and returns their number.
+
+        worker: names a Worker that is not started, like "shop.tasks:worker", or a function that returns one
+        """
+        return _replay_in_new_process(worker, list(self._recordings.values()))
+
     def now(self) -> datetime:
         """Returns the kit's time, which starts at the present."""
-        return datetime.fromtimestamp(self._ledger.now / 1000, timezone.utc)
+        return datetime.fromtimestamp(self._ledger.now / 1000 + _shift.get(), timezone.utc)
 
     def run_for(self, span: Seconds) -> None:
         """Moves the clock, and runs each task when it is due. Inside a step, it only moves the clock."""
@@ -104,6 +133,23 @@ class WorkflowKit:
         if end and end.get("error") == _describe(KeyboardInterrupt()):  # Ctrl-C ends the test, not only the attempt
             raise KeyboardInterrupt
         return end
+
+
+def both_ways(test: Callable[[WorkflowKit], object], *, interceptors: Iterable[Interceptor] = ()) -> None:
+    """Calls a test twice: with a kit that keeps its runs, and with one that replays every step. Both check all kinds.
+
+    The test should make its own mocks, so that each pass has fresh ones.
+    """
+    interceptors = list(interceptors)
+    for replays in (False, True):
+        kit = WorkflowKit(replay_every_step=replays, keep_runs=not replays, checks=True, interceptors=interceptors)
+        try:
+            if asyncio.iscoroutine(rest := test(kit)):
+                asyncio.run(rest)
+        except AssertionError as error:
+            if replays:
+                raise AssertionError(f"{_ONLY_STRAIGHT}: {error}") from error
+            raise
 
 
 class _KitClient(Client):
@@ -140,14 +186,55 @@ class _KitRun(_Run):
         self._kit = kit
         self.acts_as_0_4 = kit._ledger.acts_as_0_4
         self._chores: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
+        self._test_context = contextvars.copy_context()
+        self._replay: _DryReplay | None = None
+        self._kept = _KeptRuns()
 
     def execute(self, handler: _Handler) -> Json | None:
         """Blocks until the run has ended. The steps of an async handler work on the test's thread, too."""
-        # A test of interceptors must not pass because the kit shows a handler its caller's context.
-        context = contextvars.Context() if handler.interceptors.all else contextvars.copy_context()
+        kit, kind, home = self._kit, handler.rules.policy, None
+        if (kind and kind.exact) if kit.checks is None else kit.checks:
+            kit._has_checked, self._replay = True, _DryReplay(self, handler, kit._exempt, _later_clock)
+        if self._replay and kit._keeps_runs and kind and not kind.only_state:
+            home = _Home(_HistoryCache(0), self._kept, lambda _: True, lambda _: True, lambda _: None, min_kept=1)
+        if end := self._call(handler, home):
+            self._check(end)
+        return end
+
+    def _new_context(self) -> contextvars.Context:
+        """A test of interceptors must not pass because the kit shows a handler its caller's context."""
+        has_interceptors = self._kit.worker._handlers[self._task.kind].interceptors.all
+        return contextvars.Context() if has_interceptors else self._test_context.copy()
+
+    def _check(self, end: Json) -> None:
+        if self._replay and (finding := self._new_context().run(self._replay.check, end)):
+            self._kit._scheduler.fault = AssertionError(finding)
+        elif self._replay and self._replay.replayed:
+            self._kit._recordings[self.id] = _Recording.of(self._replay.replayed, self._replay)
+
+    async def report_end(self, end: Json) -> None:
+        """Takes the report of a run that parks. Returns when that run is resumed or evicted."""
+        await self.aside(self._test_context.copy().run, self._outlast, end)
+
+    def _outlast(self, wait: Json) -> None:
+        def seat(run: _Run) -> None:
+            self.claimed, self.token, self.is_parked = claimed, task.token, False
+
+        task, length = self._task, int(wait["steps"].pop()["value"].split()[0])  # the last request is CACHED
+        known = list(task.history)[:length]
+        self._check(wait)
+        if self._kit._scheduler.outlast(task, wait) and known == list(task.history)[:length]:
+            steps = [{"name": _EntryKind.CACHED.entry(), "value": f"{self.token} {length}"}, *task.page(length)]
+            claimed = {**self.claimed, "tags": {}, **task.summary(), "token": task.token, "steps": steps}
+            if self._kept.resume(claimed, seat):
+                return
+        self._kept.close()
+
+    def _call(self, handler: _Handler, home: _Home | None) -> Json | None:
+        context = self._new_context()
         if not handler.is_async:
-            return context.run(_finish, handler.execute(self))
-        end = context.run(asyncio.run_coroutine_threadsafe, handler.execute(self), self.move_to_loop())
+            return context.run(_finish, handler.execute(self, home))
+        end = context.run(asyncio.run_coroutine_threadsafe, handler.execute(self, home), self.move_to_loop())
         end.add_done_callback(lambda _: self._chores.put(None))
         for chore in iter(self._chores.get, None):
             chore()

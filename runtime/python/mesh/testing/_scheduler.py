@@ -14,6 +14,7 @@ from ._replays import _Replays
 
 _MAX_WORK = 400_000  # for one wait, in replayed entries
 _WORK_OF_A_RUN = 20
+_MAX_KEPT = 5  # each kept run lies on the stack
 
 
 class _Scheduler:
@@ -21,7 +22,7 @@ class _Scheduler:
 
     def __init__(self, ledger: _Ledger, kinds: Callable[[], Container[str]], execute: Callable[[Json], Json | None],
                  replays_every_step: bool) -> None:
-        self.fault: Exception | None = None  # raised after the run, because a handler could catch it
+        self.fault: BaseException | None = None  # raised after the run, because a handler could catch it
         self.running: _Record | None = None
         self.run: _Run | None = None  # of that task; execute sets it
         self._ledger = ledger
@@ -31,12 +32,17 @@ class _Scheduler:
         self._replays: _Replays | None = None
         self._began_at = 0.0
         self._work = 0
+        self._end = math.inf  # of the test's present wait
+        self._is_over: Callable[[], object] = bool
+        self._kept: list[_Record] = []
 
     def run_until(self, task: _Record | None, is_over: Callable[[], object]) -> None:
         """Without a task, also returns when nothing can go on."""
         if self.running and not is_over():
             raise _unmodelled("a wait of a client while a handler runs")
         self._work = 0
+        if not self.running:
+            self._end, self._is_over = math.inf, is_over
         while not is_over():
             if not self._turn(math.inf):
                 if task:
@@ -45,6 +51,8 @@ class _Scheduler:
 
     def run_for(self, millis: int) -> None:
         ledger, end, self._work = self._ledger, self._ledger.now + millis, 0
+        if not self.running:
+            self._end, self._is_over = end, bool
         while self._turn(end):
             pass
         ledger.skip_to(max(end, ledger.now))
@@ -58,11 +66,8 @@ class _Scheduler:
 
     def _turn(self, end: float) -> bool:
         """Runs a task, or moves the clock no further than `end`. Returns False if it can do neither."""
-        ledger, kinds = self._ledger, () if self.running else self._kinds()
-        if task := next((it for it in ledger.open if it.kind in kinds and not ledger.obstacle(it)), None):
-            self._work += _WORK_OF_A_RUN + len(task.history)
-            if self._work > _MAX_WORK:
-                raise AssertionError(f"task '{task.id}' runs again and again; test an endless workflow with run_for()")
+        ledger = self._ledger
+        if task := self._next_due():
             self._run(task)
         elif (time := ledger.next_time()) <= end and time < math.inf:
             ledger.skip_to(time)
@@ -70,6 +75,40 @@ class _Scheduler:
         else:
             return False
         return True
+
+    def _next_due(self) -> _Record | None:
+        kinds = () if self.running else self._kinds()
+        return next((it for it in self._ledger.open if it.kind in kinds and not self._ledger.obstacle(it)), None)
+
+    def _claim(self, task: _Record) -> None:
+        self._work += _WORK_OF_A_RUN + len(task.history)
+        if self._work > _MAX_WORK:
+            raise AssertionError(f"task '{task.id}' runs again and again; test an endless workflow with run_for()")
+        self._ledger.claim(task)
+        self.running, self._began_at = task, self._ledger.now
+
+    def outlast(self, task: _Record, wait: Json) -> bool:
+        """Takes the report of a wait, and runs other tasks inside that wait. Returns whether the task is claimed again.
+
+        So a kept run needs no thread. It ends when the test goes on, or when a run below it on the stack is due.
+        """
+        if not (task.token and self._takes(task, task.token, wait["steps"], wait)):
+            return False
+        self._ledger.end_run(task, wait)
+        run, self.running = self.run, None
+        self._kept.append(task)
+        try:
+            while not (task.end or self._is_over()) and len(self._kept) <= _MAX_KEPT:
+                if (due := self._next_due()) is task:
+                    self._claim(task)
+                    return True
+                if due in self._kept or not self._turn(self._end):
+                    break
+        except BaseException as error:
+            self.fault = error
+        finally:
+            self.run, self.running = run, self._kept.pop()
+        return False
 
     def _explain(self, task: _Record) -> Iterator[str]:
         if not task.end:
@@ -79,19 +118,19 @@ class _Scheduler:
                 yield from ("  " + it for it in self._explain(other))
 
     def _run(self, task: _Record) -> None:
-        self._ledger.claim(task)
-        self.running, self._began_at, token = task, self._ledger.now, task.token
+        self._claim(task)
         self._replays = replays = _Replays(task) if self._replays_every_step else None
         try:
             while task.token:
                 if replays:
                     replays.begin()
-                end = self._execute({**task.summary(), "token": token, "notes": True, "level": 4, "seed": task.seed,
-                                     "steps": task.page()})
-                if end and self._takes(task, token, end.get("steps", []), end):
+                end = self._execute({**task.summary(), "token": task.token, "notes": True, "level": 4,
+                                     "seed": task.seed, "steps": task.page()})
+                if end and self.run and self._takes(task, self.run.token, end.get("steps", []), end):
                     self._ledger.end_run(task, end)
                 if self.fault:
-                    self._ledger.fail(task, str(self.fault), is_permanent=True)
+                    if not task.end:
+                        self._ledger.fail(task, str(self.fault), is_permanent=True)
                     raise self.fault
         finally:
             self.running = self.fault = None

@@ -28,6 +28,8 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
     entry = flow.names.of_child(name, getattr(kind, "name", kind), payload, call_id)
     place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any),
                    is_exact=getattr(kind, "exact", False))
+    if flow.run.on_call:
+        flow.run.on_call(entry, payload)
     is_started = _EntryKind.START.entry(entry) in flow.history
     data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))
     try:

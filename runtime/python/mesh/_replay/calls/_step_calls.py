@@ -85,5 +85,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.guards_variables = bool(flow.interceptors.all)  # without any, a step shares the context, as in release 0.4
     if flow.interceptors.steps:
         step.around = functools.partial(_Around, flow.interceptors.steps, flow.task_run, entry)
+    if flow.run.on_call:
+        flow.run.on_call(entry, functools.partial(work, *args, **keywords))
     flow.steps.add(step)
     return step

@@ -120,3 +120,4 @@ class _Home(NamedTuple):
     stays_known: Callable[[_Run], bool]  # whether the mesh will know later claims as those of the run's worker
     may_park: Callable[[_Run], bool]  # prepares for a stay
     vacate: Callable[[_Run], None]  # ends the lease of a parked run, and frees its slot
+    min_kept: int = 0  # the bound for a kind without keep_alive, whose runs only the test kit keeps

@@ -83,6 +83,7 @@ class _Run:
         self.is_parked = False  # whether it has reported a wait, and has no later claim
         self.is_released = False  # whether the mesh has confirmed that the run no longer holds the task
         self.on_late_call: Callable[[], None] | None = None  # is told of each call that comes after the end
+        self.on_call: Callable[[str, object], None] | None = None  # gets each step's partial and each child's payload
         self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
         self.cancels_once = False  # whether async work gets no second cancel, which could cut its `finally`
         self.has_run_step = False
