@@ -30,7 +30,7 @@ async function play(seed: string): Promise<[Claimed, Record<string, string>]> {
   };
   const ledger = new Ledger();
   const logged: string[] = [];
-  const scheduler = new Scheduler(ledger, () => start, false);
+  const scheduler = new Scheduler(ledger, () => (run) => ({ execution: start(run) }), false);
   const client = new Client({ transport: new Door(ledger, scheduler), log: (it) => logged.push(it) });
   const task = await client.start(parent, value, { key: "k" });
   await scheduler.runFor(0);

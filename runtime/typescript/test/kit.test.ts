@@ -180,7 +180,7 @@ test("refuses what it does not model", async () => {
 test("the example of the manual runs", () => {
   const cwd = new URL("../../", import.meta.url);
   const input = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/testing.md", cwd), "utf8"))?.[1];
-  assert.equal(execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8", timeout: 60_000 }), "customer\n");
+  assert.equal(execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8", timeout: 60_000 }), "passed\npassed\n");
 });
 
 test("a cancel of open tasks leaves a failed workflow for a retry", async () => {

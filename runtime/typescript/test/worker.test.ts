@@ -25,6 +25,17 @@ describe("a worker", atPeer, () => {
     assert.equal(effects.length, 3 * NUMBERS.length);
   });
 
+  it("logs what a dry replay finds with MESH_CHECK, and repeats no work", async (t) => {
+    const [client, warnings] = await through(t, () => undefined);
+    let works = 0;
+    process.env.MESH_CHECK = "1";
+    t.after(() => delete process.env.MESH_CHECK);
+    const [served] = serve(t, async (n: number, task) => (n > 0 ? (await task.step("a", () => ++works)) + (n - 1) * Math.random() : ++works), client);
+    for (const n of [0, 1, 2]) await direct.run(served, n);
+    assert.equal(works, 3);
+    assert.match(warnings.join("\n"), /^.*breaks rule 1 .* returned 3.*$/);
+  });
+
   it("shares requests between tasks, also for a kind that comes after its start", async (t) => {
     let requests = 0;
     const [client] = await through(t, () => void requests++);

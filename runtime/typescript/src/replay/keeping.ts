@@ -76,8 +76,8 @@ export class Keeping {
   async wait(end: End): Promise<void> {
     const { chunks, history, host, kind, observer, values } = this.flow;
     host.leave(end);
-    if (!kind.keepAlive || !waitingOf(host)) throw LEFT;
-    if (chunks.hasEmittedOutside) {
+    if (!(host.run.keepAlive ?? kind.keepAlive) || !waitingOf(host)) throw LEFT;
+    if (chunks.hasEmittedOutside && kind.keepAlive) {
       const warn = host.rules.guesses ? values.warnings.add : values.warnings.log;
       warn(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
     }
@@ -131,7 +131,7 @@ export class Keeping {
         },
       };
       this.current.endParked(report, steps.tries.isIdle ? undefined : steps.tries.idle(), () => leave(false));
-      waiting.park(id, kind, parked);
+      waiting.park(id, { name: kind.name, keepAlive: host.run.keepAlive ?? kind.keepAlive }, parked);
       const unwind = (): boolean => {
         leave(false);
         return host.isEvicted && this.run.unwind();

@@ -1,9 +1,9 @@
 /** Replays a file of `mesh export`, as docs/histories.md says. */
 
 import { AssertionError } from "node:assert";
-import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
+import { dryRun } from "../checks/dry-replay.js";
 import { execute } from "../replay/execution.js";
 import { STACK_NOTE, stackOf } from "../replay/history/stacks.js";
 import type { Claimed, End, Run } from "../replay/host/run.js";
@@ -119,10 +119,8 @@ async function check(
   const stored = new Set<string>();
   const halt = (): void => execution.abort();
   const run: Run = {
-    claimed: claim,
+    ...dryRun(claim, async (name) => values.get(name) ?? Promise.reject(new Error("the export lacks this value")), halt),
     ...settings,
-    isSerial: true,
-    work: halt,
     noteSchema: (entry, schema) => unread.schemas.set(entry, schema),
     noteRead: (entry) => unread.read.add(entry),
     noteFailureAtEnd: () => (hasFailedAtEnd = true),
@@ -132,11 +130,6 @@ async function check(
         if (name === "note:") noted = value.split(" ");
       }
     },
-    read: () => Promise.reject(new Error("the replay has come to the end of the history")),
-    upload: async (data) => `${createHash("sha256").update(data).digest("hex")}-${data.length}`,
-    download: async (name) => values.get(name) ?? Promise.reject(new Error("the export lacks this value")),
-    later: () => () => {},
-    progress: () => {},
     warn: (message) => console.warn(`mesh: task '${claim.id}': ${message}`),
   };
   // The handler of a task that has not begun may work without steps, so only its payload is read.
@@ -179,6 +172,6 @@ function openVersion(claim: Claimed, signals: readonly string[], stored: Readonl
 }
 
 function unreplayedCall(claim: Claimed): Finding | undefined {
-  const call = claim.steps?.find((it) => /^([^:]*$|version:)/.test(it.name));
+  const call = claim.steps?.find((it) => it.name !== "mesh.exact" && /^([^:]*$|version:)/.test(it.name));
   return call && { stops: false, why: `it has '${call.name}', but no step or wait of its own, so its handler was not called` };
 }

@@ -1,6 +1,7 @@
 /** Finds code that would not survive a crash. */
 
 import { fail } from "node:assert";
+import { describeEnd } from "../checks/traces.js";
 import { unknownOutcome } from "../replay/history/failures.js";
 import type { End, StepRequest } from "../replay/host/run.js";
 import { BY_HANDLER, partOf, type TaskRecord } from "./record.js";
@@ -45,7 +46,7 @@ export class Replays {
     }
     const steps = noted.filter((step) => !this.task.history.has(step) && !kept.some((it) => it.name === step)).sort();
     if (end || steps.length > 0) {
-      const move = end ? describe(end) : `went on to step '${steps.join("' and '")}'`;
+      const move = end ? describeEnd(end) : `went on to step '${steps.join("' and '")}'`;
       this.#compare(move);
       this.isDue = this.#lastStep !== "" && this.#working.size === 0 && end?.error === undefined;
       this.#expected = this.isDue ? { move, after: this.#lastStep } : undefined;
@@ -66,13 +67,7 @@ export class Replays {
     fail(
       `task '${this.task.id}' would not survive a crash after step '${this.#expected.after}': its handler ` +
         `${this.#expected.move.slice(0, 300)}, but when it ran again from its top, it ${move.slice(0, 300)}. Let a step ` +
-        "return each value that can differ between runs, and let no step set a variable that other code reads.",
+        "return each value that can differ between runs, and let no step set a variable that other code reads. See rules 1 and 2 in docs/rules.md.",
     );
   }
-}
-
-function describe({ error, waitFor, continueAsNew: next, result, resultBase64 }: End): string {
-  if (error !== undefined) return `failed (${error})`;
-  if (waitFor) return `waited for '${waitFor.toSorted().join("' or '")}'`;
-  return next ? `continued with ${next.payloadBase64 ?? next.payload}` : `returned ${resultBase64 || result || "nothing"}`;
 }

@@ -1,11 +1,12 @@
 /** Runs the tasks that are due, one at a time, and skips the time between them. */
 
-import { fail } from "node:assert";
+import { AssertionError, fail } from "node:assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { nextLoop } from "../replay/flow/turns.js";
 import type { End, Execution, Run, StepRequest } from "../replay/host/run.js";
 import { field } from "../values/data.js";
 import { outsideCaller } from "../workflow/contexts.js";
+import type { KitRun } from "./checks.js";
 import type { Ledger } from "./ledger.js";
 import type { TaskRecord } from "./record.js";
 import { NotModelled, Refusal } from "./refusals.js";
@@ -43,7 +44,7 @@ export class Scheduler {
 
   constructor(
     private readonly ledger: Ledger,
-    private readonly handlerOf: (kind: string) => ((run: Run) => Execution) | undefined,
+    private readonly handlerOf: (kind: string) => ((run: Run, onFinding: (finding: string) => void) => KitRun) | undefined,
     private readonly replaysEveryStep: boolean,
   ) {}
 
@@ -111,9 +112,11 @@ export class Scheduler {
     while (task.token) {
       const running: Running = (this.#running = { task, replays, beganAt: this.ledger.now });
       replays?.begin();
-      const execute = (): Execution | undefined => caller.run(running, () => this.handlerOf(task.kind)?.(this.#routesOf(running)));
-      running.execution = this.isolatesRuns ? outsideCaller(execute) : execute();
-      const report = await running.execution?.report;
+      const onFinding = (message: string): void => void (running.fault ??= new AssertionError({ message }));
+      const execute = (): KitRun | undefined => caller.run(running, () => this.handlerOf(task.kind)?.(this.#routesOf(running), onFinding));
+      const run = this.isolatesRuns ? outsideCaller(execute) : execute();
+      running.execution = run?.execution;
+      const report = await (run?.checked ?? run?.execution.report);
       if (report && this.#takes(running, report.steps, report)) this.ledger.endRun(task, report);
       if (task.end === "failed") console.warn(`mesh: task '${task.id}' has failed:`, running.execution?.thrown ?? task.error);
       if (task.cleanup) await untilIdle(running);

@@ -1,3 +1,4 @@
+import { DryReplay } from "../checks/dry-replay.js";
 import { type CallingRun, callingRun } from "../client/blocking.js";
 import type { Lock } from "../client/lock.js";
 import { type Api, BRIEFLY } from "../http/api.js";
@@ -35,6 +36,8 @@ export interface Host {
   readonly reports: Reports;
   readonly waiting: WaitingTasks;
   readonly isAs04: boolean;
+  /** Whether MESH_CHECK asks for a dry replay of each run. */
+  readonly checksRuns: boolean;
   /** Aborts when the worker has stopped. */
   readonly signal: AbortSignal;
   /** Notes that a run waits for a task of a kind, until the returned function is called. */
@@ -58,6 +61,7 @@ export class RemoteRun implements Run, Head {
   readonly execution: Execution;
   /** The last report, with the results of a key's batch; undefined if the run is lost. */
   readonly report: Promise<Report | undefined>;
+  readonly #replay: DryReplay | undefined;
   #caller: Caller;
   #unsentProgress: string | undefined;
   #returned: Promise<void> | undefined;
@@ -66,6 +70,7 @@ export class RemoteRun implements Run, Head {
 
   constructor(readonly claimed: Claimed, readonly session: Session, private readonly host: Host, private readonly registered: Registered) {
     this.#caller = new Caller(this, host);
+    if (host.checksRuns) this.#replay = new DryReplay(this, (dry) => this.begin({ ...dry, interceptors: this.interceptors, isAs04: this.isAs04 }));
     this.execution = this.begin(this);
     this.report = this.execution.report.then((it) => it && withBatch(this, registered.kind, it, this.execution.keyState));
   }
@@ -92,6 +97,11 @@ export class RemoteRun implements Run, Head {
   takeOver(earlier: RemoteRun): void {
     this.#caller = earlier.#caller;
     this.#caller.run = this;
+    if (earlier.#replay) this.#replay?.takeOver(earlier.#replay);
+  }
+
+  noteCall(entry: string, given: unknown): void {
+    this.#replay?.noteCall(entry, given);
   }
 
   store(steps: readonly StepRequest[]): Promise<void> {
@@ -156,6 +166,9 @@ export class RemoteRun implements Run, Head {
   async deliver(report: Report): Promise<boolean> {
     const { thrown, failedStep } = this.execution;
     if (report.error !== undefined) this.warn(`attempt ${this.claimed.attempt} has failed: ${report.error}`, thrown, failedStep);
+    // A parked run may hold something that its replay would wait for.
+    const finding = this.#replay && !(report.waitFor && this.registered.kind.keepAlive) && (await this.#replay.check(report));
+    if (finding) this.host.api.warn(finding, undefined, { task: this.claimed.id, kind: this.claimed.kind });
     try {
       await this.#report("result", this.#checkLocks(report)).catch(async (refusal: unknown) => {
         if (!isInvalid(refusal)) throw refusal;

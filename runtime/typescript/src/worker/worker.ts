@@ -1,3 +1,4 @@
+import { isCheckChosen } from "../checks/dry-replay.js";
 import { apiOf, Client } from "../client/client.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
@@ -53,6 +54,7 @@ export class Worker implements AsyncDisposable {
       graceMillis: millis(grace),
       cacheBytes: checkRange("historyCacheBytes", historyCacheBytes, 0, Number.MAX_SAFE_INTEGER),
       compat: chosenCompat(),
+      checksRuns: isCheckChosen(),
     };
   }
 

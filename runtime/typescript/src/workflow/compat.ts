@@ -5,15 +5,15 @@ export type Compat = "0.4" | "0.5";
 
 /** Returns the choice in MESH_COMPAT, if there is one. Throws InvalidValue. */
 export function chosenCompat(): Compat | undefined {
-  const text = variable();
+  const text = variable("MESH_COMPAT");
   if (!text) return undefined;
   if (text === "0.4" || text === "0.5") return text;
   throw new InvalidValue(`MESH_COMPAT is '${text}'; choose 0.4, or 0.5 for today's behaviour`);
 }
 
-function variable(): string | undefined {
+export function variable(name: string): string | undefined {
   try {
-    return process.env.MESH_COMPAT;
+    return process.env[name];
   } catch {
     return undefined; // Deno throws for a variable that --allow-env does not list
   }

@@ -28,6 +28,7 @@ export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | st
     const { detached = false, id, ...fields } = options;
     const { host, names, values } = door.flow;
     const entry = names.named("child:", name, id, [its.name, payload], values.rules.isStrict);
+    host.run.noteCall?.(entry, payload);
     checkPolicy(kind, (it) => host.run.warn(it));
     const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true, isExact: values.rules.isExact === true || its.exact === true };
     const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);

@@ -24,6 +24,7 @@ export function startStep<T>(door: Door, name: string, work: (step: RunningStep)
     const plan = planOf(door.flow, `step '${checkName(name)}'`, work, options);
     cancels.checkMayStart();
     const step = new Step(names.named("", name, options.id, options.args), options.result, plan);
+    door.flow.host.run.noteCall?.(step.entry, options.args);
     steps.add(step);
     return step;
   });

@@ -84,6 +84,8 @@ export interface Run {
   readonly isAs04?: boolean;
   /** Without this, each wait leads to a replay of a history that comes from the mesh. */
   readonly waiting?: WaitingTasks;
+  /** Replaces the `keepAlive` of the kind. */
+  readonly keepAlive?: number;
   /** Learns that this claim resumes the handler of an earlier one. */
   takeOver?(earlier: Run): void;
   /** Asks the mesh whether the run still holds its task, and aborts the run if not. Never rejects. */
@@ -105,6 +107,8 @@ export interface Run {
   work?(step: string, work: () => unknown): unknown;
   /** Learns the schema of an outcome that the handler may ask for. A signal has the entry of the first one of its name. */
   noteSchema?(entry: string, schema: Schema<unknown>): void;
+  /** Learns of each step with its `args`, and of each child with its payload. */
+  noteCall?(entry: string, given: unknown): void;
   /** Learns that the handler gets the value of an entry. */
   noteRead?(entry: string): void;
   /** Learns that the handler has thrown after it has met its whole history. */

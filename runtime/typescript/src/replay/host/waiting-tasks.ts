@@ -39,7 +39,7 @@ export class WaitingTasks {
   }
 
   /** Keeps a run, and evicts the oldest one beyond the bound of its kind. */
-  park(id: string, { name, keepAlive = 0 }: Kind, parked: Parked): void {
+  park(id: string, { name, keepAlive = 0 }: Pick<Kind, "name" | "keepAlive">, parked: Parked): void {
     void this.evict(id);
     const ofKind = this.byKind.get(name) ?? new Set();
     const timer = setTimeout(() => void this.evict(id), MAX_PARKED_MILLIS).unref();
