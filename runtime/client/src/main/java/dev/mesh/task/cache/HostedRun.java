@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.checks.DryReplay;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.Parking;
@@ -48,6 +49,7 @@ final class HostedRun extends ForwardingHost implements Parking {
   private final TaskHandler handler;
   private final HandlerRun run;
   private final boolean mayCache;
+  private final Optional<DryReplay> replay;
 
   /** The thread that clears this flag decides how the parked run goes on. */
   private final AtomicBoolean isParked = new AtomicBoolean();
@@ -69,12 +71,20 @@ final class HostedRun extends ForwardingHost implements Parking {
     this.handler = handler;
     this.history = history;
     this.mayCache = !cache.isClosed() && Behaviour.CACHED_HISTORIES.isAt(first.host.level());
+    this.replay =
+        first.checks.covers(handler) && first.host.isForApplication()
+            ? Optional.of(new DryReplay(handler, first.checks))
+            : Optional.empty();
     this.run = new HandlerRun(first.task.with(history.toPage(isCut)), this, this);
   }
 
   void start() {
     turn.begin(run);
+    replay.ifPresent(it -> it.begin(turn.task));
     maxKept = mayCache && handler instanceof KindHandler<?, ?> it ? it.kind().keepAlive() : 0;
+    if (replay.isPresent() && turn.checks.keepsRuns() && handler instanceof KindHandler<?, ?>) {
+      maxKept = Integer.MAX_VALUE;
+    }
     if (maxKept > 0) {
       try {
         turn.host.executeKept(this::runKept);
@@ -115,6 +125,13 @@ final class HostedRun extends ForwardingHost implements Parking {
             new StepCommand.Store(
                 EntryKind.CACHED.entry(), CachedPart.noteOf(history.size(), isKept))));
     return new RunOutput(wait.outcome(), wait.output(), requests);
+  }
+
+  /** A worker checks no parked run, which may hold something that its replay would wait for. */
+  void check(RunOutput end) {
+    if (replay.isPresent() && (isInTurn || turn.checks.keepsRuns())) {
+      replay.get().check(turn.host, end);
+    }
   }
 
   // ---- parking
@@ -172,6 +189,7 @@ final class HostedRun extends ForwardingHost implements Parking {
     turn = next;
     isInTurn = true;
     next.begin(run);
+    replay.ifPresent(it -> it.begin(next.task));
     wakeUps.add(Optional.of(next.task.with(news)));
     return true;
   }
@@ -216,6 +234,13 @@ final class HostedRun extends ForwardingHost implements Parking {
       throw new CancellationException("the run has ended with its wait");
     }
     return turn.host;
+  }
+
+  @Override
+  public void noteCall(String entry, Object given) {
+    if (replay.isPresent()) {
+      replay.get().noteCall(entry, given);
+    }
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.checks.RunChecks;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
@@ -25,6 +26,7 @@ public final class Turn {
 
   final RunInput task;
   final RunHost host;
+  final RunChecks checks;
   private final RunCache cache;
   private final LockWait lockWait = new LockWait();
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -35,6 +37,11 @@ public final class Turn {
   private boolean isStopped;
 
   public Turn(RunInput task, RunHost host, RunCache cache) {
+    this(task, host, cache, RunChecks.OF_ENVIRONMENT);
+  }
+
+  public Turn(RunInput task, RunHost host, RunCache cache, RunChecks checks) {
+    this.checks = checks;
     this.task = task;
     this.host = host;
     this.cache = cache;
@@ -59,11 +66,15 @@ public final class Turn {
             ? history.replace(part.orElseThrow(), task.history())
             : part.isPresent() ? UNREAD : task.history();
     history.append(news);
-    if (!parked.map(it -> it.resume(this, handler, history, news)).orElse(false)) {
+    HostedRun hosted = parked.orElse(null);
+    if (hosted == null || !hosted.resume(this, handler, history, news)) {
       parked.ifPresent(HostedRun::evictAndWait);
-      new HostedRun(cache, this, handler, history, news.isCut()).start();
+      hosted = new HostedRun(cache, this, handler, history, news.isCut());
+      hosted.start();
     }
-    return awaitOutput();
+    RunOutput end = awaitOutput();
+    hosted.check(end);
+    return end;
   }
 
   private void dropStopped(String id) {

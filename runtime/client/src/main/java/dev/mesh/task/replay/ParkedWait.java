@@ -23,10 +23,13 @@ final class ParkedWait {
     if (!parking.isOffered() || parts.steps.hasThreads()) {
       return false;
     } else if (parts.unsent.hasChunksOutsideSteps() || !parts.threads.isOnHandlerThread()) {
-      parts.warnings.add(
-          parts.threads.isOnHandlerThread()
-              ? "the run is not kept alive, because it emits outside steps; emit inside a step"
-              : "the run is not kept alive, because it waits on another thread than its own; wait on the handler's thread");
+      // The test kit also offers to keep the runs of other kinds.
+      if (parts.rules.policy().filter(it -> it.kind().keepAlive() > 0).isPresent()) {
+        parts.warnings.add(
+            parts.threads.isOnHandlerThread()
+                ? "the run is not kept alive, because it emits outside steps; emit inside a step"
+                : "the run is not kept alive, because it waits on another thread than its own; wait on the handler's thread");
+      }
       return false;
     }
     RunOutput output = parts.report.ofWait(wait);

@@ -155,7 +155,7 @@ final class RunParts {
     keyState = new KeyState(history, gate, typed, end, cancels, this::newMatcher);
     Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
     names = new CallNames(end, present, naming);
-    Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
+    Calls calls = new Calls(gate, names, checks, handles, typed, flow, end, host);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
     Supplier<CallObserver> observer = this::observer;
     returned =

@@ -1,9 +1,7 @@
 package dev.mesh.testkit.workflow;
 
-import dev.mesh.failures.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
-import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
@@ -11,13 +9,10 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PayloadReader;
-import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.checks.DryHost;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.replay.HandlerRun;
-import dev.mesh.task.replay.host.HistoryPage;
-import dev.mesh.task.replay.host.RunHost;
-import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.usercode.Interceptors;
@@ -28,13 +23,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CancellationException;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
-/** Hosts one run of an exported task. It stores nothing, and ends before the work of any step. */
-final class DryRun implements RunHost {
+/** Hosts one run of an exported task. */
+final class DryRun extends DryHost {
   /** The reason why a task would stop, or why the replay cannot know that. */
   record Finding(boolean stops, String why) {
     static Optional<Finding> stop(String why) {
@@ -48,8 +41,6 @@ final class DryRun implements RunHost {
 
   private final UnreadValues unread = new UnreadValues();
   private final Claiming.Run claim;
-  private final Map<String, Bytes> values;
-  private final Interceptors interceptors;
   private final HandlerRun run;
 
   /** The entries of the handler's latest wait. */
@@ -64,22 +55,15 @@ final class DryRun implements RunHost {
   private Compat compat = Compat.RELEASE_05;
 
   DryRun(Claiming.Run claim, Map<String, Bytes> values, Interceptors interceptors) {
-    this.interceptors = interceptors;
+    super(
+        claim.featureLevel(),
+        Compat.RELEASE_05,
+        interceptors,
+        it ->
+            Optional.of(
+                Objects.requireNonNull(values.get(it.name()), "the export lacks this value")));
     this.claim = claim;
-    this.values = values;
-    TaskClaims.Claimed task = claim.task();
-    RunInput input =
-        new RunInput(
-            task.id(),
-            task.kind(),
-            task.payload(),
-            task.attempt(),
-            task.token(),
-            task.deadline(),
-            task.metadata(),
-            new Claiming.History(claim.steps(), false).toPage(),
-            KitWorker.MAX_PAYLOAD);
-    this.run = new HandlerRun(input, this);
+    this.run = begin(inputOf(claim.task(), claim.steps()));
   }
 
   /** Chooses the release whose behaviour the handler gets, and returns this run. */
@@ -170,6 +154,7 @@ final class DryRun implements RunHost {
   private Optional<Finding> unreplayedCall() {
     return claim.steps().stream()
         .map(Claiming.Entry::name)
+        .filter(it -> !it.equals(EntryNames.EXACT))
         .filter(it -> EntryKind.STEP.matches(it) || EntryKind.VERSION.matches(it))
         .findFirst()
         .flatMap(
@@ -219,11 +204,6 @@ final class DryRun implements RunHost {
         });
   }
 
-  private CancellationException halt() {
-    run.stop();
-    return new CancellationException("the replay has come to the end of the history");
-  }
-
   @Override
   public void noteType(String entry, BiConsumer<String, Bytes> check) {
     unread.noteType(entry, check);
@@ -232,16 +212,6 @@ final class DryRun implements RunHost {
   @Override
   public void noteRead(String entry) {
     unread.noteRead(entry);
-  }
-
-  @Override
-  public byte[] inStep(String name, Callable<byte[]> work) {
-    throw halt();
-  }
-
-  @Override
-  public HistoryPage read(int from) {
-    throw halt(); // the run asks for the answer to a request that no mesh has got
   }
 
   @Override
@@ -261,51 +231,12 @@ final class DryRun implements RunHost {
   }
 
   @Override
-  public LargeValue putValue(Bytes content) {
-    return LargeValue.of(content);
-  }
-
-  @Override
-  public Bytes getValue(LargeValue value) {
-    return Objects.requireNonNull(values.get(value.name()), "the export lacks this value");
-  }
-
-  @Override
-  public Interceptors interceptors() {
-    return interceptors;
-  }
-
-  @Override
-  public void execute(Runnable work) {
-    work.run();
-  }
-
-  @Override
-  public void later(long millis, Runnable action) {}
-
-  @Override
   public Compat compat() {
     return compat;
-  }
-
-  @Override
-  public int level() {
-    return claim.featureLevel();
-  }
-
-  @Override
-  public String describe(Throwable thrown) {
-    return Failures.describe(thrown);
   }
 
   @Override
   public void warn(String message) {
     KitLog.warn("Task '%s': %s".formatted(claim.task().id(), message));
   }
-
-  @Override
-  public void progress(String note) {}
-
-  @Override
-  public void print(String text) {}
 }

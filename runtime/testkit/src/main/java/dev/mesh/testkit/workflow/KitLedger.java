@@ -99,9 +99,7 @@ class KitLedger {
     return NO_CACHE;
   }
 
-  /**
-   * Learns that a kept run works for the award with this token. Only tests of the kit keep runs.
-   */
+  /** Learns that a kept run works for the award with this token. Tests of the kit need that. */
   void resumes(long token) {}
 
   final long nowMillis() {

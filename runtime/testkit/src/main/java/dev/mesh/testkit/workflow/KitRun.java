@@ -51,7 +51,8 @@ final class KitRun implements RunHost {
       KitLedger ledger,
       StepCommands commands,
       ReplayCheck check,
-      Interceptors interceptors) {
+      Interceptors interceptors,
+      KitChecks checks) {
     this.interceptors = interceptors;
     this.task = task;
     this.ledger = ledger;
@@ -63,7 +64,8 @@ final class KitRun implements RunHost {
         new Turn(
             TaskContents.inputOf(task, kind, deadline, KitWorker.MAX_PAYLOAD),
             this,
-            ledger.workerCache());
+            checks.keptRuns.orElseGet(ledger::workerCache),
+            KitWorker.isBuiltIn(kind) ? any -> false : checks);
   }
 
   /** Runs the handler and reports its end. Returns false if it must run again from its top. */

@@ -10,6 +10,7 @@ import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.checks.Recording;
 import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.HandledKinds;
@@ -33,6 +34,7 @@ final class KitWorker {
   private static final int EFFORT_OF_RUN = 100;
 
   final Interceptors interceptors = new Interceptors();
+  final KitChecks checks = new KitChecks();
 
   private final KitLedger ledger;
   private final boolean replaysEveryStep;
@@ -62,9 +64,19 @@ final class KitWorker {
 
   /** Returns the interceptors for the runs of a kind. Those of the mesh's own kinds have none. */
   Interceptors interceptorsOf(String kind) {
-    return kind.equals(KitVotes.KIND) || kind.equals(BuiltInKinds.WINNER)
-        ? new Interceptors()
-        : interceptors;
+    return isBuiltIn(kind) ? new Interceptors() : interceptors;
+  }
+
+  static boolean isBuiltIn(String kind) {
+    return kind.equals(KitVotes.KIND) || kind.equals(BuiltInKinds.WINNER);
+  }
+
+  /** Replays the run of another process dryly, and returns a finding. */
+  Optional<String> check(Recording run) {
+    return checks.later(
+        () ->
+            run.check(
+                handlers.get(run.task().kind()), ledger.level(), ledger.compat(), interceptors));
   }
 
   Optional<TaskHandler> handlerOf(String kind) {
@@ -116,7 +128,13 @@ final class KitWorker {
               return new WorkerCall.Claim(number, worker, wanted, 0, false, false);
             });
     List<AwardedTask> claimed = ((Answer.Claimed) answer).tasks();
-    claimed.forEach(this::run);
+    try {
+      claimed.forEach(this::run);
+    } finally {
+      if (runs.isEmpty()) {
+        checks.throwFinding();
+      }
+    }
     return !claimed.isEmpty();
   }
 
@@ -127,7 +145,12 @@ final class KitWorker {
     for (Optional<AwardedTask> award = Optional.of(task); award.isPresent(); ) {
       KitRun run =
           new KitRun(
-              award.get(), ledger, commands, check, interceptorsOf(task.content().readKind()));
+              award.get(),
+              ledger,
+              commands,
+              check,
+              interceptorsOf(task.content().readKind()),
+              checks);
       effort += EFFORT_OF_RUN + run.history().entries().size();
       runs.push(run);
       try {

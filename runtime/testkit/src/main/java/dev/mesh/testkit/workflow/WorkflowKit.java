@@ -17,6 +17,7 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.ledger.LedgerRefusals;
 import dev.mesh.task.ledger.Notification;
 import dev.mesh.task.ledger.TaskContents;
@@ -32,10 +33,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -59,6 +62,8 @@ import java.util.function.Supplier;
  * <p>A step takes no time, unless it calls {@link #runFor}. It may also cancel or signal tasks.
  * Parallel steps run one after the other, in the order of their starts.
  *
+ * <p>Each run of an exact kind gets a dry replay, see {@link #checks} and {@link #bothWays}.
+ *
  * <p>Not thread-safe. A kit has no threads or files, and needs no closing.
  */
 public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry {
@@ -71,7 +76,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
   private static final int MAX_LISTED = 10;
 
   private final KitLedger ledger;
-  private final KitWorker worker;
+  final KitWorker worker;
   private final long maxEffort;
 
   WorkflowKit(KitLedger ledger, boolean replaysEveryStep, long maxEffort) {
@@ -87,7 +92,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
 
   /** Returns a kit without tasks, whose clock starts at the present time. */
   public static WorkflowKit create() {
-    return new WorkflowKit(newLedger(), false, MAX_EFFORT);
+    return checkingExactKinds(false);
   }
 
   /**
@@ -96,7 +101,75 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
    * to another step, wait or result than before.
    */
   public static WorkflowKit replayingEveryStep() {
-    return new WorkflowKit(newLedger(), true, MAX_EFFORT);
+    return checkingExactKinds(true);
+  }
+
+  private static WorkflowKit checkingExactKinds(boolean replaysEveryStep) {
+    WorkflowKit kit = new WorkflowKit(newLedger(), replaysEveryStep, MAX_EFFORT);
+    kit.worker.checks.isOn = Optional.empty();
+    return kit;
+  }
+
+  /**
+   * A test for {@link #bothWays}. It should make its own mocks, so that each pass has fresh ones.
+   */
+  @FunctionalInterface
+  public interface Scenario {
+    void run(WorkflowKit kit) throws Exception;
+  }
+
+  /**
+   * Calls a test twice, and {@linkplain #checks checks} all kinds. The first kit keeps each run of
+   * a typed kind through its waits, on a thread of its own. The second kit replays every step.
+   */
+  public static void bothWays(Scenario test) throws Exception {
+    WorkflowKit straight = create().checks(true);
+    RunCache kept = new RunCache(0, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    straight.worker.checks.keptRuns = Optional.of(kept);
+    try {
+      test.run(straight);
+    } finally {
+      kept.close();
+    }
+    try {
+      test.run(replayingEveryStep().checks(true));
+    } catch (AssertionError e) {
+      throw new AssertionError(
+          "the test passes straight, but fails with a replay after each step, so a handler may break rule 1 or rule 2 of docs/rules.md: "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  /**
+   * Turns the dry replay on or off for all kinds; by default, only exact kinds get it. The kit
+   * calls the handler again after each run, without the work of any step. It throws an {@link
+   * AssertionError} if calls, inputs or the result differ.
+   */
+  public WorkflowKit checks(boolean isOn) {
+    worker.checks.isOn = Optional.of(isOn);
+    return this;
+  }
+
+  /** Lets the inputs of the steps or children with this name differ in a replay. */
+  public WorkflowKit exempt(String call) {
+    return exempt(call, "");
+  }
+
+  /** Lets one input differ, whose path a finding has shown, like {@code capture 2}. */
+  public WorkflowKit exempt(String call, String path) {
+    worker.checks.exemptions.add(
+        new KitChecks.Exemption(Task.checkStep(call), Objects.requireNonNull(path)));
+    return this;
+  }
+
+  /**
+   * Replays the checked tasks dryly in a new JVM, and returns their number.
+   *
+   * @param setUp registers the handlers there; its constructor has no parameters
+   */
+  public int replayInNewProcess(Class<? extends Consumer<WorkflowKit>> setUp) {
+    return NewProcess.replay(setUp, List.copyOf(worker.checks.recordings.values()));
   }
 
   static KitLedger newLedger() {
@@ -267,7 +340,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
 
   /** Returns the time by the kit's clock. {@code kit::now} is an {@code InstantSource}. */
   public Instant now() {
-    return Instant.ofEpochMilli(ledger.nowMillis());
+    return Instant.ofEpochMilli(ledger.nowMillis()).plus(worker.checks.shift);
   }
 
   /** Submits a task, and returns its {@link #result}. */

@@ -7,6 +7,7 @@ import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.host.RunHost;
 
 /** The parts of a run that every call of a handler needs. */
 public record Calls(
@@ -16,7 +17,8 @@ public record Calls(
     Handles handles,
     RunValues values,
     Flow flow,
-    RunEnd end) {
+    RunEnd end,
+    RunHost host) {
   /** Returns the bytes of a value, or fails the task for good because of its loss. */
   Bytes accept(String place, WrittenValue value) {
     try {

@@ -90,6 +90,7 @@ public final class ChildCalls {
         .checkSize(
             "the payload of child '%s'".formatted(entry), child.payload(), values.maxBytes());
     cancels.checkMayStart();
+    calls.host().noteCall(entry, child);
     checks.check(request);
     if (calls.flow().isNew(entry)) {
       Bytes payload =

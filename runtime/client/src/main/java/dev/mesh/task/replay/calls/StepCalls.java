@@ -133,6 +133,7 @@ public final class StepCalls {
     }
     observer.get().beforeStep(given);
     String entry = calls.names().ofStep(given, id);
+    calls.host().noteCall(entry, given.code());
     checkpoints.load();
     Callable<byte[]> work =
         () -> body.run(entry, checkpoints.of(entry, steps.sources.ofThisStep()));

@@ -106,6 +106,9 @@ public interface RunHost extends ValueTransfers.Store {
    */
   default void noteType(String entry, BiConsumer<String, Bytes> check) {}
 
+  /** Learns of each step with the object that does its work, and of each child with its task. */
+  default void noteCall(String entry, Object given) {}
+
   /** Learns that the handler gets the value of an entry. The payload has the empty name. */
   default void noteRead(String entry) {}
 
