@@ -44,14 +44,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries {@code MESH_COMPAT} and {@code jdk.serialFilter}, which a JVM cannot change, in JVMs of
- * their own.
+ * Tries {@code MESH_COMPAT}, {@code MESH_CHECK} and {@code jdk.serialFilter}, which a JVM cannot
+ * change, in JVMs of their own.
  */
 class ProcessSettingsTest {
   @TempDir private Path folder;
@@ -66,7 +67,11 @@ class ProcessSettingsTest {
 
   /** Runs a program, and returns the end of its log. */
   private String run(Class<?> main, String compat, String... options) {
-    List<String> environment = List.of("env", Compat.VARIABLE + "=" + compat);
+    return runWith(Compat.VARIABLE + "=" + compat, main, options);
+  }
+
+  private String runWith(String variable, Class<?> main, String... options) {
+    List<String> environment = List.of("env", variable);
     try (ChildJvm jvm =
         ChildJvm.start(
             main.getSimpleName(),
@@ -107,6 +112,61 @@ class ProcessSettingsTest {
   @Test
   void storedExceptionsObeyTheFilterOfTheJvm() {
     run(Filtered.class, "", "-Djdk.serialFilter=!dev.mesh.testkit.**");
+  }
+
+  @Test
+  void workersLogWhatTheirDryReplaysFind() {
+    String log = runWith("MESH_CHECK=1", Checked.class);
+    assertContains("'remote-2' breaks rule 1", log);
+    assertContains("'embedded-2' breaks rule 1", log);
+    assertFalse(log.contains("-1' breaks"), log);
+  }
+
+  private static MeshNode startPeer(String folder) throws Exception {
+    Map<String, Object> settings =
+        Map.of(
+            "mesh.data-dir",
+            folder,
+            "mesh.node.grace-period",
+            "0s",
+            "mesh.http.port",
+            0,
+            "pekko.fail-mixed-versions",
+            "off",
+            "pekko.remote.artery.canonical.port",
+            Ports.free());
+    MeshNode peer = MeshNode.start(MeshNode.configuration(ConfigFactory.parseMap(settings)));
+    peer.mesh().orElseThrow().ready().toCompletableFuture().join();
+    return peer;
+  }
+
+  static final class Checked {
+    public static void main(String[] arguments) throws Exception {
+      ((Logger) LoggerFactory.getLogger("dev.mesh")).setLevel(Level.WARN);
+      try (MeshNode peer = startPeer(arguments[0]);
+          Workflows remote = RemoteWorkflows.at(peer.url())) {
+        play(remote, "remote");
+        play(peer.mesh().orElseThrow().workflows(), "embedded");
+      }
+      System.exit(0);
+    }
+
+    /** Runs a task without steps, a correct one, and one with a random result. */
+    private static void play(Workflows flows, String name) {
+      Kind<Integer, Double> kind = Kind.of(name, Integer.class, Double.class).exact();
+      AtomicInteger works = new AtomicInteger();
+      flows.handle(
+          kind,
+          (number, steps) ->
+              number == 0
+                  ? works.incrementAndGet()
+                  : steps.step("a", Integer.class, works::incrementAndGet)
+                      + (number - 1) * Math.random());
+      for (int number = 0; number < 3; number++) {
+        flows.start(kind.task(number).id(name + "-" + number)).result();
+      }
+      assertEquals(3, works.get());
+    }
   }
 
   record Name(String name) {}
@@ -173,21 +233,7 @@ class ProcessSettingsTest {
       assertEquals("{\"Name[name=a]\":1}", text(MeshJson.write(Map.of(new Name("a"), 1))));
       assertEquals("{\"name\":\"b\"}", updateOfMemory());
       askInVain(WorkflowKit.create().workflows());
-      Map<String, Object> settings =
-          Map.of(
-              "mesh.data-dir",
-              arguments[0],
-              "mesh.node.grace-period",
-              "0s",
-              "mesh.http.port",
-              0,
-              "pekko.fail-mixed-versions",
-              "off",
-              "pekko.remote.artery.canonical.port",
-              Ports.free());
-      try (MeshNode peer =
-          MeshNode.start(MeshNode.configuration(ConfigFactory.parseMap(settings)))) {
-        peer.mesh().orElseThrow().ready().toCompletableFuture().join();
+      try (MeshNode peer = startPeer(arguments[0])) {
         try (Workflows remote = RemoteWorkflows.at(peer.url())) {
           askInVain(remote);
         }
