@@ -130,10 +130,10 @@ class OtherRules(Case):
             return [(task.step("poll", lambda it: it, it, id=it), task.timer("pause", 10, id=it).get())[0]
                     for it in hosts]
 
-        for strict, expected in ((True, "bac"), (False, "abc")):
+        for strict, expected in ((True, "acb"), (False, "abc")):
             hosts, task = "abc", self.start(handler, exact=False, strict=strict)
             self.kit.run_for(25)
-            hosts = "bac"
+            hosts = "acb"
             self.deploy(handler, exact=True)
             self.assertEqual(list(expected), task.result())
 
@@ -209,6 +209,10 @@ class Copies(Case):
 
     def test_the_first_run_lacks_what_a_replay_lacks_without_a_warning(self) -> None:
         self.assertIs(str, self.caught(ValueError(threading.Lock()), lambda it: type(it.args[0])))
+
+    def test_a_result_that_contains_itself_is_refused(self) -> None:
+        self.effects.append(self.effects)
+        self.refused("contains itself", lambda task: self.effects)
 
     def test_an_error_of_urllib_keeps_its_status_headers_and_body(self) -> None:
         headers = http.client.parse_headers(io.BytesIO(b"Retry-After: 3\r\n\r\n"))

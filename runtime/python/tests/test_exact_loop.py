@@ -118,6 +118,14 @@ class Branches(Case):
         exec(compile(FRAMEWORK, "site-packages/billing.py", "exec"), package)
         self.assertEqual(list(range(6)), self.result(handler))
 
+    def test_a_set_of_branches_has_the_same_order_in_each_run(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> list[int]:
+            branches = [asyncio.ensure_future(asyncio.sleep(0, it)) for it in range(30)]
+            self.effects.append(branches)  # so the next run has other addresses
+            return [it.result() for it in (await asyncio.wait(branches))[0]]
+
+        self.assertEqual(self.result(handler), self.result(handler))
+
     def test_a_request_that_a_replay_skips_changes_no_order(self) -> None:
         async def handler(task: mesh.AsyncTask) -> None:
             async def note(name: str, call: Any) -> None:

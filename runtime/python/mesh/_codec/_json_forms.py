@@ -7,6 +7,7 @@ import collections.abc
 import copy
 import dataclasses
 import enum
+import functools
 import pathlib
 import uuid
 from datetime import date, time as time_of_day, timedelta
@@ -34,8 +35,11 @@ def _write_json(value: Any) -> bytes:
 
 def _plain(value: Any) -> Any:
     """Returns a value as dicts, lists and scalars."""
-    if type(value) in _SCALARS:
+    kind: Any = type(value)
+    if kind in _SCALARS:
         return value
+    if type(kind) is type and (names := _fields_of_mere_dataclass(kind)):
+        return {it: _plain(getattr(value, it)) for it in names}
     if isinstance(value, enum.Enum):
         return _plain(value.value)
     if isinstance(value, _SCALARS):
@@ -60,6 +64,15 @@ def _plain(value: Any) -> Any:
     if isinstance(value, bytes):
         return base64.b64encode(value).decode()
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+
+
+@functools.lru_cache(maxsize=1024)
+def _fields_of_mere_dataclass(kind: Any) -> tuple[str, ...]:
+    """Returns the names of the fields of a dataclass that is nothing else; none for other classes."""
+    if not dataclasses.is_dataclass(kind) or _is_model(kind) or issubclass(
+            kind, (*_SCALARS, collections.abc.Collection)):  # type: ignore[arg-type]
+        return ()
+    return tuple(it.name for it in dataclasses.fields(kind))
 
 
 def _plain_key(key: Any) -> Any:

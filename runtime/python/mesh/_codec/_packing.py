@@ -59,9 +59,9 @@ class _Packed(NamedTuple):
 
 def _pack(value: Any, place: _Place) -> _Packed:
     """Raises TypeError or ValueError if the value has no JSON. Leaves the check of the size to the caller."""
-    if place.is_exact and not _is_simple(value, place.hint):
+    if place.is_exact:
         with contextlib.suppress(Exception):  # also from a user's class. The check of the value names that fault
-            value = _projected(value, place.hint)
+            value = value if _is_simple(value, place.hint) else _projected(value, place.hint)
     packed = _pack_for(value, place)
     if place.is_exact:
         return _Packed(packed.data, [*packed.losses, *(it._replace(change=_UNDECLARED) for it in packed.hidden)])

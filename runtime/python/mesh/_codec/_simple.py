@@ -44,14 +44,17 @@ def _is_simple(value: Any, hint: Any) -> bool:
 
 
 def _is_plain_json(value: Any) -> bool:
-    unseen = [value]
+    unseen, containers = [value], set()
     while unseen:
         kind = type(part := unseen.pop())
+        if kind in _SCALARS or id(part) in containers:  # the writing refuses a value that contains itself
+            continue
+        containers.add(id(part))
         if kind is dict and all(type(it) is str for it in part):
             unseen += part.values()
         elif kind is list:
             unseen += part
-        elif kind not in _SCALARS:
+        else:
             return False
     return True
 

@@ -53,6 +53,15 @@ def _is_beyond_json(hint: Any) -> bool:
     return any(map(_is_beyond_json, args))
 
 
+def _has_only_scalars_of(hint: Any, value: Json) -> bool:
+    """Returns whether JSON has just the fields of a simple dataclass, and none of them needs a conversion."""
+    fields = _fields_of_simple_class(hint) if type(hint) is type else {}
+    for name, it in value.items():
+        if type(it) not in _SCALARS or type(it) is not fields.get(name):
+            return False
+    return len(value) == len(fields) > 0
+
+
 def _is_raw(hint: Any, is_own: bool) -> bool:
     """Returns whether a value of a type is read as bytes, and not as JSON."""
     base, args = _base_and_arguments(hint)
@@ -183,6 +192,8 @@ class _Converter:
             return value
         hint = _bare(hint)
         try:
+            if type(value) is dict and not tag and _has_only_scalars_of(hint, value):
+                return hint(**value)
             if "is" in tag:
                 hint = self._tagged_type(hint, tag["is"], path, self._is_own)
             if hint is Any:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 from typing import Any
 
 from ..._codec._additions import (
@@ -16,6 +17,7 @@ from ..._codec._identities import _IdentityMatcher
 from ..._codec._json_forms import _write_json
 from ..._codec._losses import _differences, _Loss, _masked
 from ..._codec._packing import _first_losses, _own_type, _pack, _Packed, _Place
+from ..._codec._simple import _is_simple
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _Converter
 from ..._codec._unknown_fields import _log_kept_fields, _PartMatcher, _UnknownFields
@@ -52,8 +54,11 @@ class _RunValues:
         self.has_additions = history.run.has(_Feature.ADDITIONS) and not self._is_plain
         self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
         self._match_parts = match_parts
-        self._unknown_fields = self._new_unknown_fields()
         self._states_set = 0
+
+    @functools.cached_property
+    def _unknown_fields(self) -> _UnknownFields:
+        return self._new_unknown_fields()
 
     def _new_unknown_fields(self) -> _UnknownFields:
         return _UnknownFields(self._match_parts or _IdentityMatcher())
@@ -67,6 +72,12 @@ class _RunValues:
 
     def checked(self, value: Any, place: _Place, is_strict: bool = False, subject: str = "") -> bytes:
         """Writes like write(), but raises PermanentFailure. A subject names the value in the errors of its JSON."""
+        if self._rules.is_exact:
+            try:
+                if _is_simple(value, place.hint) and len(data := place.write(value)) <= place.max_bytes:
+                    return data
+            except Exception:  # the long way names the fault
+                pass
         place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
         if is_strict or self._is_strict:
             place = place._replace(undeclared=_Undeclared.ALL, is_exact=place.is_exact or self._rules.is_exact)
