@@ -7,6 +7,7 @@ import dev.mesh.Mesh;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.StepsWithId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +20,8 @@ public class Assistant {
   /** What the model says, and the tool that it calls. */
   public record Turn(String text, Tool tool) {}
 
-  static final Kind<String, String> ASSISTANT = Kind.of("assistant", String.class, String.class);
+  static final Kind<String, String> ASSISTANT =
+      Kind.of("assistant", String.class, String.class).exact();
 
   /** Has no handler: MCP agents take these tasks with task_claim. */
   static final Kind<String, String> COLLEAGUE = Kind.of("agent", String.class, String.class);
@@ -28,13 +30,14 @@ public class Assistant {
 
   static String assist(String question, Steps steps) throws Exception {
     List<String> context = new ArrayList<>(List.of(question));
-    while (true) {
+    for (int number = 1; ; number++) {
+      StepsWithId round = steps.withId(number);
       // If the peer dies in this step, another runs it again, and readers drop the words so far.
-      Turn turn = steps.step("think", Turn.class, () -> model(context, steps.emitter()));
+      Turn turn = round.step("think", Turn.class, () -> model(context, steps.emitter()));
       switch (turn.tool()) {
-        case READ_LOG -> context.add(steps.step("read-log", String.class, Assistant::readLog));
-        case ASK_COLLEAGUE -> context.add(steps.run(COLLEAGUE.task(turn.text())));
-        case ROLL_BACK -> context.add(rollBack(turn.text(), steps));
+        case READ_LOG -> context.add(round.step("read-log", String.class, Assistant::readLog));
+        case ASK_COLLEAGUE -> context.add(round.run(COLLEAGUE.task(turn.text())));
+        case ROLL_BACK -> context.add(rollBack(turn.text(), round));
         case NONE -> {
           return turn.text();
         }
@@ -47,11 +50,11 @@ public class Assistant {
     return "GET /checkout 503 v2\n".repeat(100_000);
   }
 
-  static String rollBack(String reason, Steps steps) throws Exception {
-    if (!steps.vote("approval", Vote.of(reason, 2, ON_CALL, Duration.ofDays(1))).isApproved()) {
+  static String rollBack(String reason, StepsWithId round) throws Exception {
+    if (!round.vote("approval", Vote.of(reason, 2, ON_CALL, Duration.ofDays(1))).isApproved()) {
       return "not approved";
     }
-    steps.step("roll-back", () -> System.out.println("deploying v1"));
+    round.step("roll-back", () -> System.out.println("deploying v1"));
     return "done";
   }
 

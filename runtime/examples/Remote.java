@@ -14,7 +14,7 @@ import java.time.Duration;
 public class Remote {
   public record Order(String customer, int cents) {}
 
-  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class);
+  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class).exact();
   static final Signal<String> ADDRESS = Signal.of("address", String.class);
 
   static String ship(Order order, Steps steps) throws Exception {

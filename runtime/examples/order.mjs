@@ -9,7 +9,7 @@ function charge(cents) {
   return `paid ${cents} cents`;
 }
 
-const order = kind("order", { errors: [Declined] });
+const order = kind("order", { errors: [Declined], exact: true });
 const client = new Client(process.argv[2]);
 
 const worker = new Worker(client).handle(order, async ({ item, cents }, task) => {

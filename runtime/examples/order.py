@@ -12,7 +12,7 @@ class Order:
     cents: int
 
 
-ORDER = mesh.Kind("order", Order, str)
+ORDER = mesh.Kind("order", Order, str, exact=True)
 client = mesh.AsyncClient(sys.argv[1])
 worker = mesh.Worker(client)
 

@@ -17,10 +17,11 @@ class Agent {
   }
 
   interface Tools {
-    String run(String id, String call);
+    String run(String key, String call);
   }
 
-  static final Kind<String, String> ASK = Kind.of("ask", String.class, String.class).keepAlive(100);
+  static final Kind<String, String> ASK =
+      Kind.of("ask", String.class, String.class).exact().keepAlive(100);
 
   static void register(Workflows workflows, Model model, Tools tools) {
     workflows.handle(
@@ -30,13 +31,19 @@ class Agent {
           chat.add(new Message("user", question, Optional.empty()));
           for (int turn = 1; turn <= 20; turn++) {
             Message reply =
-                steps.step("think", Message.class, () -> model.reply(chat, steps.emitter()));
+                steps
+                    .withId(turn)
+                    .step("think", Message.class, () -> model.reply(chat, steps.emitter()));
             if (reply.toolCall().isEmpty()) {
               return reply.text();
             }
-            String id = steps.id() + "/" + turn;
             String output =
-                steps.step("tool", String.class, () -> tools.run(id, reply.toolCall().get()));
+                steps
+                    .withId(turn)
+                    .step(
+                        "tool",
+                        String.class,
+                        () -> tools.run(steps.idempotencyKey(), reply.toolCall().get()));
             chat.add(reply);
             chat.add(new Message("tool", output, Optional.empty()));
           }

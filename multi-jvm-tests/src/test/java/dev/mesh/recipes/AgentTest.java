@@ -17,12 +17,12 @@ class AgentTest {
   @Test
   void repeatsOnlyFailedCallsAndShowsNoTextTwice() {
     calls.failOnce("think 2");
-    calls.failOnce("search q/2");
+    calls.failOnce("search k2");
     TaskHandle<String> answer = askAModelThatAnswersInTurn(3);
-    assertEquals("found by q/2", answer.result());
+    assertEquals("found by k2", answer.result());
     assertEquals("1;2;3;", answer.stream().readToEnd());
     calls.assertMade(
-        "think 1", "search q/1", "think 2", "think 2", "search q/2", "search q/2", "think 3");
+        "think 1", "search k1", "think 2", "think 2", "search k2", "search k2", "think 3");
   }
 
   @Test
@@ -41,9 +41,9 @@ class AgentTest {
           return new Agent.Message("assistant", chat.get(chat.size() - 1).text(), call);
         };
     Agent.Tools tools =
-        (id, call) -> {
-          calls.make(call + " " + id);
-          return "found by " + id;
+        (key, call) -> {
+          calls.make(call + " " + calls.nameOf(key));
+          return "found by " + calls.nameOf(key);
         };
     Agent.register(workflows, model, tools);
     return workflows.start(Agent.ASK.task("Why?").id("q"));

@@ -12,6 +12,15 @@ import java.util.Map;
 final class Calls {
   final List<String> made = new ArrayList<>();
   private final Map<String, Runnable> faults = new HashMap<>();
+  private final List<String> keys = new ArrayList<>();
+
+  /** Returns k1 for the first idempotency key that it gets, k2 for the second, and so on. */
+  String nameOf(String key) {
+    if (!keys.contains(key)) {
+      keys.add(key);
+    }
+    return "k" + (keys.indexOf(key) + 1);
+  }
 
   /** Records a call. Its fault comes afterwards, as when only the answer is lost. */
   void make(String call) {

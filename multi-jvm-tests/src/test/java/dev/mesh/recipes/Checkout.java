@@ -20,7 +20,7 @@ class Checkout {
     void refund(String id);
   }
 
-  static final Kind<Order, String> BUY = Kind.of("buy", Order.class, String.class);
+  static final Kind<Order, String> BUY = Kind.of("buy", Order.class, String.class).exact();
 
   static void register(Workflows workflows, Shop shop) {
     workflows.handle(

@@ -16,8 +16,8 @@ class Conversion {
     void markFailed(long id, String reason);
   }
 
-  static final Kind<Long, Void> ALL = Kind.of("convert-all", Long.class, Void.class);
-  static final Kind<Long, Void> ROW = Kind.of("convert-row", Long.class, Void.class);
+  static final Kind<Long, Void> ALL = Kind.of("convert-all", Long.class, Void.class).exact();
+  static final Kind<Long, Void> ROW = Kind.of("convert-row", Long.class, Void.class).exact();
 
   static void register(Workflows workflows, Table table) {
     workflows.handle(
@@ -32,13 +32,13 @@ class Conversion {
           long[] ids = steps.step("page", long[].class, () -> table.ascendingIdsAfter(last, 50));
           Map<Long, Pending<Void>> rows = new HashMap<>();
           for (long id : ids) {
-            rows.put(id, steps.start("row-" + id, ROW.task(id)));
+            rows.put(id, steps.withId(id).start("row", ROW.task(id)));
           }
           for (long id : ids) {
             try {
               rows.get(id).get();
             } catch (Exception e) { // after a cancel, the next step throws, too
-              steps.step("mark", () -> table.markFailed(id, e.getMessage()));
+              steps.withId(id).step("mark", () -> table.markFailed(id, e.getMessage()));
             }
           }
           return ids.length == 0 ? null : steps.continueAsNew(ids[ids.length - 1]);

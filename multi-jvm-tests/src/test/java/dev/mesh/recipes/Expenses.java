@@ -11,24 +11,24 @@ class Expenses {
   record Expense(String employee, long cents) {}
 
   interface Office {
-    void ask(String id, Expense expense);
+    void ask(String key, String claim, Expense expense);
 
-    void pay(String id, Expense expense);
+    void pay(String key, Expense expense);
   }
 
-  static final Kind<Expense, String> CLAIM = Kind.of("claim", Expense.class, String.class);
+  static final Kind<Expense, String> CLAIM = Kind.of("claim", Expense.class, String.class).exact();
   static final Signal<Boolean> APPROVED = Signal.of("approved", Boolean.class);
 
   static void register(Workflows workflows, Office office) {
     workflows.handle(
         CLAIM,
         (expense, steps) -> {
-          steps.step("ask", () -> office.ask(steps.id(), expense));
+          steps.step("ask", () -> office.ask(steps.idempotencyKey(), steps.id(), expense));
           Optional<Boolean> approved = steps.signal(APPROVED, Duration.ofDays(7));
           if (!approved.orElse(false)) {
             return approved.isPresent() ? "rejected" : "unanswered";
           }
-          steps.step("pay", () -> office.pay(steps.id(), expense));
+          steps.step("pay", () -> office.pay(steps.idempotencyKey(), expense));
           return "paid";
         });
   }

@@ -27,14 +27,14 @@ class ExpensesTest {
     Expenses.answer(kit.workflows(), "e", true);
     Expenses.answer(kit.workflows(), "e", true);
     assertEquals("paid", claim.result());
-    calls.assertMade("ask e", "pay e");
+    calls.assertMade("ask k1 e", "pay k2");
   }
 
   @Test
   void paysNothingAfterARejection() {
     Expenses.answer(kit.workflows(), "e", false);
     assertEquals("rejected", claim.result());
-    calls.assertMade("ask e");
+    calls.assertMade("ask k1 e");
   }
 
   @Test
@@ -42,18 +42,18 @@ class ExpensesTest {
     kit.runFor(Duration.ofDays(2));
     assertThrows(TasksException.class, () -> Expenses.answer(kit.workflows(), "e", true));
     assertEquals("unanswered", claim.result());
-    calls.assertMade("ask e");
+    calls.assertMade("ask k1 e");
   }
 
   private final class Office implements Expenses.Office {
     @Override
-    public void ask(String id, Expenses.Expense expense) {
-      calls.make("ask " + id);
+    public void ask(String key, String id, Expenses.Expense expense) {
+      calls.make("ask " + calls.nameOf(key) + " " + id);
     }
 
     @Override
-    public void pay(String id, Expenses.Expense expense) {
-      calls.make("pay " + id);
+    public void pay(String key, Expenses.Expense expense) {
+      calls.make("pay " + calls.nameOf(key));
     }
   }
 }

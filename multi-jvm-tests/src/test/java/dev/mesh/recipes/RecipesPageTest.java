@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 class RecipesPageTest {
   private static final Path SOURCES = Path.of("src/test/java/dev/mesh/recipes");
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```java\n(.*?)^```$");
+  private static final Pattern HANDLER = Pattern.compile("(?ms)throws Exception \\{$(.*?)^  }$");
 
   @Test
   void showsTheTestedClassesInUnderFortyLinesEach() throws IOException {
@@ -26,6 +27,14 @@ class RecipesPageTest {
           withoutLayout(source.substring(source.indexOf("\nclass "))), withoutLayout(block));
       assertTrue(block.lines().count() < 40, name + " is too long");
     }
+  }
+
+  @Test
+  void thePageOfTheRulesShowsTheTestedPrograms() throws IOException {
+    String source = Files.readString(SOURCES.resolve("Rules.java"));
+    assertEquals(
+        HANDLER.matcher(source).results().map(it -> withoutLayout(it.group(1).strip())).toList(),
+        javaBlocks("runtime/docs/rules.md").stream().map(it -> withoutLayout(it.strip())).toList());
   }
 
   static List<String> javaBlocks(String page) throws IOException {

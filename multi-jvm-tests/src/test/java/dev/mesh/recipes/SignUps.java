@@ -10,16 +10,16 @@ import javax.sql.DataSource;
 /** The recipe "Outbox". */
 class SignUps {
   interface Mailer {
-    void welcome(String id, String email);
+    void welcome(String key, String email);
   }
 
-  static final Kind<String, Void> WELCOME = Kind.of("welcome", String.class, Void.class);
+  static final Kind<String, Void> WELCOME = Kind.of("welcome", String.class, Void.class).exact();
 
   static void register(Workflows workflows, Mailer mailer) {
     workflows.handle(
         WELCOME,
         (email, steps) -> {
-          mailer.welcome(steps.id(), email);
+          steps.step("send", () -> mailer.welcome(steps.idempotencyKey(), email));
           return null;
         });
   }

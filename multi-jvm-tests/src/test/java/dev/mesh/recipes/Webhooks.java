@@ -16,6 +16,7 @@ class Webhooks {
 
   static final Kind<Event, Void> DELIVER =
       Kind.of("deliver", Event.class, Void.class)
+          .exact()
           .timeout(Duration.ofSeconds(30))
           .retries(30)
           .backoff(Duration.ofSeconds(1), Duration.ofHours(1));

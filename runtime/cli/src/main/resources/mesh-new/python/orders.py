@@ -11,7 +11,7 @@ class Order:
     parcels: int
 
 
-ORDER = mesh.Kind("order", Order, str, strict=True)
+ORDER = mesh.Kind("order", Order, str, exact=True)
 worker = mesh.Worker()  # asks the peers in MESH_URL, or else port 7070
 
 
@@ -19,7 +19,7 @@ worker = mesh.Worker()  # asks the peers in MESH_URL, or else port 7070
 def fulfil(task: mesh.Task, order: Order) -> str:
     receipt = task.step("charge", charge, order.customer)
     for parcel in range(1, order.parcels + 1):
-        task.step(f"pack-{parcel}", pack, parcel)
+        task.step("pack", pack, parcel, id=parcel)
     return f"shipped with {receipt}"
 
 

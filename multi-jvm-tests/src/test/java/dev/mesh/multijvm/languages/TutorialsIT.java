@@ -204,7 +204,7 @@ class TutorialsIT {
     submit(urls, "--json");
     await()
         .atMost(Terminal.TIMEOUT)
-        .untilAsserted(() -> mesh(0, "history", "order-1", "pack-1", "--mesh", urls));
+        .untilAsserted(() -> mesh(0, "history", "order-1", "pack~1", "--mesh", urls));
   }
 
   private static String submit(String urls, String option) {

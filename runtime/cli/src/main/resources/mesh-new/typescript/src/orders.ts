@@ -1,16 +1,16 @@
 import { setTimeout } from "node:timers/promises";
-import { kind, type Task } from "mesh-coordinator";
+import { kind, type TaskContext } from "mesh-coordinator";
 import { z } from "zod";
 
 const Order = z.object({ customer: z.string(), parcels: z.int() });
 type Order = z.infer<typeof Order>;
 
-export const ORDER = kind<Order, string>("order", { payload: Order, strict: true });
+export const ORDER = kind<Order, string>("order", { payload: Order, exact: true });
 
-export async function fulfil(order: Order, task: Task): Promise<string> {
+export async function fulfil(order: Order, task: TaskContext): Promise<string> {
   const receipt = await task.step("charge", () => charge(order.customer));
   for (let parcel = 1; parcel <= order.parcels; parcel++) {
-    await task.step(`pack-${parcel}`, () => pack(parcel));
+    await task.step("pack", () => pack(parcel), { id: parcel });
   }
   return `shipped with ${receipt}`;
 }

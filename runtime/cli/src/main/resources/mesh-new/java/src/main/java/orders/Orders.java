@@ -6,13 +6,13 @@ import dev.mesh.workflow.Steps;
 class Orders {
   record Order(String customer, int parcels) {}
 
-  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class).strict();
+  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class).exact();
 
   String fulfil(Order order, Steps steps) throws Exception {
     String receipt = steps.step("charge", String.class, () -> charge(order.customer()));
     for (int i = 1; i <= order.parcels(); i++) {
       int parcel = i;
-      steps.step("pack-" + parcel, () -> pack(parcel));
+      steps.withId(parcel).step("pack", () -> pack(parcel));
     }
     return "shipped with " + receipt;
   }
