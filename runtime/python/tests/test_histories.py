@@ -136,7 +136,9 @@ class Interpreter:
         if op["op"] == "STEP":
             if op.get("retries") != -1:
                 options.update(retries=op.get("retries", 0), backoff=(span, span))
-            work = self.async_step if self.style == "gather" else self.step
+            # Here the plain work of an async handler runs on the event loop, where it cannot wait for a checkpoint.
+            is_async = self.style == "gather" or (self.style == "async" and flag == "RESUMABLE")
+            work = self.async_step if is_async else self.step
             return self.task.start(name, work, op, final_failure=flag == "FINAL", at_most_once=flag == "ONCE",
                                    **options)
         if op["op"] == "CHILD":
@@ -286,7 +288,7 @@ class Interpreter:
 
 
 def is_failure(name: str, value: str) -> bool:
-    return name.startswith(("failed:", "unseen:")) and value != ""
+    return name.startswith(("failed:", "unseen:", "cause:")) and value != ""
 
 
 def failure_of(text: str) -> Exception:

@@ -205,7 +205,7 @@ class Interpreter {
   }
 }
 
-const isFailure = (name: string, value: string): boolean => /^(failed|unseen):/.test(name) && value !== "";
+const isFailure = (name: string, value: string): boolean => /^(failed|unseen|cause):/.test(name) && value !== "";
 
 function storedFailure(text: string): string {
   const [type, last = ""] = text.split(/ (?=\S+$)/);

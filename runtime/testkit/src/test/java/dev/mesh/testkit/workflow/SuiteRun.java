@@ -142,7 +142,7 @@ record SuiteRun(
   }
 
   private static boolean isFailure(String name, Bytes value) {
-    return (name.startsWith("failed:") || name.startsWith("unseen:")) && !value.isEmpty();
+    return name.matches("(failed|unseen|cause):.*") && !value.isEmpty();
   }
 
   /** Returns an entry as the files have it. */
