@@ -81,8 +81,7 @@ class RulesTest {
 
   /** Starts a program without the checks, which would stop it before its harm. */
   private TaskHandle<String> wrong(Handler<Integer, String> handler) {
-    kit = WorkflowKit.create();
-    kit.checks(false);
+    kit = WorkflowKit.create().checks(false);
     return start(handler);
   }
 
