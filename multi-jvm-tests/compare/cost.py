@@ -55,9 +55,9 @@ class Meter:
 class Side:
     """One of the two builds, with its own peer."""
 
-    def __init__(self, stack: contextlib.ExitStack, checkout: Path, folder: Path) -> None:
+    def __init__(self, stack: contextlib.ExitStack, checkout: Path, folder: Path, is_exact: bool = False) -> None:
         folder.mkdir()
-        self.checkout, self.folder = checkout, folder
+        self.checkout, self.folder, self.is_exact = checkout, folder, is_exact
         self.peer = Peer(stack, checkout, folder, MESH_JAVA_OPTS=JVM_OPTIONS)
         self.meters: list[Meter] = []
 
@@ -75,7 +75,7 @@ class Side:
     def start_worker(self, stack: contextlib.ExitStack, name: str) -> None:
         log = self.folder / f"{name}.log"
         worker = builds.running(self.compile_worker(name), self.folder, log, MESH_URL=self.peer.url,
-                                PYTHONPATH=str(self.checkout / "runtime/python"))
+                                PYTHONPATH=str(self.checkout / "runtime/python"), EXACT="yes" if self.is_exact else "")
         self.meters = [Meter(stack.enter_context(worker), log), Meter(self.peer.process, self.peer.log)]
 
     def take_turn(self, worker: str, load: str, tickets: Iterator[object]) -> tuple[int, list[float]]:
@@ -119,6 +119,7 @@ def main() -> None:
     parser = builds.option_parser(__doc__)
     parser.add_argument("--rounds", type=int, default=6, help="the measured turns of each build; default: 6")
     parser.add_argument("--seconds", type=float, default=1.0, help="the length of a turn; default: 1")
+    parser.add_argument("--exact", action="store_true", help="makes the kinds of this build exact")
     options = parser.parse_args()
     languages = dict.fromkeys(options.language or builds.LANGUAGES)
     if not (options.rounds > 0 and options.seconds > 0):
@@ -131,7 +132,7 @@ def main() -> None:
         (work / "manifest").write_text("Premain-Class: Meter\n")
         run([*JAVAC, "-d", ".", PROGRAMS / "Meter.java"], work, "Use a current update of JDK 17, or JDK 21 or later.")
         run(["jar", "-cfm", "meter.jar", "manifest", "Meter.class"], work)
-        sides = [Side(peers, release, work / "release"), Side(peers, options.build, work / "build")]
+        sides = [Side(peers, release, work / "release"), Side(peers, options.build, work / "build", options.exact)]
         print(f"{'release':>46}{'build':>10}{'ratio':>8}  spread")
         for number, worker in enumerate(it for language in languages for it in WORKERS[language]):
             warm_up_seconds = options.seconds * (3 if number else 10)  # at first, the peers are cold, too

@@ -8,13 +8,13 @@ import dev.mesh.workflow.Steps;
 public final class Worker {
   record Order(String customer, int cents) {}
 
-  private static final Kind<Order, Order> TASK = Kind.of("java-task", Order.class, Order.class);
+  private static final Kind<Order, Order> TASK = kind("java-task");
 
   public static void main(String[] args) throws InterruptedException {
     var mesh = RemoteMesh.at(System.getenv("MESH_URL"));
     var workflows = RemoteWorkflows.of(mesh, WorkerOptions.DEFAULT.concurrency(8));
     workflows.handle(TASK, (order, steps) -> addCent(order));
-    workflows.handle(Kind.of("java-workflow", Order.class, Order.class), Worker::workflow);
+    workflows.handle(kind("java-workflow"), Worker::workflow);
     Thread.currentThread().join();
   }
 
@@ -28,5 +28,18 @@ public final class Worker {
 
   private static Order addCent(Order order) {
     return new Order(order.customer(), order.cents() + 1);
+  }
+
+  /** Uses reflection, because this file is also compiled with releases that lack exact kinds. */
+  @SuppressWarnings("unchecked")
+  private static Kind<Order, Order> kind(String name) {
+    Kind<Order, Order> kind = Kind.of(name, Order.class, Order.class);
+    try {
+      return System.getenv("EXACT").isEmpty()
+          ? kind
+          : (Kind<Order, Order>) Kind.class.getMethod("exact").invoke(kind);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this build has no exact kinds; leave out --exact", e);
+    }
   }
 }

@@ -5,8 +5,9 @@ import { Client, kind, Worker } from "mesh-coordinator";
 import { z } from "zod";
 
 const Order = z.object({ customer: z.string(), cents: z.int() });
-const TASK = kind("typescript-task", { payload: Order, result: Order });
-const WORKFLOW = kind("typescript-workflow", { payload: Order, result: Order });
+const OPTIONS = { payload: Order, result: Order, ...(process.env.EXACT && { exact: true }) };
+const TASK = kind("typescript-task", OPTIONS);
+const WORKFLOW = kind("typescript-workflow", OPTIONS);
 
 const addCent = async (order) => ({ ...order, cents: order.cents + 1 });
 

@@ -1,8 +1,10 @@
 """The Python worker of cost.py. Its arguments are 'python' or 'python-async', and the compiled meter.c."""
 
 import ctypes
+import os
 import sys
 from dataclasses import dataclass
+from typing import Any
 
 import mesh
 
@@ -13,8 +15,9 @@ class Order:
     cents: int
 
 
-TASK = mesh.Kind(f"{sys.argv[1]}-task", Order, Order)
-WORKFLOW = mesh.Kind(f"{sys.argv[1]}-workflow", Order, Order)
+OPTIONS: dict[str, Any] = {"exact": True} if os.environ["EXACT"] else {}
+TASK = mesh.Kind(f"{sys.argv[1]}-task", Order, Order, **OPTIONS)
+WORKFLOW = mesh.Kind(f"{sys.argv[1]}-workflow", Order, Order, **OPTIONS)
 
 
 def add_cent(order: Order) -> Order:
