@@ -26,7 +26,7 @@ def _is_check_chosen() -> bool:
 
 def _finding(task_id: str, difference: str) -> str:
     return (f"task '{task_id}' breaks {difference}. Let a step return each value that can differ between runs;"
-            " see docs/rules.md")
+            " see runtime/docs/rules.md")
 
 
 def _trace_of(run: _DryRun, handler: _Handler) -> _Trace:

@@ -54,7 +54,7 @@ record Trace(List<Call> calls, Outcome outcome, String end) {
     return difference(replay, secondReplay)
         .map(
             it ->
-                "task '%s' breaks %s. Let a step return each value that can differ between runs; see docs/rules.md"
+                "task '%s' breaks %s. Let a step return each value that can differ between runs; see runtime/docs/rules.md"
                     .formatted(task, it));
   }
 
