@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
@@ -14,6 +15,8 @@ import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -47,6 +50,8 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.client.HttpClientErrorException;
+import org.springframework.web.client.RestClient;
 import reactor.core.publisher.Mono;
 
 /** Handlers under retry advice, on executors and in transactions, at a peer with one slot. */
@@ -93,6 +98,11 @@ class AdviceAndThreadsTest {
       return failOnce("lookup");
     }
 
+    @MeshHandler(value = "charges-exactly", exact = true)
+    public String chargesExactly(Steps steps) throws Exception {
+      return charges(steps);
+    }
+
     @MeshHandler(value = "calls", retries = 0)
     public String calls(Steps steps) throws Exception {
       return steps.step("call", String.class, () -> failOnce("call"));
@@ -127,7 +137,24 @@ class AdviceAndThreadsTest {
     }
   }
 
+  record Decline(String code) {}
+
   static class Handlers {
+    @MeshHandler(value = "declined", exact = true, retries = 0)
+    public void declined(String url, Steps steps) throws Exception {
+      try {
+        steps.step("charge", () -> RestClient.create(url).post().retrieve().body(String.class));
+      } catch (HttpClientErrorException e) {
+        EFFECTS.add(
+            "%d %s %s"
+                .formatted(
+                    e.getStatusCode().value(),
+                    e.getResponseHeaders().getFirst("retry-after"),
+                    e.getResponseBodyAs(Decline.class).code()));
+        steps.sleep(Duration.ofMillis(200));
+      }
+    }
+
     @MeshHandler("timed")
     public String timed(Steps steps) throws Exception {
       Bank bank = context.getBean(Bank.class);
@@ -274,9 +301,10 @@ class AdviceAndThreadsTest {
     task.cancel();
   }
 
-  @Test
-  void retryAdviceEndsTheAttemptInsteadOfRepeatingAStep() throws Exception {
-    TaskHandle<Object> task = submit("charges", "");
+  @ParameterizedTest
+  @ValueSource(strings = {"charges", "charges-exactly"})
+  void retryAdviceEndsTheAttemptInsteadOfRepeatingAStep(String kind) throws Exception {
+    TaskHandle<Object> task = submit(kind, "");
     assertEquals("lookup", task.result(TIMEOUT));
     assertEquals(List.of("charge", "lookup", "lookup"), EFFECTS);
     assertEquals("lookup is busy", task.view().error().orElseThrow());
@@ -287,6 +315,31 @@ class AdviceAndThreadsTest {
   void retryAdviceGoesAheadIfItRepeatsOnlyWhatHasFailed() throws Exception {
     assertEquals("call", resultOf("calls"));
     assertEquals("lookup", resultOf("stepless"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {402, 499})
+  void eachExactRunCatchesTheSameHttpError(int status) throws Exception {
+    HttpServer bank = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    bank.createContext(
+        "/",
+        it -> {
+          it.getResponseHeaders().add("Content-Type", "application/json");
+          it.getResponseHeaders().add("Retry-After", "1");
+          it.sendResponseHeaders(status, 0);
+          it.getResponseBody().write("{\"code\":\"expired\"}".getBytes(StandardCharsets.UTF_8));
+          it.close();
+        });
+    bank.start();
+    try {
+      TaskHandle<Object> task =
+          submit("declined", "http://127.0.0.1:" + bank.getAddress().getPort());
+      task.result(TIMEOUT);
+      assertEquals(Collections.nCopies(2, status + " 1 expired"), EFFECTS);
+      assertEquals(List.of(), task.view().warnings());
+    } finally {
+      bank.stop(0);
+    }
   }
 
   @Test

@@ -5,6 +5,7 @@ import dev.mesh.json.merge.PartMatcher;
 import dev.mesh.release05.Namesakes;
 import dev.mesh.release05.Origins;
 import dev.mesh.release05.Repeats;
+import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.replay.calls.CallChecks;
 import dev.mesh.task.replay.calls.Calls;
 import dev.mesh.task.replay.calls.Checkpoints;
@@ -42,6 +43,7 @@ import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.Parking;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.ThreadContext;
@@ -213,11 +215,17 @@ final class RunParts {
   private synchronized Plugins plugins() {
     if (plugins == null) {
       plugins =
-          rules.isExact()
+          rules.isExact() || isCallOfMesh()
               ? new Plugins(new ExactNaming(), new SingleEntry(names, end, warnings))
               : guessesOfRelease05();
     }
     return plugins;
+  }
+
+  /** Returns whether the mesh runs this task for a call of a parent, which may be exact. */
+  private boolean isCallOfMesh() {
+    return rules.policy().isEmpty()
+        && (task.kind().equals(Vote.KIND) || task.kind().equals(BuiltInKinds.WINNER));
   }
 
   private Plugins guessesOfRelease05() {

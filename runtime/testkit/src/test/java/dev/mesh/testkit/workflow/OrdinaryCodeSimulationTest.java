@@ -12,6 +12,7 @@ import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.StepsWithId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,8 +37,8 @@ import reactor.core.publisher.Mono;
 /**
  * Draws handlers that fetch a token for each user, in an order and on threads that differ between
  * runs, and kills their worker. Some have a retry of their own around them. Each task ends with the
- * tokens and the effects of a run without a crash, or fails with a reason. {@code mesh.sim.seeds}
- * sets the number of seeds.
+ * tokens and the effects of a run without a crash, or fails with a reason. Exact kinds give each
+ * call its user as the id. {@code mesh.sim.seeds} sets the number of seeds.
  */
 @Tag("lane2")
 class OrdinaryCodeSimulationTest {
@@ -112,19 +113,37 @@ class OrdinaryCodeSimulationTest {
 
   @Test
   void aTaskEndsAsWithoutACrashOrSaysWhy() {
+    checkSeeds(Exactness.NEVER, SEEDS);
+  }
+
+  @Test
+  void aTaskWhoseKindTurnsExactKeepsItsRules() {
+    checkSeeds(Exactness.LATER, SEEDS / 2);
+  }
+
+  @Test
+  void aRetryOperatorStopsAtAnUnknownOutcome() {
+    assertEquals("stopped", endOf(1676, Exactness.NEVER));
+  }
+
+  /** {@link WithoutRelease05Test} calls this for kinds that are always exact. */
+  static void checkSeeds(Exactness exactness, int usual) {
     Set<String> ends = new TreeSet<>();
-    int count = Integer.getInteger("mesh.sim.seeds", SEEDS);
-    for (int seed = 1; seed <= count; seed++) {
-      Trial trial = new Trial(new Random(new SplittableRandom(seed).nextLong()));
-      try {
-        ends.add(trial.judge(trial.play()));
-      } catch (AssertionError e) {
-        throw new AssertionError(
-            "seed %d fails: %s %s %s".formatted(seed, trial.retry, trial.loops, trial.starts), e);
-      }
+    for (int seed = 1; seed <= Integer.getInteger("mesh.sim.seeds", usual); seed++) {
+      ends.add(endOf(seed, exactness));
     }
     assertEquals(
         Set.of("completed", "completed in another order", "stopped", "outcome unknown"), ends);
+  }
+
+  private static String endOf(int seed, Exactness exactness) {
+    Trial trial = new Trial(new Random(new SplittableRandom(seed).nextLong()), exactness);
+    try {
+      return trial.judge(trial.play());
+    } catch (AssertionError e) {
+      throw new AssertionError(
+          "seed %d fails: %s %s %s".formatted(seed, trial.retry, trial.loops, trial.starts), e);
+    }
   }
 
   /** A wait for a child lets steps keep their order, but not in a loop whose order changes. */
@@ -165,6 +184,7 @@ class OrdinaryCodeSimulationTest {
     private final Random random;
     private final List<Loop> loops;
     private final Retry retry;
+    private final Exactness exactness;
     private final KillingLedger ledger = new KillingLedger();
     private final WorkflowKit kit = new WorkflowKit(ledger, false, 1_000_000);
 
@@ -172,11 +192,17 @@ class OrdinaryCodeSimulationTest {
     private final Map<String, Integer> starts = new TreeMap<>();
 
     private final Set<String> tenants = new TreeSet<>();
+
+    /** The work that has got each idempotency key. */
+    private final Map<String, Set<String>> keys = new TreeMap<>();
+
+    private boolean isExact;
     private int crashes;
     private int runs;
     private boolean hasLookupFailed;
 
-    Trial(Random random) {
+    Trial(Random random, Exactness exactness) {
+      this.exactness = exactness;
       this.random = random;
       this.loops =
           Stream.of("a", "b")
@@ -194,11 +220,19 @@ class OrdinaryCodeSimulationTest {
     }
 
     TaskView play() {
-      kit.workflows().handle(TOKEN, (work, steps) -> work(work, false));
-      kit.workflows().handle(isStrict() ? JOB.strict() : JOB, (none, steps) -> enter(steps));
+      deploy(exactness == Exactness.ALWAYS);
       kit.workflows().start(JOB.task(null).id("t"));
       kit.runFor(Duration.ofDays(10));
       return kit.view("t");
+    }
+
+    private void deploy(boolean hasExactKinds) {
+      kit.workflows()
+          .handle(hasExactKinds ? TOKEN.exact() : TOKEN, (work, steps) -> work(work, false));
+      kit.workflows()
+          .handle(
+              hasExactKinds ? JOB.exact() : isStrict() ? JOB.strict() : JOB,
+              (none, steps) -> enter(steps));
     }
 
     /** Without this, calls with a wait between them keep their order, and only get a warning. */
@@ -208,6 +242,10 @@ class OrdinaryCodeSimulationTest {
 
     private Object enter(Steps steps) throws Exception {
       runs++;
+      isExact = steps.isExact();
+      if (exactness == Exactness.LATER && random.nextBoolean()) {
+        deploy(true);
+      }
       steps.carry(TENANT);
       assertNull(TENANT.get(), "the context of an earlier run");
       if (retry == Retry.OPERATOR) {
@@ -283,13 +321,15 @@ class OrdinaryCodeSimulationTest {
       Callable<String> call =
           () -> {
             tenants.add(String.valueOf(TENANT.get()));
+            keys.computeIfAbsent(steps.idempotencyKey(), any -> new TreeSet<>()).add(work);
             return work(work, fails) + Long.toString(noise).substring(0, 0);
           };
       Step<String> step = Step.of(loop.name(), String.class, call);
+      StepsWithId ofUser = steps.withId(user + "@example.org");
       return switch (loop.call()) {
-        case STEP -> steps.start(step);
+        case STEP -> ofUser.start(step);
         case STAGE ->
-            steps
+            ofUser
                 .start(
                     Step.of(
                         loop.name(),
@@ -297,12 +337,12 @@ class OrdinaryCodeSimulationTest {
                         () -> CompletableFuture.completedStage(call.call())))
                 .as(String.class);
         case MONO ->
-            steps
+            ofUser
                 .start(Step.of(loop.name(), Object.class, () -> Mono.fromCallable(call)))
                 .as(String.class);
-        case CHILD -> steps.start(loop.name(), TOKEN.task(work));
-        case FINAL -> steps.start(step.finalFailure());
-        case AT_MOST_ONCE -> steps.start(step.atMostOnce());
+        case CHILD -> ofUser.start(loop.name(), TOKEN.task(work));
+        case FINAL -> ofUser.start(step.finalFailure());
+        case AT_MOST_ONCE -> ofUser.start(step.atMostOnce());
       };
     }
 
@@ -337,7 +377,13 @@ class OrdinaryCodeSimulationTest {
     String judge(TaskView task) {
       assertTrue(Set.of("acme").containsAll(tenants), "a step has seen the tenants " + tenants);
       boolean isOrderCertain = loops.stream().allMatch(it -> it.order() == Order.FIXED);
-      if (task.status() != TaskStatus.COMPLETED) {
+      if (exactness == Exactness.ALWAYS) {
+        checkExact(task);
+      }
+      if (isStoppedByOwnRetry(task)) {
+        checkStartsAtMostOnce();
+        return "stopped";
+      } else if (task.status() != TaskStatus.COMPLETED) {
         assertEquals(TaskStatus.FAILED, task.status(), task::toString);
         assertTrue(
             !isOrderCertain && (crashes > 0 || loops.stream().anyMatch(this::mayWaitMidway)),
@@ -360,6 +406,27 @@ class OrdinaryCodeSimulationTest {
       return got.containsValue("unknown")
           ? "outcome unknown"
           : isOrderCertain ? "completed" : "completed in another order";
+    }
+
+    private void checkExact(TaskView task) {
+      assertTrue(retry == Retry.ADVICE || task.warnings().isEmpty(), task.warnings()::toString);
+      assertTrue(keys.values().stream().allMatch(it -> it.size() == 1), "steps share a key");
+      assertEquals(keys.size(), Set.copyOf(keys.values()).size(), "a step has had two keys");
+    }
+
+    /**
+     * A retry operator repeats a name, which an exact run refuses. Any other run ends with the
+     * outcome of the repeated step, and that is final if a crash has left it unknown.
+     */
+    private boolean isStoppedByOwnRetry(TaskView task) {
+      String error = task.error().orElse("");
+      return retry == Retry.OPERATOR
+          && task.status() == TaskStatus.FAILED
+          && (isExact
+              ? error.contains("(rule 4)")
+              : crashes > 0
+                  && error.startsWith("step 'a' may start at most once")
+                  && task.warnings().toString().contains("under a retry operator"));
     }
 
     private boolean mayWaitMidway(Loop loop) {

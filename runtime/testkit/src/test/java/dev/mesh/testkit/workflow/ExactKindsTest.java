@@ -1,0 +1,250 @@
+package dev.mesh.testkit.workflow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.protocols.directory.Build;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Handler;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.TaskHandle;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ExactKindsTest extends KitFixture {
+
+  private static final Kind<Integer, String> PLAIN =
+      Kind.of("order", Integer.class, String.class).retries(1);
+  private static final Kind<Integer, String> EXACT = PLAIN.exact();
+
+  private int level = Build.LATEST_LEVEL;
+  private final KitLedger ledger =
+      new KitLedger(0, DAY.toMillis()) {
+        @Override
+        int level() {
+          return level;
+        }
+      };
+
+  static class Declined extends Exception {
+    private static final long serialVersionUID = 1L;
+    int code = 402;
+    transient String connection = "open";
+  }
+
+  static final class Wordy extends Declined {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public String getMessage() {
+      return connection.strip();
+    }
+  }
+
+  ExactKindsTest() {
+    kit = new WorkflowKit(ledger, false, 1_000_000);
+  }
+
+  private TaskHandle<String> start(Kind<Integer, String> kind, Handler<Integer, String> handler) {
+    kit.workflows().handle(kind, handler);
+    TaskHandle<String> task = kit.workflows().start(kind.task(1).id("t"));
+    kit.runFor(Duration.ZERO);
+    return task;
+  }
+
+  private static String decline() throws Declined {
+    throw new Declined();
+  }
+
+  @Test
+  void theHandlerCannotCatchARepeatedName() {
+    start(
+        EXACT.strict(),
+        (it, steps) -> {
+          for (String to : List.of("ada@x.org", "bob@x.org", "ada@x.org")) {
+            try {
+              steps.withId(to).step("mail", () -> effects.add(to));
+            } catch (Exception e) {
+              effects.add("caught");
+            }
+          }
+          return "sent";
+        });
+
+    assertContains("'mail~ada_40x.org' twice", error("t"));
+    assertContains("(rule 4); give each use another id, as in steps.withId(id).step(", error("t"));
+    assertEffects("ada@x.org", "bob@x.org");
+  }
+
+  @Test
+  void refusesANullId() {
+    start(EXACT, (it, steps) -> steps.withId((UUID) null).step(failing("pay", 0)));
+
+    assertContains("is null", error("t"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachMonthOfASubscriptionHasItsOwnKey(boolean isExact) {
+    List<String> keys = new ArrayList<>();
+    start(
+            isExact ? EXACT : PLAIN,
+            (month, steps) -> {
+              steps.step(
+                  "charge",
+                  String.class,
+                  () -> {
+                    keys.add(steps.idempotencyKey());
+                    effects.add(month + "." + steps.tryNumber());
+                    return steps.tryNumber() < 3 ? decline() : "paid";
+                  });
+              return month < 3 ? steps.continueAsNew(month + 1) : "ended";
+            })
+        .result();
+
+    assertEffects("1.1", "1.2", "1.3", "2.1", "2.2", "2.3", "3.1", "3.2", "3.3");
+    assertEquals(List.of(0, 0, 0, 3, 3, 3, 6, 6, 6), keys.stream().map(keys::indexOf).toList());
+  }
+
+  @Test
+  void onlyAStepHasAKey() {
+    start(EXACT, (it, steps) -> steps.idempotencyKey());
+
+    assertContains("idempotencyKey() outside a step", error("t"));
+  }
+
+  @Test
+  void aKeyNeedsLevel4() {
+    level = Build.LEVEL_3;
+    start(EXACT, (it, steps) -> steps.step("pay", String.class, steps::idempotencyKey));
+
+    assertContains("finish the upgrade", error("t"));
+  }
+
+  @Test
+  void anOpenTaskTurnsExactWhenItContinuesAsNew() {
+    Kind<Integer, Integer> ship = Kind.of("ship", Integer.class, Integer.class);
+    kit.workflows().handle(ship, (it, steps) -> it);
+    Handler<Integer, String> handler =
+        (round, steps) -> {
+          steps.withId(7).run(ship.task(7));
+          steps.withId(8).run(ship.task(8));
+          steps.sleep(HOUR);
+          effects.add(steps.isExact() + " " + steps.withId(7).childId("ship"));
+          return round == 1 ? steps.continueAsNew(2) : "ended";
+        };
+    TaskHandle<String> task = start(PLAIN, handler);
+
+    kit.workflows().handle(EXACT, handler);
+
+    assertEquals("ended", task.result());
+    assertEffects("false t:ship", "true t:ship~7");
+  }
+
+  @Test
+  void aLoopThatBeganLenientlyMayStillPollAnyHost() {
+    AtomicInteger runs = new AtomicInteger();
+    Handler<Integer, String> handler =
+        (it, steps) -> {
+          int run = runs.incrementAndGet();
+          for (int i = 0; i < 6; i++) {
+            String host = "host-" + (run + i) % 2;
+            steps.withId(i).step("poll", String.class, () -> host);
+            steps.sleep(HOUR);
+          }
+          return "ended";
+        };
+    TaskHandle<String> task = start(PLAIN, handler);
+    kit.runFor(HOUR.multipliedBy(3));
+
+    kit.workflows().handle(EXACT, handler);
+
+    assertEquals("ended", task.result());
+  }
+
+  @Test
+  void theFirstRunCatchesTheSameCopyAsAReplay() {
+    start(
+            EXACT,
+            (it, steps) -> {
+              try {
+                return steps.step("pay", String.class, ExactKindsTest::decline);
+              } catch (Declined e) {
+                effects.add(e.code++ + " " + e.connection);
+                steps.sleep(HOUR);
+                return "declined";
+              }
+            })
+        .result();
+
+    assertEffects("402 null", "402 null");
+    assertEquals(List.of(), kit.view("t").warnings());
+  }
+
+  @Test
+  void aWrappedCopyShowsTheRealStack() {
+    start(
+        EXACT,
+        (it, steps) -> {
+          try {
+            return steps.step("pay", String.class, ExactKindsTest::decline);
+          } catch (Declined e) {
+            throw new IOException("unpaid", e);
+          }
+        });
+
+    assertContains("unpaid", error("t"));
+    assertContains("ExactKindsTest.decline(", kit.view("t").stack().orElseThrow());
+  }
+
+  @Test
+  void anExceptionWithoutAUsableCopyKeepsItsMessage() {
+    start(
+        EXACT,
+        (it, steps) ->
+            steps.step(
+                "pay",
+                String.class,
+                () -> {
+                  throw new Wordy();
+                }));
+
+    assertContains("open", error("t"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyAnExactRunStoresHowLongAStepTook(boolean isExact) {
+    start(
+        isExact ? EXACT : PLAIN,
+        (it, steps) -> {
+          steps.step("stock", () -> Thread.sleep(5));
+          try {
+            return steps.step(
+                Step.of(
+                        "pay",
+                        String.class,
+                        () -> {
+                          Thread.sleep(5);
+                          return decline();
+                        })
+                    .finalFailure());
+          } catch (Declined e) {
+            return text(steps.signal("never"));
+          }
+        });
+
+    assertEquals(
+        isExact ? List.of("stock", "failed:pay") : List.of(),
+        ledger.state().find("t").orElseThrow().record().history().entries().stream()
+            .filter(it -> it.tookMillis() >= 5)
+            .map(it -> it.name())
+            .toList());
+  }
+}
