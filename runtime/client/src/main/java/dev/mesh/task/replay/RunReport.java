@@ -258,6 +258,9 @@ final class RunReport {
 
   private List<StepRequest> lastRequests(Outcome outcome, Bytes output)
       throws InterruptedException {
+    if (rules.get().hasCommonOrder() && !unsent.shielded.lateResults().isEmpty()) {
+      unsent.sendResults();
+    }
     boolean isEnd = outcome == Outcome.SUCCESS || outcome.isFailure();
     Optional<WaitNote> timeOut =
         isEnd && host.takesNotes() && end.decision().isEmpty()

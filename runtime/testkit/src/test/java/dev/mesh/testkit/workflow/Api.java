@@ -123,9 +123,15 @@ sealed interface Api {
    *
    * @param ofTasks the retries of each task, which then also has its own time-out
    */
-  record Policy(int retries, Optional<Integer> ofTasks) {
+  record Policy(int retries, Optional<Integer> ofTasks, Exactness exactness) {
     Kind<String, String> kind(String name) {
-      return Kind.of(name, String.class, String.class).retries(retries).timeout(TIME_OUT);
+      Kind<String, String> kind =
+          Kind.of(name, String.class, String.class).retries(retries).timeout(TIME_OUT);
+      return exactness == Exactness.NEVER ? kind : kind.exact();
+    }
+
+    Policy beforeExact() {
+      return new Policy(retries, ofTasks, Exactness.NEVER);
     }
 
     TypedTask<String> task(String kind, String part) {
@@ -135,6 +141,14 @@ sealed interface Api {
   }
 
   record Typed(Steps steps, Policy policy) implements Api {
+    /** Gives the drawn call {@code X.2} the id 2. */
+    @Override
+    public Optional<StepsWithId> withIdOf(Op op) {
+      return policy.exactness() != Exactness.NEVER && op.id().contains(".")
+          ? Optional.of(steps.withId(op.id().substring(op.callName().length() + 1)))
+          : Api.super.withIdOf(op);
+    }
+
     @Override
     public Pending<String> startChild(Op child) {
       TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
@@ -147,7 +161,9 @@ sealed interface Api {
 
     @Override
     public String runChild(Op child) throws Exception {
-      return steps.run(policy.task(kindOf(child), Interpreter.valueOf(child)));
+      TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
+      Optional<StepsWithId> withId = withIdOf(child);
+      return withId.isPresent() ? withId.get().run(task) : steps.run(task);
     }
 
     @Override

@@ -70,7 +70,10 @@ final class Audience {
       reader.last = page.last();
       Map<String, List<String>> texts = new TreeMap<>();
       reader.chunks.forEach(
-          it -> texts.computeIfAbsent(it.step(), any -> new ArrayList<>()).add(it.data().asUtf8()));
+          it ->
+              texts
+                  .computeIfAbsent(Op.drawnIdOf(it.step()), any -> new ArrayList<>())
+                  .add(it.data().asUtf8()));
       story.screens.add(new Screen(stream, texts, play.now()));
     }
   }

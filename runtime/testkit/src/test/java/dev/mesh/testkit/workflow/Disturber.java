@@ -146,10 +146,14 @@ final class Disturber {
     if (!wantsRerun || finished.isEmpty() || story.rerun.isPresent() || story.cancel.isPresent()) {
       return;
     }
-    Op step = finished.get(random.nextInt(finished.size())).step;
+    Work chosen = finished.get(random.nextInt(finished.size()));
+    Op step = chosen.step;
+    String entry = chosen.run.isExact ? step.id().replace('.', '~') : step.id();
     try {
-      TaskRepair.Plan done = handleOf(TASK).repair(TaskRepair.rerunFrom(step.id()));
-      story.rerun = Optional.of(new Story.Rerun(step, done.again(), play.now()));
+      TaskRepair.Plan done = handleOf(TASK).repair(TaskRepair.rerunFrom(entry));
+      story.rerun =
+          Optional.of(
+              new Story.Rerun(step, done.again().stream().map(Op::drawnIdOf).toList(), play.now()));
       play.audience.read(TASK, TASK);
     } catch (TasksException refused) {
       // The result is still under way, or the task has gone too far.

@@ -3,9 +3,11 @@ package dev.mesh.testkit.workflow;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.Run;
@@ -60,6 +62,21 @@ class HistorySuiteTest {
 
     assertFalse(file.runs().isEmpty());
     assertAll(file.runs().stream().map(run -> () -> check(path, file, run)));
+  }
+
+  /** Checks the runs that follow the exact rules, for {@link WithoutRelease05Test}. */
+  static void checkExactRuns() throws IOException {
+    int count = 0;
+    for (Path path : files()) {
+      SuiteFile file = JSON.readValue(path.toFile(), SuiteFile.class);
+      for (SuiteRun run : file.runs()) {
+        if (run.exact() && (run.history() + " " + run.trace()).contains(EntryNames.EXACT)) {
+          check(path, file, run);
+          count++;
+        }
+      }
+    }
+    assertNotEquals(0, count);
   }
 
   private static void check(Path path, SuiteFile file, SuiteRun run) {

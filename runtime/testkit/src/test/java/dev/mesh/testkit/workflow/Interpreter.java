@@ -62,6 +62,11 @@ final class Interpreter {
     /** Gets the answers for a step that has asked for them. */
     default void asked(String idempotencyKey, int tryNumber) {}
 
+    /** Returns the order in which this run starts the elements of a wait. */
+    default List<Op> orderOf(List<Op> elements) {
+      return elements;
+    }
+
     /** Gets each statement before the handler's first call for it. */
     default void enters(Op op, boolean isShielded) {}
 
@@ -292,7 +297,7 @@ final class Interpreter {
         && failure.getMessage().matches("declined .*|" + GIVES_UP)) {
       return Optional.of(failure.getMessage());
     } else if (failure instanceof OutcomeUnknown) {
-      return Optional.of(UNKNOWN + failure.getMessage().split("'", 3)[1]);
+      return Optional.of(UNKNOWN + Op.drawnIdOf(failure.getMessage().split("'", 3)[1]));
     } else if (failure instanceof TasksException.Superseded it) {
       return Optional.of("superseded " + it.supersededBy());
     } else if (failure instanceof Cancelled) {
@@ -350,11 +355,11 @@ final class Interpreter {
   }
 
   private List<Item> items(Op op) throws Exception {
-    List<Item> items = new ArrayList<>();
-    for (Op it : op.body()) {
-      items.add(item(it));
+    Map<Op, Item> items = new HashMap<>();
+    for (Op it : world.orderOf(op.body())) {
+      items.put(it, item(it));
     }
-    return items;
+    return op.body().stream().map(items::get).toList();
   }
 
   private void all(Op op) throws Exception {

@@ -137,6 +137,11 @@ record Op(
     return id.replaceFirst("~.*|\\.\\d+$", "");
   }
 
+  /** Returns the id of the drawn call that has this entry, in an exact run or in any other. */
+  static String drawnIdOf(String entry) {
+    return entry.replace('~', '.');
+  }
+
   Optional<String> callId() {
     return Stream.of(id.split("~", 2)).skip(1).findFirst();
   }

@@ -2,7 +2,6 @@ package dev.mesh.testkit.workflow;
 
 import static dev.mesh.testkit.workflow.Interpreter.CANCELLED;
 
-import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.End;
@@ -29,8 +28,8 @@ import java.util.stream.Collectors;
  *
  * <p>{@link PlainProcess} checks each outcome that a run has acted on. This class checks that the
  * runs of a task add up to one such process: they agree, repeat no effect, and end as they must.
- * {@link OutputOracle} judges what others get from them, and {@link RerunOracle} a story with an
- * operator.
+ * {@link OutputOracle} judges what others get from them, {@link ExactOracle} their keys and
+ * warnings, and {@link RerunOracle} a story with an operator.
  */
 final class Oracle {
   private final Story story;
@@ -75,6 +74,7 @@ final class Oracle {
 
   void check() {
     new OutputOracle(story, promises).check();
+    new ExactOracle(story, plan).check();
     if (story.rerun.isPresent()) {
       new RerunOracle(story, plan, story.rerun.get()).check();
       return;
@@ -325,7 +325,7 @@ final class Oracle {
   /** From level 3 on, the failure of a child ends its parent at once. */
   private boolean mayHaveDeadChild(Run run) {
     return plan.level() > 2
-        && plan.compat() != Compat.RELEASE_04
+        && !promises.followsRelease04()
         && run.all(Saw.class)
             .filter(it -> run.thrown.equals(Optional.of(it.outcome())))
             .flatMap(it -> it.awaited().stream())

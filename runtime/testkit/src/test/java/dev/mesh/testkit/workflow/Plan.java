@@ -24,4 +24,9 @@ record Plan(
     int level,
     Compat compat,
     boolean isForgetful,
-    boolean replaysEveryStep) {}
+    boolean replaysEveryStep) {
+
+  Exactness exactness() {
+    return typed.map(Api.Policy::exactness).orElse(Exactness.NEVER);
+  }
+}

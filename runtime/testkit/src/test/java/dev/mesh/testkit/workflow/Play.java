@@ -17,6 +17,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.testkit.workflow.Story.Run;
 import dev.mesh.testkit.workflow.Story.When;
+import dev.mesh.workflow.Steps;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -161,24 +162,33 @@ final class Play extends KitLedger {
     return story;
   }
 
-  private void begin() {
+  private Stream<String> kinds() {
     List<Op> all = new ArrayList<>(plan.program());
     plan.deploy().ifPresent(it -> all.addAll(it.program()));
-    Stream<String> kinds =
-        Stream.concat(Stream.of(Interpreter.KIND), Op.all(all).map(Api::kindOf)).distinct();
+    return Stream.concat(Stream.of(Interpreter.KIND), Op.all(all).map(Api::kindOf)).distinct();
+  }
+
+  private boolean keepsHistories() {
+    return plan.disturbances().containsValue(Disturbance.RERUN);
+  }
+
+  private void deploy(Api.Policy policy) {
+    kinds()
+        .map(policy::kind)
+        .map(caching::keeping)
+        .map(
+            it -> keepsHistories() ? it.retention(Duration.ofMillis(KindRetention.MAX_MILLIS)) : it)
+        .forEach(
+            kind ->
+                kit.workflows()
+                    .handle(kind, (part, steps) -> handle(new Api.Typed(steps, policy), part)));
+  }
+
+  private void begin() {
     Instant deadline = kit.now().plus(DEADLINE);
-    boolean keepsHistories = plan.disturbances().containsValue(Disturbance.RERUN);
     if (plan.typed().isPresent()) {
       Api.Policy policy = plan.typed().get();
-      kinds
-          .map(policy::kind)
-          .map(caching::keeping)
-          .map(
-              it -> keepsHistories ? it.retention(Duration.ofMillis(KindRetention.MAX_MILLIS)) : it)
-          .forEach(
-              kind ->
-                  kit.workflows()
-                      .handle(kind, (part, steps) -> handle(new Api.Typed(steps, policy), part)));
+      deploy(plan.exactness() == Exactness.LATER ? policy.beforeExact() : policy);
       kit.workflows()
           .start(
               policy
@@ -188,9 +198,9 @@ final class Play extends KitLedger {
       return;
     }
     HandlerRegistry registry = plan.isSticky() ? kit.stickyCancel() : kit;
-    kinds.forEach(kind -> registry.handle(kind, this::handle));
+    kinds().forEach(kind -> registry.handle(kind, this::handle));
     kit.submit(Api.Untyped.task(Interpreter.KIND, Interpreter.ROOT).id(TASK).deadline(deadline));
-    if (keepsHistories) {
+    if (keepsHistories()) {
       declare(
           new KindRetention(Interpreter.KIND, KindRetention.Source.CODE, KindRetention.MAX_MILLIS));
     }
@@ -225,6 +235,10 @@ final class Play extends KitLedger {
             !held.id().equals(task.id()),
             disturber.isDeployed() && part.equals(Interpreter.ROOT));
     story.runs.add(run);
+    run.isExact = ((Steps) task).isExact();
+    if (plan.exactness() == Exactness.LATER && story.runs.size() == 1 + plan.seed() % 3) {
+      deploy(plan.typed().orElseThrow());
+    }
     interception.ifPresent(it -> it.sawHandler(task));
     histories.put(run, held.history());
     replays.before(run, held);
@@ -238,7 +252,7 @@ final class Play extends KitLedger {
       statusOf(TASK); // a run that takes hours has long told the mesh its kind's time-out
     }
     try {
-      return new Interpreter(api, new Witness(this, run)).run(programOf(run), part);
+      return new Interpreter(api, new Witness(this, run, task)).run(programOf(run), part);
     } catch (Exception e) {
       run.thrown = Interpreter.textOfFailure(e);
       throw e;

@@ -55,6 +55,9 @@ final class Programs {
    */
   private final Set<String> pinned = new HashSet<>();
 
+  /** Whether a loop of steps may start them all before it waits. */
+  boolean hasParallelLoops;
+
   private int ids;
 
   Programs(SplittableRandom random, boolean isForJava, boolean isTyped, boolean hasCallsOf05) {
@@ -168,6 +171,11 @@ final class Programs {
       ops.add(calls.get().withId(ops.get(0).id() + "." + (ops.size() + 1)));
     }
     ops.forEach(it -> pinned.add(it.id()));
+    if (hasParallelLoops && ops.get(0).op() == Verb.STEP && random.nextBoolean()) {
+      Op all = op(Verb.ALL).with(ops, List.of());
+      pinned.add(all.id());
+      return List.of(all);
+    }
     return ops;
   }
 

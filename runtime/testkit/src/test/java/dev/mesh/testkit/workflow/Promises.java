@@ -26,7 +26,15 @@ record Promises(Plan plan) {
 
   /** Returns whether a stream keeps the text before a checkpoint, and none of a failed step. */
   boolean hasExactStreams() {
-    return Behaviour.TEXT_THAT_COUNTS.isAt(plan.level()) && plan.compat() != Compat.RELEASE_04;
+    return Behaviour.TEXT_THAT_COUNTS.isAt(plan.level()) && !followsRelease04();
+  }
+
+  boolean followsRelease04() {
+    return plan.compat() == Compat.RELEASE_04 && plan.exactness() == Exactness.NEVER;
+  }
+
+  boolean asksForKeys() {
+    return plan.exactness() != Exactness.NEVER && Behaviour.SEEDS.isAt(plan.level());
   }
 
   int retriesOf(Op step) {

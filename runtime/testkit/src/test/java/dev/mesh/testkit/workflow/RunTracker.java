@@ -89,6 +89,11 @@ final class RunTracker {
       }
       return ledger.apply(call);
     }
+    for (StepCommand it : result.commands()) {
+      if (it instanceof StepCommand.Store note && EntryKind.WARNINGS.matches(note.name())) {
+        run.warnings = note.value().asUtf8();
+      }
+    }
     play.disturber.point(false);
     if (!crashed.contains(run)) {
       boolean counts =

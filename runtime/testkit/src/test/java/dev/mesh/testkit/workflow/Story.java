@@ -71,6 +71,11 @@ final class Story {
     /** The first chunks, if a clean-up has resumed the step. They stay in the task's stream. */
     List<String> beforeCleanup = List.of();
 
+    /** The answers to the work; empty and 0 if it has not asked. */
+    String key = "";
+
+    int tryNumber;
+
     /** The number of the try whose checkpoint this one has loaded, or 0. */
     int resumesFrom;
 
@@ -125,6 +130,11 @@ final class Story {
 
     Optional<End> end = Optional.empty();
     String result = "";
+    boolean isExact;
+    boolean hasOtherOrder;
+
+    /** The warnings that the run has reported. */
+    String warnings = "";
 
     /** The exception that the handler has thrown, if programs have a text for it. */
     Optional<String> thrown = Optional.empty();

@@ -104,7 +104,7 @@ record SuiteRun(
 
   private TaskHandler handlerOf(List<Op> ops, Host host) {
     if (exact) {
-      Api.Policy policy = new Api.Policy(EXACT.retries(), Optional.empty());
+      Api.Policy policy = new Api.Policy(EXACT.retries(), Optional.empty(), Exactness.NEVER);
       return new KindHandler<>(
           EXACT,
           (payload, steps) ->

@@ -1,8 +1,11 @@
 package dev.mesh.testkit.workflow;
 
+import dev.mesh.task.TaskContext;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.testkit.workflow.Story.Run;
 import dev.mesh.testkit.workflow.Story.Work;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -16,8 +19,10 @@ final class Witness implements Interpreter.World {
 
   private final Play play;
   private final Run run;
+  private final TaskContext steps;
 
-  Witness(Play play, Run run) {
+  Witness(Play play, Run run, TaskContext steps) {
+    this.steps = steps;
     this.play = play;
     this.run = run;
   }
@@ -58,6 +63,10 @@ final class Witness implements Interpreter.World {
     int number = play.story.worksOf(run.part, step).size() + 1;
     Work work = new Work(run, step, play.now(), number <= step.fails() ? number : 0);
     play.story.works.add(work);
+    if (new Promises(play.plan).asksForKeys()) {
+      work.key = steps.idempotencyKey();
+      work.tryNumber = steps.tryNumber();
+    }
     play.interception.ifPresent(it -> it.sawWork(run.task));
     run.events.add(work);
     if (!run.isStopped()) {
@@ -80,6 +89,17 @@ final class Witness implements Interpreter.World {
     }
     work.end = Optional.of(play.now());
     return work.code;
+  }
+
+  /** Lets each exact run start a parallel loop with another of its items. */
+  @Override
+  public List<Op> orderOf(List<Op> elements) {
+    List<Op> order = new ArrayList<>(elements);
+    if (run.isExact && elements.stream().map(Op::callName).distinct().count() == 1) {
+      Collections.rotate(order, play.story.runs.size());
+      run.hasOtherOrder |= !order.equals(elements);
+    }
+    return order;
   }
 
   @Override

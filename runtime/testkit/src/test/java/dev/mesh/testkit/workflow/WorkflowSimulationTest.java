@@ -1,6 +1,7 @@
 package dev.mesh.testkit.workflow;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.Compat;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Plays each random program undisturbed, and then with disturbances and deploys at random points.
  * The {@link Oracle} judges each play. Half of the seeds have typed kinds, and each seed plays at
- * all feature levels, and with {@code MESH_COMPAT=0.4}.
+ * all feature levels, and with {@code MESH_COMPAT=0.4}. Further plays have exact kinds.
  *
  * <p>{@code mesh.sim.seeds} sets the number of seeds, and {@code mesh.sim.factor} multiplies it;
  * {@code mesh.sim.seed} runs only one.
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WorkflowSimulationTest {
   private static final int USUAL_SEEDS = 10;
   private static final int MANY_SEEDS = 80;
+  private static final int EXACT_SEEDS = 25;
   private static final int PLAYS = 10;
 
   /** The plays from this one on have an operator. */
@@ -71,6 +73,25 @@ class WorkflowSimulationTest {
               "repeated name"),
           drawn);
     }
+  }
+
+  @Test
+  @Tag("lane2")
+  void openTasksKeepTheirRulesWhenTheirKindsTurnExact() {
+    checkExactSeeds(Exactness.LATER);
+  }
+
+  /** {@link WithoutRelease05Test} calls this for kinds that are always exact. */
+  static void checkExactSeeds(Exactness exactness) {
+    long reordered =
+        seeds(EXACT_SEEDS)
+            .boxed()
+            .flatMap(seed -> plays(seed, true, exactness).stream())
+            .filter(play -> play.story.runs.stream().anyMatch(it -> it.hasOtherOrder))
+            .count();
+    assertTrue(
+        reordered > 0 || seeds(EXACT_SEEDS).count() < EXACT_SEEDS,
+        "no exact loop has changed its order");
   }
 
   /** Each of these seeds draws something that the usual seeds miss. */
@@ -121,11 +142,18 @@ class WorkflowSimulationTest {
 
   /** Returns the plays of a seed, after the oracle has agreed with them. */
   static List<Play> plays(long seed, boolean isForJava) {
+    return plays(seed, isForJava, Exactness.NEVER);
+  }
+
+  private static List<Play> plays(long seed, boolean isForJava, Exactness exactness) {
     SplittableRandom random = new SplittableRandom(seed);
     Optional<Api.Policy> typed =
-        isForJava && seed % 8 < 4 ? Optional.of(policy(random)) : Optional.empty();
+        isForJava && (seed % 8 < 4 || exactness != Exactness.NEVER)
+            ? Optional.of(policy(random, exactness))
+            : Optional.empty();
     Programs programs =
         new Programs(random, isForJava, typed.isPresent(), isForJava && seed % 5 == 1);
+    programs.hasParallelLoops = exactness != Exactness.NEVER;
     int level = isForJava ? Build.LATEST_LEVEL : Build.LEVEL_2;
     List<Op> program = programs.program();
     boolean isSticky = random.nextBoolean();
@@ -175,8 +203,13 @@ class WorkflowSimulationTest {
                   disturbances,
                   typed,
                   isSticky,
-                  Math.min(level, OLD_LEVELS.getOrDefault(i, level)),
-                  isForJava && !OLD_LEVELS.containsKey(i) && (seed + i) % 3 == 0
+                  exactness == Exactness.ALWAYS
+                      ? level
+                      : Math.min(level, OLD_LEVELS.getOrDefault(i, level)),
+                  isForJava
+                          && exactness != Exactness.LATER
+                          && !OLD_LEVELS.containsKey(i)
+                          && (seed + i) % 3 == 0
                       ? Compat.RELEASE_04
                       : Compat.RELEASE_05,
                   i == 3,
@@ -185,10 +218,11 @@ class WorkflowSimulationTest {
     return plays;
   }
 
-  private static Api.Policy policy(SplittableRandom random) {
+  private static Api.Policy policy(SplittableRandom random, Exactness exactness) {
     return new Api.Policy(
         random.nextInt(4),
-        random.nextInt(3) == 0 ? Optional.of(random.nextInt(4)) : Optional.empty());
+        random.nextInt(3) == 0 ? Optional.of(random.nextInt(4)) : Optional.empty(),
+        exactness);
   }
 
   private static Play check(Plan plan) {

@@ -109,7 +109,7 @@ public final class StepRunner {
     this.history = history;
     this.unsent = unsent;
     this.host = host;
-    this.unseen = new UnseenFailures(history, failures);
+    this.unseen = new UnseenFailures(history, failures, rules);
     this.runEnd = runEnd;
   }
 
@@ -216,6 +216,25 @@ public final class StepRunner {
       }
     }
     return due;
+  }
+
+  /** Requests the marks that the ledger must have before these steps start. */
+  void markStarts(List<StepWork> due) throws InterruptedException {
+    if (rules.get().hasCommonOrder()) {
+      unseen.markStarts(due);
+      markShielded(due);
+    } else {
+      markShielded(due);
+      unseen.markStarts(due);
+    }
+  }
+
+  private void markShielded(List<StepWork> due) throws InterruptedException {
+    for (StepWork step : due) {
+      if (step.isShielded) {
+        history.markUncancellable(step.name);
+      }
+    }
   }
 
   /** Returns whether a step that was taken is the only one that has anything to do. */

@@ -159,12 +159,7 @@ public final class Waits {
     if (due.isEmpty()) {
       return;
     }
-    for (StepWork step : due) {
-      if (step.isShielded) {
-        history.markUncancellable(step.name);
-      }
-    }
-    steps.unseen.markStarts(due);
+    steps.markStarts(due);
     history.flush();
     hasRunStep = true;
     end.checkGoesOn();

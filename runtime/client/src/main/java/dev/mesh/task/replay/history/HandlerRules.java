@@ -61,6 +61,15 @@ public record HandlerRules(
     return isExact;
   }
 
+  /**
+   * Returns whether the marks and outcomes of steps that start at most once, or inside {@code
+   * uncancellable}, have the order that all libraries share. Otherwise they have that of Java's
+   * 0.5.
+   */
+  public boolean hasCommonOrder() {
+    return isExact;
+  }
+
   /** Returns whether a step with 0 retries is taken for one that should not run again. */
   public boolean warnsOfZeroRetries() {
     return !isExact && policy.filter(it -> it.kind().retries() > 0).isPresent();

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The failures of steps that the handler has not acted on, see {@link EntryKind#UNSEEN}. Used by
@@ -17,11 +18,13 @@ import java.util.function.Predicate;
 public final class UnseenFailures {
   private final RunHistory history;
   private final StoredFailures failures;
+  private final Supplier<HandlerRules> rules;
 
   /** The steps whose failure is in no entry. */
   private final List<StepWork> unstored = new ArrayList<>();
 
-  public UnseenFailures(RunHistory history, StoredFailures failures) {
+  public UnseenFailures(RunHistory history, StoredFailures failures, Supplier<HandlerRules> rules) {
+    this.rules = rules;
     this.history = history;
     this.failures = failures;
   }
@@ -33,9 +36,15 @@ public final class UnseenFailures {
       history.replay(entry);
       step.dropped += history.find(entry).orElseThrow().value().isEmpty() ? 1 : 0;
     }
-    step.failure =
-        find(step)
-            .map(it -> new StepWork.Failure(failures.read(step.name, it.value()), it.position()));
+    step.failure = find(step).map(it -> read(step, it));
+  }
+
+  /** Reads a failure. The mark of a start has become one only with the end of its run. */
+  private StepWork.Failure read(StepWork step, RunHistory.Entry entry) {
+    Throwable failure = failures.read(step.name, entry.value());
+    boolean comesLast =
+        rules.get().hasCommonOrder() && step.isAtMostOnce && failure instanceof OutcomeUnknown;
+    return new StepWork.Failure(failure, comesLast ? history.nextPosition() : entry.position());
   }
 
   private Optional<RunHistory.Entry> find(StepWork step) {
@@ -62,10 +71,14 @@ public final class UnseenFailures {
     }
   }
 
-  public void add(StepWork step, Throwable failure) {
+  public void add(StepWork step, Throwable failure) throws InterruptedException {
     step.failure =
         Optional.of(new StepWork.Failure(failures.forHandler(failure), history.nextPosition()));
-    unstored.add(step);
+    if (step.isAtMostOnce && rules.get().hasCommonOrder()) {
+      store(step, step.failure.get().thrown());
+    } else {
+      unstored.add(step);
+    }
   }
 
   /**

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ExactKindsTest extends KitFixture {
+class ExactRunsTest extends KitFixture {
 
   private static final Kind<Integer, String> PLAIN =
       Kind.of("order", Integer.class, String.class).retries(1);
@@ -47,7 +47,7 @@ class ExactKindsTest extends KitFixture {
     }
   }
 
-  ExactKindsTest() {
+  ExactRunsTest() {
     kit = new WorkflowKit(ledger, false, 1_000_000);
   }
 
@@ -174,7 +174,7 @@ class ExactKindsTest extends KitFixture {
             EXACT,
             (it, steps) -> {
               try {
-                return steps.step("pay", String.class, ExactKindsTest::decline);
+                return steps.step("pay", String.class, ExactRunsTest::decline);
               } catch (Declined e) {
                 effects.add(e.code++ + " " + e.connection);
                 steps.sleep(HOUR);
@@ -193,14 +193,14 @@ class ExactKindsTest extends KitFixture {
         EXACT,
         (it, steps) -> {
           try {
-            return steps.step("pay", String.class, ExactKindsTest::decline);
+            return steps.step("pay", String.class, ExactRunsTest::decline);
           } catch (Declined e) {
             throw new IOException("unpaid", e);
           }
         });
 
     assertContains("unpaid", error("t"));
-    assertContains("ExactKindsTest.decline(", kit.view("t").stack().orElseThrow());
+    assertContains("ExactRunsTest.decline(", kit.view("t").stack().orElseThrow());
   }
 
   @Test
