@@ -85,6 +85,9 @@ public final class Namesakes implements CallNaming {
   private int noteBytes;
   private boolean isChanged;
 
+  /** Whether the note is from a kind that was not strict, and has become exact since. */
+  private boolean wasLenient;
+
   /** Whether a child has had other arguments or another place than in an earlier run. */
   private boolean hasOtherChild;
 
@@ -111,8 +114,19 @@ public final class Namesakes implements CallNaming {
           && uses.stream().allMatch(it -> it.startsWith(FIRM) || it.startsWith(LOOSE))) {
         noted.put(words.get(0), new ArrayList<>(uses));
         noteBytes += Bytes.utf8(line).length() + 1;
+        wasLenient |= rules.get().mayHaveBegunLeniently() && isOfSequence(uses);
       }
     }
+  }
+
+  /**
+   * Returns whether waits have made all uses loose. A strict kind also has loose uses, but its last
+   * one is firm unless two calls share it.
+   */
+  private static boolean isOfSequence(List<String> uses) {
+    return uses.size() > 1
+        && uses.stream().allMatch(it -> it.startsWith(LOOSE))
+        && !uses.get(uses.size() - 1).contains(",");
   }
 
   @Override
@@ -172,7 +186,7 @@ public final class Namesakes implements CallNaming {
 
   private String match(String name, String print, boolean isAtMostOnce) {
     checkThread(name, print);
-    boolean wasLenient = rules.get().mayHaveBegunLeniently() && hasLooseUse(name);
+
     return take(name, print, isAtMostOnce || (rules.get().isStrict() && !wasLenient));
   }
 

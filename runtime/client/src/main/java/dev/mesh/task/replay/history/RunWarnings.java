@@ -41,6 +41,15 @@ public final class RunWarnings {
     keep(line);
   }
 
+  /** Gives advice to a correct program. An exact run only logs that advice. */
+  public void advise(String advice) {
+    if (rules.get().isExact()) {
+      log(advice);
+    } else {
+      add(advice);
+    }
+  }
+
   /** Logs a warning that is about the kind's code, and not about this task. */
   public void log(String line) {
     // The steps of a loop differ only in their numbers.
