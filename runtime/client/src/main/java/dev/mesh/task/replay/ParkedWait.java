@@ -25,7 +25,7 @@ final class ParkedWait {
     } else if (parts.unsent.hasChunksOutsideSteps() || !parts.threads.isOnHandlerThread()) {
       // The test kit also offers to keep the runs of other kinds.
       if (parts.rules.policy().filter(it -> it.kind().keepAlive() > 0).isPresent()) {
-        parts.warnings.add(
+        parts.warnings.advise(
             parts.threads.isOnHandlerThread()
                 ? "the run is not kept alive, because it emits outside steps; emit inside a step"
                 : "the run is not kept alive, because it waits on another thread than its own; wait on the handler's thread");
