@@ -47,6 +47,7 @@ import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.ThreadContext;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -76,6 +77,10 @@ import java.util.function.Supplier;
  * </ul>
  */
 final class RunParts {
+  /** The kinds behind votes and winners, at peers and in the test kit. */
+  private static final Set<String> KINDS_OF_CALLS =
+      Set.of(Vote.KIND, "test-kit.vote", BuiltInKinds.WINNER);
+
   final RunHost host;
   final RunEnd end = new RunEnd();
   final UnsentRequests unsent;
@@ -224,8 +229,7 @@ final class RunParts {
 
   /** Returns whether the mesh runs this task for a call of a parent, which may be exact. */
   private boolean isCallOfMesh() {
-    return rules.policy().isEmpty()
-        && (task.kind().equals(Vote.KIND) || task.kind().equals(BuiltInKinds.WINNER));
+    return rules.policy().isEmpty() && KINDS_OF_CALLS.contains(task.kind());
   }
 
   private Plugins guessesOfRelease05() {
