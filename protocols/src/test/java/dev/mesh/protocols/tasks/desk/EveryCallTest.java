@@ -50,6 +50,16 @@ class EveryCallTest {
    */
   private static final List<String> RELEASES = List.of("0.3", "0.4", "0.5", "0.6");
 
+  /** The fields that released messages have only from level 4 on, with their values until then. */
+  private static final Map<String, Object> BELOW_LEVEL_4 =
+      Map.of(
+          "StandingBid.cpuPercent",
+          Heat.UNKNOWN_PERCENT,
+          "HistoryEntry.tookMillis",
+          0L,
+          "AwardedTask.seed",
+          Optional.empty());
+
   private final DeskFixture desk = new DeskFixture();
   private final TaskRecord task = submitted();
   private int next;
@@ -264,11 +274,9 @@ class EveryCallTest {
     }
   }
 
-  /** A peer's bid tells its processor load only from level 4 on. */
   private Object filledField(RecordComponent field) {
-    boolean isCpuOfPeer =
-        field.getDeclaringRecord() == WorkerReport.StandingBid.class
-            && field.getName().equals("cpuPercent");
-    return isCpuOfPeer ? Heat.UNKNOWN_PERCENT : filled(field.getGenericType());
+    Object unset =
+        BELOW_LEVEL_4.get(field.getDeclaringRecord().getSimpleName() + "." + field.getName());
+    return unset != null ? unset : filled(field.getGenericType());
   }
 }
