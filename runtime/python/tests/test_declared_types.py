@@ -92,3 +92,16 @@ class DeclaredTypes(Kit):
     def test_a_masked_secret_is_refused(self) -> None:
         kind = mesh.Kind("k", Login, exact=True)
         self.assertRaisesRegex(ValueError, "value.token", self.client.submit, kind, Login(token="secret"))
+
+    def test_a_caught_exception_keeps_its_models(self) -> None:
+        def decline() -> None:
+            raise ValueError([ADA])
+
+        def handler(task: mesh.Task) -> Any:
+            try:
+                return task.step("pay", decline, retries=0)
+            except ValueError as error:
+                task.sleep(1)
+                return error.args == ([ADA],)
+
+        self.assertIs(True, self.start(handler, None, Any, Any, exact=True).result())

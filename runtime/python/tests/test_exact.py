@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import collections
 import contextlib
 import hashlib
 import http.client
@@ -10,6 +12,7 @@ import itertools
 import logging
 import threading
 import time
+import traceback
 import unittest
 import urllib.error
 import uuid
@@ -18,7 +21,7 @@ from unittest import mock
 
 import internals
 import mesh
-from mesh.testing import WorkflowKit
+from mesh.testing import WorkflowKit, both_ways
 from test_async import Mesh, Run
 from test_handlers import fail
 
@@ -125,6 +128,20 @@ class OtherRules(Case):
             self.assertEqual(["mesh.exact", "pay~1"], self.entries()[:2])
         self.assertRaisesRegex(mesh.NotCompleted, "left out 'mesh.exact'", task.result)
 
+    def test_an_open_task_keeps_classes_and_only_warns_of_a_loss(self) -> None:
+        def handler(task: mesh.Task) -> Any:
+            task.signal("go")
+            task.step("count", lambda: collections.defaultdict(lambda: 0, a=1), returns=dict[str, int])
+            return task.child("name", mesh.Kind("name", list[Any]), [uuid.UUID(int=1)]).get()
+
+        self.kit.worker.handle(mesh.Kind("name", list[Any]))(lambda task, ids: type(ids[0]).__name__)
+        task = self.start(handler, exact=False)
+        self.kit.run_until_idle()
+        self.deploy(handler, True)
+        task.signal("go")
+        self.assertEqual("UUID", task.result())
+        self.assertIn("default_factory", task.get()["warnings"][0])
+
     def test_an_open_task_matches_its_calls_as_its_first_kind_did(self) -> None:
         def handler(task: mesh.Task) -> list[str]:
             return [(task.step("poll", lambda it: it, it, id=it), task.timer("pause", 10, id=it).get())[0]
@@ -225,6 +242,48 @@ class Copies(Case):
         with self.assertRaises(mesh.NotCompleted) as caught:
             self.result(lambda task: task.step("call", lambda: fail(ValueError())))
         self.assertIn(", in fail\n", caught.exception.stack)
+
+    def test_a_caught_exception_has_the_same_traceback_in_each_run(self) -> None:
+        def plain(task: mesh.Task) -> None:
+            try:
+                task.step("call", lambda: fail(ValueError()))
+            except ValueError:
+                task.step("report", len, traceback.format_exc())
+
+        async def gathering(task: mesh.AsyncTask) -> None:
+            for at, wait in enumerate((lambda it: it, asyncio.gather)):
+                try:
+                    await wait(task.step("call", lambda: fail(ValueError()), id=at))
+                except ValueError:
+                    await task.step("report", len, traceback.format_exc(), id=at)
+
+        self.result(plain)
+        self.result(gathering)
+
+
+class Times(Case):
+    def race(self, work: Any) -> mesh.Handle[Any]:
+        async def handler(task: mesh.AsyncTask) -> str:
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(task.step("slow", work), 60)
+                return "in time"
+            return "late"
+
+        return self.start(handler)
+
+    def test_the_time_out_of_a_result_ends_an_endless_step(self) -> None:
+        self.assertRaisesRegex(AssertionError, "clock stands still", self.race(asyncio.Event().wait).result, timeout=1)
+
+    def test_a_timer_beats_a_step_that_moves_the_clock(self) -> None:
+        def test(kit: WorkflowKit) -> None:
+            self.kit = kit
+            self.assertEqual("late", self.race(lambda: kit.run_for(61)).result())
+
+        both_ways(test)
+
+    def test_a_back_off_needs_two_pauses(self) -> None:
+        self.assertRaisesRegex(TypeError, "back-off 0.01; give the first", mesh.Kind, "k", backoff=0.01)
+        self.refused("back-off 0.01; give the first", lambda task: task.step("a", int, backoff=0.01))
 
 
 if __name__ == "__main__":

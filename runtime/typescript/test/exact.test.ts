@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import v8 from "node:v8";
+import { z } from "zod";
 import { type CallId, type ContextHandler, kind, type Pending, type ResumableStep, type TaskContext } from "../src/index.js";
 import { nameWithId } from "../src/replay/history/identities.js";
 import { WorkflowKit } from "../src/testing/index.js";
@@ -118,3 +119,30 @@ test("an error that the handler lets out shows its own class and frames", async 
   await ledger.run(exact, (_, task) => task.step("a", failWith(new Unlisted("long ".repeat(250))), { finalFailure: true }));
   assert.match(ledger.notes.get("note:stack")!, /^Unlisted: long.*exact\.test\.js/s);
 });
+
+test("a task that has begun under a plain kind keeps types, and only warns of a loss", async () => {
+  const kit = new WorkflowKit();
+  const job = (isExact: boolean) => kind("job", { exact: isExact, result: z.object({ at: z.unknown() }) });
+  const handler = (_: unknown, task: TaskContext) => task.sleep("1h").then(() => ({ at: new Date(1), row: 1 }));
+  kit.worker.handle(job(false), handler);
+  const open = await kit.client.start(job(false), 1);
+  await kit.runFor(1);
+  kit.use(new WorkflowKit().worker.handle(job(true), handler));
+  assert.deepEqual(await open.result(), { at: new Date(1) });
+  assert.match(String((await open.describe()).warnings), /row/);
+});
+
+function raceWithTimer(kit: WorkflowKit, work: () => Promise<void>) {
+  kit.worker.handle(exact, (_, task) => Promise.race([task.step("slow", work), task.sleep("1m").then(() => "late")]));
+  return kit.client.start(exact, 1);
+}
+
+test("a time-out ends the kit's wait for an endless step", async (t) => {
+  const [warn, limit] = [t.mock.method(console, "warn", () => undefined), new AbortController()];
+  const task = await raceWithTimer(new WorkflowKit(), () => new Promise(() => limit.abort(new DOMException("over", "TimeoutError"))));
+  await assert.rejects(task.result({ signal: limit.signal }), { name: "TimeoutError" });
+  assert.match(String(warn.mock.calls[0]?.arguments), /clock stands still/);
+});
+
+test("a timer beats a step that moves the kit's clock", () =>
+  WorkflowKit.bothWays(async (kit) => assert.equal(await (await raceWithTimer(kit, () => kit.runFor("2m"))).result(), "late")));

@@ -144,7 +144,7 @@ class _TaskCalls(_Peers):
     @_call
     async def result(self, task_id: str, timeout: Seconds | None = None, *, type: Any = Any) -> Any:
         """Waits for the result of a task. Raises NotCompleted or TimeoutError."""
-        with await self._spare_slot_for(task_id):
+        with await self._spare_slot_for(task_id), self._limit_runs(timeout):
             for wait in _waits(timeout):
                 task = await self._json(_long_poll("GET", _path(task_id), wait))
                 status = task["status"]
@@ -154,6 +154,10 @@ class _TaskCalls(_Peers):
                     raise _not_completed(task)
         why = f" ({task['why']})" if "why" in task else ""
         raise TimeoutError(f"task '{task_id}' is still {status}{why}; wait again, or cancel it")
+
+    def _limit_runs(self, timeout: Seconds | None) -> ContextManager[None]:
+        """Lets the test kit, whose handlers run inside a wait, learn the time-out of that wait."""
+        return contextlib.nullcontext()
 
     async def _spare_slot_for(self, task_id: str, is_request: bool = False) -> ContextManager[None]:
         """Keeps a handler that waits for a task of its own worker from taking that task's slot."""

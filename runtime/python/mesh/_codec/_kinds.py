@@ -6,7 +6,7 @@ import re
 from typing import Any, Generic, TypeVar, overload
 
 from .._core._errors import _flat_name
-from .._core._values import Seconds, T, _millis
+from .._core._values import Seconds, T, _millis, _pauses_of
 from ._losses import _log_once
 
 P = TypeVar("P")
@@ -73,7 +73,7 @@ class Kind(Generic[P, R]):
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
                  retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
                  keep_alive: int = 0, only_state: bool = False, exact: bool = False) -> None:
-        first, longest = map(_millis, backoff)
+        first, longest = map(_millis, _pauses_of(f"kind '{name}'", backoff))
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
                              " and pauses of 1 ms or more with the shorter one first")

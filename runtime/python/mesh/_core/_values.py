@@ -91,6 +91,15 @@ def _seconds(span: Seconds) -> float:
     raise TypeError(f"the text {span!r:.120} is no duration; give seconds, a timedelta or a text like '1m30s'")
 
 
+def _pauses_of(owner: str, backoff: tuple[Seconds, Seconds]) -> tuple[Seconds, Seconds]:
+    try:
+        first, longest = () if isinstance(backoff, str) else backoff
+    except (TypeError, ValueError):
+        raise TypeError(f"{owner} has the back-off {backoff!r}; give the first and the longest pause,"
+                        " as in backoff=(0.2, 30)") from None
+    return first, longest
+
+
 def _millis(span: Seconds) -> int:
     return round(1000 * min(max(_seconds(span), 0), 365_000 * 86_400))
 

@@ -136,7 +136,8 @@ class _Execution:
                     (await self.flow.await_end()).get()
                     self.flow.check_replayed(None)
                     return _field("result", await self.run.upload_aside("the result", result))
-                except BaseException:
+                except BaseException as error:
+                    self.flow.steps.stacks.reveal_frames(error)
                     if self.flow.interceptors.runs or self.run.end:
                         await self.flow.drain()  # the steps may use what an interceptor has opened
                     raise

@@ -21,9 +21,9 @@ from ._thawer import _Thawer
 
 
 def _freeze(error: Exception, needs_form_of_0_3: bool = False, keeps_library_objects: bool = False,
-            warn: Callable[[str], None] = _log_once) -> bytes:
+            warn: Callable[[str], None] = _log_once, keeps_models: bool = False) -> bytes:
     """Writes a failure that _thaw() can read. Warns if the copy lacks something."""
-    for limits in _CUTS:
+    for limits in (it._replace(keeps_models=keeps_models) for it in _CUTS):
         with contextlib.suppress(Exception):
             frozen = _Freezer(error, limits)
             stored = {"message": _text_of(error), "type": frozen.objects[0]["class"], "objects": frozen.objects}

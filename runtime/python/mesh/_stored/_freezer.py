@@ -38,6 +38,7 @@ class _Limits(NamedTuple):
     text: int
     items: int
     depth: int
+    keeps_models: bool = False  # those of Pydantic, which release 0.5 cannot read
 
 
 # A failure is written within the first of these limits that makes it fit into an entry.
@@ -110,7 +111,7 @@ class _Freezer:
         return self._value(self._substitute(value), depth)
 
     def _recipe(self, kind: type) -> _Recipe | None:
-        recipe = _recipe_for(kind)
+        recipe = _recipe_for(kind, self._limits.keeps_models)
         self.has_library_objects |= recipe is not None
         return recipe if self._uses_recipes else None
 

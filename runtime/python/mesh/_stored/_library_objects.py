@@ -7,6 +7,7 @@ import io
 import sys
 from typing import Any, Callable, Iterable, NamedTuple
 
+from .._codec._classes import _is_findable
 from .._core._errors import _flat_name, _with_causes
 
 _MAX_BODY_BYTES = 64 * 1024
@@ -36,10 +37,20 @@ def _read_http_bodies(failure: BaseException) -> None:
             http_error.__init__(error, error.url, error.code, error.reason, error.headers, _ReadBody(body))
 
 
-def _recipe_for(kind: type) -> _Recipe | None:
+def _recipe_for(kind: type, keeps_models: bool = True) -> _Recipe | None:
+    model: Any = getattr(sys.modules.get("pydantic"), "BaseModel", None) if keeps_models else None
+    if hasattr(model, "model_construct") and model in kind.__mro__ and _is_findable(kind):
+        return _Recipe(lambda it: [sorted(type(it).model_fields), model.__getstate__(it)], _model)
     if kind is _ReadBody:
         return _Recipe(lambda it: [it.getvalue()], lambda _, body: _ReadBody(body))
     return _RECIPES.get((str(kind.__module__).partition(".")[0], kind.__qualname__))
+
+
+def _model(kind: Any, fields: list[str], state: Any) -> Any:
+    if sorted(kind.model_fields) != fields:
+        raise TypeError(f"{kind.__qualname__} had the fields {fields}")
+    sys.modules["pydantic"].BaseModel.__setstate__(made := object.__new__(kind), state)
+    return made
 
 
 def _harmless_headers(headers: Iterable[tuple[str, str]]) -> list[tuple[str, str]]:

@@ -9,7 +9,7 @@ import math
 import os
 import queue
 from datetime import datetime, timezone
-from typing import Any, Callable, Iterable
+from typing import Any, Callable, ContextManager, Iterable
 
 from .. import AsyncClient, Client, Interceptor, Worker
 from .._checks._dry_replay import _DryReplay
@@ -157,6 +157,9 @@ class _KitClient(Client):
         super().__init__(_NO_ADDRESS)
         self._door, self._team_prefix = door, ""
 
+    def _limit_runs(self, timeout: Seconds | None) -> ContextManager[None]:
+        return self._door._scheduler.limit_runs(timeout)
+
     async def _try(self, call: _Call) -> _Answer:
         return self._door.answer(call)
 
@@ -165,6 +168,9 @@ class _AsyncKitClient(AsyncClient):
     def __init__(self, door: _Door) -> None:
         super().__init__(_NO_ADDRESS)
         self._door, self._plain, self._team_prefix = door, _KitClient(door), ""
+
+    def _limit_runs(self, timeout: Seconds | None) -> ContextManager[None]:
+        return self._door._scheduler.limit_runs(timeout)
 
     async def _try(self, call: _Call) -> _Answer:
         return self._door.answer(call)

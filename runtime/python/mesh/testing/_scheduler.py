@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import math
+import threading
 from typing import Callable, Container, Iterator
 
+from .._core._blocks import _block
 from .._core._errors import MeshError
-from .._core._values import Json
-from .._replay.host._run import _Run
+from .._core._values import Json, Seconds, _seconds
+from .._replay.host._run import _EXACT_MARK, _Run
 from ._ledger import _conflict, _Ledger
 from ._record import _Record, _unmodelled
 from ._replays import _Replays
@@ -35,6 +37,24 @@ class _Scheduler:
         self._end = math.inf  # of the test's present wait
         self._is_over: Callable[[], object] = bool
         self._kept: list[_Record] = []
+        self._run_limit = math.inf  # in real seconds
+
+    @_block
+    def limit_runs(self, timeout: Seconds | None) -> Iterator[None]:
+        """Gives each run at least a second, so that a short time-out leaves a test deterministic."""
+        outer, self._run_limit = self._run_limit, math.inf if timeout is None else max(_seconds(timeout), 1)
+        try:
+            yield
+        finally:
+            self._run_limit = outer
+
+    def _give_up(self) -> None:
+        """Ends an exact run from another thread. Tests of other kinds may rely on runs that outlast a time-out."""
+        if (run := self.run) and self.running and run.begun is _EXACT_MARK:
+            self.fault = AssertionError(
+                f"task '{run.id}' still runs at the time-out of result(). The kit's clock stands still during a step,"
+                " so no timer ends it; let the step call kit.run_for() and return, or wait longer")
+            run.is_lost = True
 
     def run_until(self, task: _Record | None, is_over: Callable[[], object]) -> None:
         """Without a task, also returns when nothing can go on."""
@@ -120,6 +140,9 @@ class _Scheduler:
     def _run(self, task: _Record) -> None:
         self._claim(task)
         self._replays = replays = _Replays(task) if self._replays_every_step else None
+        watch = threading.Timer(self._run_limit, self._give_up)
+        if self._run_limit < threading.TIMEOUT_MAX:
+            watch.start()
         try:
             while task.token:
                 if replays:
@@ -133,6 +156,7 @@ class _Scheduler:
                         self._ledger.fail(task, str(self.fault), is_permanent=True)
                     raise self.fault
         finally:
+            watch.cancel()
             self.running = self.fault = None
 
     def report(self, task: _Record, body: Json) -> Json:

@@ -76,7 +76,7 @@ export class Door implements Transport {
   }
 
   async #wait({ query, signal }: Asked, task: TaskRecord, isOver = () => false): Promise<void> {
-    if (query.has("wait")) await this.scheduler.runUntil(task, () => !!task.end || !!signal?.aborted || isOver());
+    if (query.has("wait")) await this.scheduler.runUntil(task, () => !!task.end || !!signal?.aborted || isOver(), signal);
     signal?.throwIfAborted();
   }
 
@@ -145,7 +145,7 @@ export class Door implements Transport {
 
   async #reply({ id, name, query, signal }: Asked, sender: string): Promise<object> {
     const isDone = (it: TaskRecord) => !!it.end || it.replies.has(sender) || ![...it.senders.values()].includes(sender);
-    await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)));
+    await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)), signal);
     signal?.throwIfAborted();
     const [task, { end }] = [this.#replier(id, sender), this.ledger.find(id)];
     if (task.replies.has(sender)) return { id, ...field("reply", task.replies.get(sender) ?? "") };

@@ -54,11 +54,28 @@ export class Scheduler {
   }
 
   /** Without a task, also returns when nothing can go on. */
-  async runUntil(task: TaskRecord | undefined, isOver: () => boolean): Promise<void> {
+  async runUntil(task: TaskRecord | undefined, isOver: () => boolean, signal?: AbortSignal): Promise<void> {
     if (isOver()) return;
     if (this.inside) throw new NotModelled("a wait of a client while a handler runs");
-    await this.#takeTurns(Infinity, isOver);
+    await this.#untilTimeOut(this.#takeTurns(Infinity, isOver), signal);
     if (task && !isOver()) fail([`task '${task.id}' can never go on:`, ...this.#explain(task)].join("\n"));
+  }
+
+  /** Ends an exact run at the time-out of a wait. Tests of other kinds may rely on runs that outlast it. */
+  #untilTimeOut(turns: Promise<void>, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const giveUp = (): void => {
+        const reason = signal?.reason as Error | undefined;
+        if (!this.#running?.task.history.has("mesh.exact") || reason?.name !== "TimeoutError") return;
+        const why = "The kit's clock stands still during a step, so no timer ends it; let the step call kit.runFor() and return, or wait longer";
+        console.warn(`mesh: task '${this.#running.task.id}' still runs at the time-out of a wait. ${why}`);
+        this.ledger.fail(this.#running.task, { error: why, permanent: true });
+        this.abortLostRun();
+        reject(reason);
+      };
+      signal?.addEventListener("abort", giveUp);
+      void turns.then(resolve, reject).finally(() => signal?.removeEventListener("abort", giveUp));
+    });
   }
 
   async runFor(millis: number): Promise<void> {

@@ -21,6 +21,8 @@ import { write, type Written } from "./writer.js";
 export interface Rules {
   /** Whether a value that would change is refused. */
   readonly isStrict: boolean;
+  /** Whether a loss is a warning despite `isStrict`, because the task may have begun under a kind that was not strict. */
+  readonly onlyWarns?: boolean;
   /** Whether the rules of exact kinds hold: the fields that a schema strips are not stored, and are no loss. */
   readonly isExact?: boolean;
   /** Whether tags may follow the JSON. */
@@ -40,6 +42,10 @@ export interface Rules {
 /** Returns whether values travel as in release 0.4. That release had no strict kinds, so those keep their rules. */
 export function hasValuesOf04({ isAs04 = false, isStrict }: Rules): boolean {
   return isAs04 && !isStrict;
+}
+
+export function refusesLosses({ isStrict, onlyWarns }: Rules): boolean {
+  return isStrict && !onlyWarns;
 }
 
 /** Only an asynchronous schema leads to a promise. */
@@ -149,7 +155,7 @@ function lossesOf(value: unknown, copy: unknown): Difference[] {
 
 function accept(what: string, { text, losses, issues }: Trial, hasSchema: boolean, rules: Rules): string {
   checkSize(what, text, rules);
-  if (issues && (rules.isStrict || !rules.admitsMisfit)) throw misfit(what, issues);
+  if (issues && (refusesLosses(rules) || !rules.admitsMisfit)) throw misfit(what, issues);
   if (issues) rules.warn(`${what} does not fit its schema${placeOf(pathOf(issues[0]))}; correct the value or the schema`);
   if (losses.length === 0) return text;
   const siblings = losses.filter(isSibling);
@@ -162,7 +168,7 @@ function accept(what: string, { text, losses, issues }: Trial, hasSchema: boolea
 /** Warns of each loss, or refuses the first. */
 export function reportLosses(lines: readonly string[], rules: Rules): void {
   for (const line of lines) {
-    if (rules.isStrict) throw new InvalidValue(line);
+    if (refusesLosses(rules)) throw new InvalidValue(line);
     rules.warn(line);
   }
 }

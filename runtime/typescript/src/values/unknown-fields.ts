@@ -6,7 +6,7 @@
 
 import { type Data, textOf } from "./data.js";
 import { type Difference, differences, isSameJson } from "./differences.js";
-import { encode, hasValuesOf04, parse, reportLosses, type Rules, validate } from "./encoding.js";
+import { encode, hasValuesOf04, parse, reportLosses, refusesLosses, type Rules, validate } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
 import { Origins, type Trace } from "./origins.js";
@@ -132,10 +132,10 @@ function logKept(what: string, root: Part, kept: ReadonlySet<string>, added: rea
 
 function reportDoubts(what: string, doubts: readonly Doubt[], rules: Rules): void {
   const lines = doubts.map(({ path, isKept }) => {
-    const fate = rules.isStrict ? "has" : isKept ? "keeps" : "loses";
+    const fate = refusesLosses(rules) ? "has" : isKept ? "keeps" : "loses";
     const cause = "its schema does not know, and whose object was replaced by a copy or a new one";
     return `${what} ${fate} a field${placeOf(path)} that ${cause}; change the object in place, or add the field to the schema`;
   });
-  if (rules.isStrict && lines.length > 0) throw new UncertainField(lines[0]);
+  if (refusesLosses(rules) && lines.length > 0) throw new UncertainField(lines[0]);
   for (const line of [...new Set(lines)].slice(0, MAX_DOUBTS)) rules.warn(line);
 }

@@ -11,7 +11,7 @@ from typing import Any, Awaitable, Callable, TypedDict, Union
 
 from ..._codec._classes import _UNSET
 from ..._codec._hints import _signature_of
-from ..._core._values import Json, Seconds, T, _seconds
+from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
 from ..._stored._old_releases import _Feature, _LooseAnnotation
 from ..flow._flow import _Flow
@@ -51,7 +51,11 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     if retries is None:
         retries = 0 if is_final else flow.rules.step_retries
     backoff = options.get("backoff") or flow.rules.step_backoff
-    first, longest = map(_seconds, backoff)
+    try:
+        pauses = _pauses_of(f"step '{name}'", backoff)
+    except TypeError as error:
+        raise flow.run.refuse(str(error)) from None
+    first, longest = map(_seconds, pauses)
     if not callable(work):
         raise flow.run.refuse(f"step '{name}' has no function; pass it without calling it")
     if not (0 <= retries <= 1000 and 0 <= first <= longest):

@@ -22,7 +22,7 @@ from ..._stored._failures import _thaw
 from ..._stored._library_objects import _read_http_bodies
 from ..history._history import _Entry, _History
 from ..history._rules import _HandlerRules
-from ..history._stacks import _copy_tracebacks, _Stacks
+from ..history._stacks import _Stacks
 from ..host._run import _Run
 from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
 
@@ -316,7 +316,9 @@ class _Steps:
             self._enqueue(step)
         else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
             frozen = step._flow.values.freeze(outcome, f"the failure of step '{step.name}'")
-            _copy_tracebacks(outcome, copy := _thaw(frozen))
+            self.stacks.keep_frames(outcome, copy := _thaw(frozen))
+            if not self.rules.hides_frames_of_steps:
+                self.stacks.reveal_frames(copy)
             step.failure = _Failure(next(history.positions), copy, frozen, step.took_millis)
             if step.is_at_most_once:
                 self._store_unseen(step, frozen)

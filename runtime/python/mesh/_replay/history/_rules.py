@@ -27,9 +27,21 @@ class _HandlerRules(NamedTuple):
         return bool(self.policy and self.policy.exact)
 
     @property
-    def reads_strictly(self) -> bool:
+    def only_warns_of_losses(self) -> bool:
         """An older task of an exact kind may have begun under a kind that was not strict."""
-        return self.is_exact or (self.is_strict and not self.has_exact_kind)
+        return self.has_exact_kind and not self.is_exact
+
+    @property
+    def refuses_losses(self) -> bool:
+        return self.is_strict and not self.only_warns_of_losses
+
+    @property
+    def hides_frames_of_steps(self) -> bool:
+        return self.is_exact
+
+    @property
+    def keeps_models_in_failures(self) -> bool:
+        return self.is_exact
 
     @property
     def has_own_loop(self) -> bool:

@@ -90,8 +90,9 @@ class _RunValues:
         return self._accept(packed, place, is_strict) if packed.losses or packed.hidden else packed.data
 
     def _accept(self, packed: _Packed, place: _Place, is_strict: bool = False) -> bytes:
+        refuses = (is_strict or self._is_strict) and not self._rules.only_warns_of_losses
         try:
-            return packed.accept(place, is_strict or self._is_strict, self.warn)
+            return packed.accept(place, refuses, self.warn)
         except ValueError as error:
             raise PermanentFailure(str(error)) from None
 
@@ -119,7 +120,7 @@ class _RunValues:
         if self._rules.is_exact and not stored:  # the handler has removed the state, with its unknown fields
             self._unknown_fields = self._new_unknown_fields()
         merged, losses = self._unknown_fields.merge(old, stored, state, data, hint), []
-        if merged.doubts and self._is_strict:
+        if merged.doubts and self._rules.refuses_losses:
             raise self._run.wrong_version(". And ".join(it.describe(place.name) for it in _first_losses(merged.doubts)))
         if not isinstance(state, bytes) and _has_foreign_additions(stored):
             unchanged = self._new_unknown_fields()
@@ -147,7 +148,8 @@ class _RunValues:
         """Writes a failure in the forms that the mesh's level asks for."""
         is_silent = self._is_plain or not self._rules.warns_of_copied_failures
         return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
-                       lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"))
+                       lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"),
+                       self._rules.keeps_models_in_failures)
 
     def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
         """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""
@@ -164,7 +166,7 @@ class _RunValues:
         if self._is_plain:
             return value
         for loss in _first_losses(converter.losses) if converter.losses else ():
-            if self._rules.reads_strictly and hint is not Any:
+            if self._rules.refuses_losses and hint is not Any:
                 raise ValueError(f"{loss.path} {loss.change}")
             self.warn(loss.describe(place))
         if converter.generated and (defaults := self._storable(place, converter.generated)):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import traceback
+from types import TracebackType
 
 from ..._core._errors import _log, _members_of, _text_of
 from ..._stored._entries import _EntryKind
@@ -30,9 +31,13 @@ def _chain_of(error: BaseException) -> list[tuple[BaseException, str]]:
     return chain
 
 
-def _copy_tracebacks(error: BaseException, copy: BaseException) -> None:
-    for (it, _), (other, _) in zip(_chain_of(error), _chain_of(copy)):
-        BaseException.with_traceback(other, it.__traceback__)  # a frozen dataclass refuses an assignment
+def _append_frames(error: BaseException, frames: TracebackType | None) -> None:
+    if last := error.__traceback__:
+        while last.tb_next:
+            last = last.tb_next
+        last.tb_next = frames
+    else:
+        BaseException.with_traceback(error, frames)  # a frozen dataclass refuses an assignment
 
 
 def _stack_of(error: BaseException) -> bytes:
@@ -61,10 +66,24 @@ class _Stacks:
     def __init__(self, history: _History) -> None:
         self._history = history
         self._has_shown = False
+        self._hidden: dict[int, tuple[BaseException, TracebackType | None]] = {}  # by the id of the copy
+
+    def keep_frames(self, error: BaseException, copy: BaseException) -> None:
+        """Remembers the frames of a step's exception, which its copy lacks in a replay."""
+        for (it, _), (other, _) in zip(_chain_of(error), _chain_of(copy)):
+            self._hidden[id(other)] = other, it.__traceback__
+
+    def reveal_frames(self, error: BaseException) -> None:
+        """Gives each copy that has led to an exception the frames of its original."""
+        for it, _ in _chain_of(error) if self._hidden else ():
+            if hidden := self._hidden.pop(id(it), None):
+                _append_frames(*hidden)
 
     def log(self, message: str, error: BaseException | None, step: str = "") -> None:
         run = self._history.run
         fields = {"mesh_task": run.id, "mesh_kind": run.claimed["kind"], "mesh_step": step}
+        if error is not None:
+            self.reveal_frames(error)
         if run.LOGS_FAILURES:
             _log.warning("%s", message, exc_info=error, extra=fields)
 

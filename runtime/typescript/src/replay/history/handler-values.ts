@@ -17,7 +17,8 @@ export class HandlerValues {
   constructor(private readonly host: Host, history: History, kind: Kind) {
     this.warnings = new Warnings(host, history, kind);
     const isStrict = kind.strict === true || kind.exact === true;
-    this.rules = { isStrict, isExact: host.rules.projectsValues, keepsTypes: host.isAtLevel3, isAs04: host.isAs04, warn: this.warnings.add };
+    const onlyWarns = kind.exact === true && !host.rules.projectsValues;
+    this.rules = { isStrict, onlyWarns, isExact: host.rules.projectsValues, keepsTypes: host.isAtLevel3, isAs04: host.isAs04, warn: this.warnings.add };
     this.defaults = new Defaults(host, history, this.warnings, !hasValuesOf04(this.rules));
   }
 

@@ -1,6 +1,7 @@
 package dev.mesh.json.roundtrip;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ProcessMapper;
 import dev.mesh.json.modules.ProcessCompat;
@@ -119,10 +120,15 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
         path = Loss.entry(path, part.getFieldName());
       }
     }
-    return new Loss(
-        path,
-        "its JSON cannot be read as its type; use a record, or add @JsonCreator or @JsonTypeInfo",
-        Loss.Weight.CHANGE);
+    boolean isSealed =
+        failure instanceof MismatchedInputException it
+            && it.getTargetType() != null
+            && it.getTargetType().isSealed();
+    String remedy =
+        isSealed
+            ? "give the subtypes different fields, or name them with @JsonTypeInfo"
+            : "use a record, or add @JsonCreator or @JsonTypeInfo";
+    return new Loss(path, "its JSON cannot be read as its type; " + remedy, Loss.Weight.CHANGE);
   }
 
   /**

@@ -6,7 +6,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * The failure of a step as the first run of an exact kind gets it: read back from its entry, as in
- * every replay. Only the stack traces are those of the original.
+ * every replay. So it has no stack trace while the handler runs.
  */
 public record FirstCopy(Throwable original, Bytes entry, Throwable copy) {
 
@@ -26,17 +26,25 @@ public record FirstCopy(Throwable original, Bytes entry, Throwable copy) {
     try {
       Bytes entry = FailureEntries.writeExact(original, shorten);
       Throwable copy = FailureEntries.read(entry, loader);
-      Throwable from = original;
       Throwable to = copy;
-      for (int i = 0; i < MAX_CAUSES && from != null && to != null; i++) {
+      for (int i = 0; i < MAX_CAUSES && to != null; i++) {
         String unused = to.getMessage(); // a class may build its message from a field that is lost
-        to.setStackTrace(from.getStackTrace());
-        from = from.getCause();
         to = to.getCause();
       }
       return Optional.of(new FirstCopy(original, entry, copy));
     } catch (RuntimeException unusable) {
       return Optional.empty();
+    }
+  }
+
+  /** Gives the copy and its causes the stack traces of the original. */
+  public void revealFrames() {
+    Throwable from = original;
+    Throwable to = copy;
+    for (int i = 0; i < MAX_CAUSES && from != null && to != null; i++) {
+      to.setStackTrace(from.getStackTrace());
+      from = from.getCause();
+      to = to.getCause();
     }
   }
 }

@@ -104,8 +104,7 @@ public final class HandlerRun extends HandlerContext {
     try {
       value =
           parts.threads.guarded(
-              "the handler",
-              () -> parts.intercepted.callHandler(() -> await(handler.handle(this))));
+              "the handler", () -> parts.intercepted.callHandler(() -> call(handler)));
     } finally {
       parts.threads.lingerUntil(
           () -> !parts.threads.hasGuests() && !parts.unsent.shielded.isWorking());
@@ -122,6 +121,14 @@ public final class HandlerRun extends HandlerContext {
     return parts.end.decision().isPresent()
         ? Bytes.EMPTY
         : parts.values.pack(parts.gate.call(() -> parts.flow.complete(Bytes.wrap(value))));
+  }
+
+  private byte[] call(TaskHandler handler) throws Throwable {
+    try {
+      return await(handler.handle(this));
+    } finally {
+      parts.failures.revealFrames();
+    }
   }
 
   private void declareCompat(Compat ofKind) {

@@ -47,6 +47,17 @@ class ExactRunsTest extends KitFixture {
     }
   }
 
+  sealed interface Answer {}
+
+  record Yes(int votes) implements Answer {}
+
+  record No(int votes) implements Answer {}
+
+  static final class Counter {
+    public String name = "visits";
+    int count;
+  }
+
   ExactRunsTest() {
     kit = new WorkflowKit(ledger, false, 1_000_000);
   }
@@ -148,6 +159,30 @@ class ExactRunsTest extends KitFixture {
   }
 
   @Test
+  void anOpenTaskOnlyWarnsOfALoss() {
+    Counter counter = new Counter();
+    counter.count = 1;
+    Handler<Integer, String> handler =
+        (it, steps) -> {
+          steps.sleep(HOUR);
+          return steps.step("count", Counter.class, () -> counter).name;
+        };
+    TaskHandle<String> task = start(PLAIN, handler);
+
+    kit.workflows().handle(EXACT, handler);
+
+    assertEquals("visits", task.result());
+    assertContains("count", kit.view("t").warnings().toString());
+  }
+
+  @Test
+  void subtypesWithEqualFieldsNeedNames() {
+    start(EXACT, (it, steps) -> steps.step("ask", Answer.class, () -> new No(1)).toString());
+
+    assertContains("name them with @JsonTypeInfo", error("t"));
+  }
+
+  @Test
   void aLoopThatBeganLenientlyMayStillPollAnyHost() {
     AtomicInteger runs = new AtomicInteger();
     Handler<Integer, String> handler =
@@ -176,14 +211,14 @@ class ExactRunsTest extends KitFixture {
               try {
                 return steps.step("pay", String.class, ExactRunsTest::decline);
               } catch (Declined e) {
-                effects.add(e.code++ + " " + e.connection);
+                effects.add(e.code++ + " " + e.connection + " " + e.getStackTrace().length);
                 steps.sleep(HOUR);
                 return "declined";
               }
             })
         .result();
 
-    assertEffects("402 null", "402 null");
+    assertEffects("402 null 0", "402 null 0");
     assertEquals(List.of(), kit.view("t").warnings());
   }
 

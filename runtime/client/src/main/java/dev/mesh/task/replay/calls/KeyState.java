@@ -146,7 +146,7 @@ public final class KeyState {
     }
     UnknownFields.Next state =
         unknown().writeOver(present.toArray(), readAs, value, declared, values.classes());
-    if (values.isStrict() && !state.doubts().isEmpty()) {
+    if (values.refusesLosses() && !state.doubts().isEmpty()) {
       throw end.wrongVersion("the mesh " + state.doubts().get(0).describe(PLACE));
     }
     Stream.concat(state.losses().stream(), state.doubts().stream())

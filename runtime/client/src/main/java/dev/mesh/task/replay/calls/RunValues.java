@@ -54,7 +54,7 @@ public final class RunValues {
    * @param place what the value is, like "the result"
    */
   Bytes accept(String place, WrittenValue value) {
-    return value.accept(place, isStrict(), this::warn);
+    return value.accept(place, refusesLosses(), this::warn);
   }
 
   /** Returns whether nothing is stored beyond a declared type. */
@@ -62,8 +62,8 @@ public final class RunValues {
     return rules.get().isExact();
   }
 
-  boolean isStrict() {
-    return rules.get().isStrict();
+  boolean refusesLosses() {
+    return rules.get().refusesLosses();
   }
 
   /** Writes a value that only this library reads again, such as the result of a step. */
@@ -73,7 +73,7 @@ public final class RunValues {
 
   /** Returns the rule for a value that other handlers or clients read. */
   Classes classes() {
-    return hasAdditions() ? Classes.ofKind(isStrict()) : Classes.LOST;
+    return hasAdditions() ? Classes.ofKind(rules.get().isStrict()) : Classes.LOST;
   }
 
   void warn(String place, Loss loss) {
@@ -105,9 +105,7 @@ public final class RunValues {
   <T> T read(String source, byte[] json, Type type, Consumer<ReadValue> check) {
     ReadValue read = defaults.read(source, json, type);
     check.accept(read);
-    boolean hasDefaults =
-        !isPlain()
-            && defaults.keep(source, read, isStrict() && !rules.get().mayHaveBegunLeniently());
+    boolean hasDefaults = !isPlain() && defaults.keep(source, read, refusesLosses());
     return (T) (hasDefaults ? defaults.read(source, json, type) : read).value();
   }
 }

@@ -89,6 +89,11 @@ public record HandlerRules(
     return policy.filter(it -> it.kind().isStrict()).isPresent();
   }
 
+  /** An exact kind only warns in a run that is not exact, whose task may be older than it. */
+  public boolean refusesLosses() {
+    return isExact || (isStrict() && !policy.orElseThrow().kind().isExact());
+  }
+
   /** Returns whether values and calls are treated as in 0.4, which had no strict kinds. */
   public boolean followsRelease04(RunHost host) {
     return host.compat() == Compat.RELEASE_04 && !isStrict();

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -39,6 +41,9 @@ public final class StoredFailures {
 
   /** The copies that an exact run has made, by the exceptions that the handler gets. */
   private final IdentityHashMap<Throwable, FirstCopy> copies = new IdentityHashMap<>(0);
+
+  /** The same copies, for a thread that does not hold the gate. */
+  private final Queue<FirstCopy> frameless = new ConcurrentLinkedQueue<>();
 
   private final RunEnd end;
   private final RunHost host;
@@ -76,6 +81,7 @@ public final class StoredFailures {
   Throwable forHandler(Throwable thrown) {
     Optional<FirstCopy> copy = copyOf(thrown);
     copy.ifPresent(it -> copies.put(it.copy(), it));
+    copy.ifPresent(frameless::add);
     return copy.map(FirstCopy::copy).orElse(thrown);
   }
 
@@ -83,6 +89,11 @@ public final class StoredFailures {
     return rules.get().copiesFailures()
         ? FirstCopy.of(thrown, RunTexts::shortenError, loader)
         : Optional.empty();
+  }
+
+  /** Gives all copies their real stack traces, once the handler can no longer act on them. */
+  public void revealFrames() {
+    frameless.forEach(FirstCopy::revealFrames);
   }
 
   /** Returns the exception as its step has thrown it, for people to read. */
