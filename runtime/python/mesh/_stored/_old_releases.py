@@ -59,7 +59,7 @@ class _Feature(enum.Enum):
     # From level 4 on.
     COMPAT_KINDS = enum.auto()  # does not tell the mesh its MESH_COMPAT
     TIMERS_AROUND_LOCKS = enum.auto()  # leaves a time-out around a lock, an event or a queue to the loop's clock
-    EXACT_RUNS = enum.auto()  # runs the new tasks of an exact kind like those of a strict one
+    EXACT_RUNS = enum.auto()  # runs the new tasks of an exact kind by the rules of 0.5
 
 
 _OF_LEVEL_4 = frozenset(_Feature)
@@ -96,7 +96,7 @@ def _warn_of_inexact_runs(kind: Kind[Any, Any]) -> None:
     if kind not in _warned_of_inexact_runs:
         _warned_of_inexact_runs.add(kind)
         _log.warning("the kind '%s' is exact, but the mesh is below feature level 4, so its tasks follow the rules of a"
-                     " strict kind and ignore each id; finish the upgrade", kind.name)
+                     " kind of 0.5 and ignore each id; finish the upgrade", kind.name)
 
 
 # -- programs of release 0.4

@@ -57,7 +57,7 @@ function rulesOf(run: Run, history: History, kind: Kind): RunRules {
   if (!kind.exact) return RULES_OF_05;
   if (history.has(EXACT)) return EXACT_RULES;
   if ((run.claimed.level ?? 0) >= 4) return history.hasBegun ? RULES_OF_05 : EXACT_RULES;
-  const warning = `the exact kind '${kind.name}' needs feature level 4, so its tasks run as those of a strict kind, and ignore the ids of calls; finish the upgrade`;
+  const warning = `the exact kind '${kind.name}' needs feature level 4, so its tasks follow the rules of 0.5, and ignore the ids of calls; finish the upgrade`;
   if (isNewToLog(kind, warning)) run.warn(warning);
   return RULES_OF_05;
 }

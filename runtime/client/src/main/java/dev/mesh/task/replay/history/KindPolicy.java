@@ -45,7 +45,7 @@ public record KindPolicy(Kind<?, ?> kind) {
   public void warnOfLevel3(RunHost host) {
     if (WARNED.size() < MAX_WARNED && WARNED.add("exact " + kind.name())) {
       host.warn(
-          "the kind '%s' is exact, but at feature level %d its tasks are only strict, and ignore ids; finish the upgrade to level 4"
+          "the kind '%s' is exact, but at feature level %d its tasks follow the rules of 0.5, and ignore ids; finish the upgrade to level 4"
               .formatted(kind.name(), host.level()));
     }
   }
