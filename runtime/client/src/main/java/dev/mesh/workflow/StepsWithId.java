@@ -7,6 +7,7 @@ import dev.mesh.task.DurableSteps.Expression;
 import dev.mesh.task.Task;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -73,6 +74,13 @@ public abstract class StepsWithId {
   public <R> Pending<R> start(String name, TypedTask<R> child) {
     return start(name, child.asChildOf(steps)).as(child.kind.resultType);
   }
+
+  public <R> Pending<R> start(String name, TypedTask<R> child, Undo<R> undo) {
+    return start(name, child.asChildOf(steps), child.kind.resultType, undo);
+  }
+
+  public abstract <R> Pending<R> start(
+      String name, Task child, TypeReference<R> type, Undo<R> undo);
 
   public abstract Pending<byte[]> startDetached(String name, Task child);
 

@@ -1,10 +1,12 @@
 package dev.mesh.task.replay;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.task.DurableSteps.Expression;
 import dev.mesh.task.Task;
 import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.workflow.StepsWithId;
 import java.time.Duration;
@@ -40,6 +42,11 @@ final class ContextWithId extends StepsWithId {
   @Override
   public Pending<byte[]> start(String name, Task child) {
     return context.parts.childCalls.start(name, item, false, child);
+  }
+
+  @Override
+  public <R> Pending<R> start(String name, Task child, TypeReference<R> type, Undo<R> undo) {
+    return context.start(name, child, type, undo);
   }
 
   @Override

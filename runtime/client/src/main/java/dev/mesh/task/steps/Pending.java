@@ -31,4 +31,22 @@ public interface Pending<T> {
 
   /** Returns the same outcome, read from JSON as a generic type. */
   <U> Pending<U> as(TypeReference<U> type);
+
+  /**
+   * Sends a signal to a child of an exact kind's handler. The mesh delivers these signals once and
+   * in order.
+   *
+   * @param value is written as JSON, unless it is a {@code byte[]}; null for none
+   */
+  default void signal(String name, Object value) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not implement signal");
+  }
+
+  /**
+   * Cancels a child of an exact kind's handler. The child may complete all the same, which {@link
+   * #get} tells.
+   */
+  default void cancel() {
+    throw new UnsupportedOperationException(getClass().getName() + " does not implement cancel");
+  }
 }

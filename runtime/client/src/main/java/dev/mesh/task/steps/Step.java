@@ -48,6 +48,7 @@ public final class Step<T> {
   private final Optional<Pauses> pauses;
   private final Optional<Duration> timeout;
   private final Repeats repeats;
+  private final Optional<Undo<T>> undo;
 
   private Step(String name, Type type, Callable<T> work, Optional<Resumable<T>> resumable) {
     this.name = name;
@@ -58,6 +59,7 @@ public final class Step<T> {
     this.pauses = Optional.empty();
     this.timeout = Optional.empty();
     this.repeats = Repeats.AFTER_FAILURE_OR_CRASH;
+    this.undo = Optional.empty();
   }
 
   private Step(
@@ -65,7 +67,8 @@ public final class Step<T> {
       Optional<Integer> retries,
       Optional<Pauses> pauses,
       Optional<Duration> timeout,
-      Repeats repeats) {
+      Repeats repeats,
+      Optional<Undo<T>> undo) {
     if (repeats == Repeats.NEVER && retries.orElse(0) > 0) {
       throw new IllegalArgumentException(
           "step '%s' has %d retries, but may start at most once; leave out one of the two"
@@ -79,6 +82,7 @@ public final class Step<T> {
     this.pauses = pauses;
     this.timeout = timeout;
     this.repeats = repeats;
+    this.undo = undo;
   }
 
   /** Returns a step that has the retries of its typed kind, or else none. */
@@ -113,7 +117,7 @@ public final class Step<T> {
       throw new IllegalArgumentException(
           "step '%s' has %d retries; choose 0 to %d".formatted(name, count, MAX_RETRIES));
     }
-    return new Step<>(this, Optional.of(count), pauses, timeout, repeats);
+    return new Step<>(this, Optional.of(count), pauses, timeout, repeats, undo);
   }
 
   /**
@@ -127,7 +131,8 @@ public final class Step<T> {
           "step '%s' has a back-off from %s to %s; choose 0 to 365 days, the shorter pause first"
               .formatted(name, first, longest));
     }
-    return new Step<>(this, retries, Optional.of(new Pauses(first, longest)), timeout, repeats);
+    return new Step<>(
+        this, retries, Optional.of(new Pauses(first, longest)), timeout, repeats, undo);
   }
 
   /**
@@ -139,7 +144,7 @@ public final class Step<T> {
       throw new IllegalArgumentException(
           "step '%s' has the time-out %s; choose 1 ms to 365 days".formatted(name, limit));
     }
-    return new Step<>(this, retries, pauses, Optional.of(limit), repeats);
+    return new Step<>(this, retries, pauses, Optional.of(limit), repeats, undo);
   }
 
   /**
@@ -148,7 +153,9 @@ public final class Step<T> {
    * runs again after a crash, and after a retry by hand.
    */
   public Step<T> finalFailure() {
-    return isAtMostOnce() ? this : new Step<>(this, retries, pauses, timeout, Repeats.AFTER_CRASH);
+    return isAtMostOnce()
+        ? this
+        : new Step<>(this, retries, pauses, timeout, Repeats.AFTER_CRASH, undo);
   }
 
   /**
@@ -157,7 +164,19 @@ public final class Step<T> {
    * runs it again.
    */
   public Step<T> atMostOnce() {
-    return new Step<>(this, retries, pauses, timeout, Repeats.NEVER);
+    return new Step<>(this, retries, pauses, timeout, Repeats.NEVER, undo);
+  }
+
+  /**
+   * Sets the code that takes the step back if it has begun, with or without a result. The work then
+   * starts only when the mesh has stored that start. Only exact kinds accept such a step.
+   */
+  public Step<T> undo(Undo<T> code) {
+    return new Step<>(this, retries, pauses, timeout, repeats, Optional.of(code));
+  }
+
+  public Optional<Undo<T>> undo() {
+    return undo;
   }
 
   /** Returns this step with these retries and pauses, as far as it names none of its own. */
@@ -168,7 +187,8 @@ public final class Step<T> {
         retries.or(() -> Optional.of(hasFinalFailure() ? 0 : count)),
         pauses.or(() -> Optional.of(new Pauses(first, longest))),
         timeout,
-        repeats);
+        repeats,
+        undo);
   }
 
   /** Does the work once. */
