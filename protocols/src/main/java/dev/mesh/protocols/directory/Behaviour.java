@@ -199,7 +199,9 @@ public enum Behaviour {
   /** A claimed task has a seed for the idempotency keys of its steps. Before, it has none. */
   SEEDS(LEVEL_4),
   /** An entry can say how long its step took. Before, that is refused. */
-  STEP_DURATIONS(LEVEL_4);
+  STEP_DURATIONS(LEVEL_4),
+  /** An exact task stays open until its work is stopped and undone. Before, it has a clean-up. */
+  ENDINGS(LEVEL_4);
 
   private final int level;
 

@@ -56,6 +56,21 @@ public enum EntryKind {
   CANCELLED("cancelled:", HANDLER, REPLAYED, CALL, SHOWN),
   /** {@code start:X} is the start of a timer or a child, see {@link Started}. */
   START("start:", HANDLER, REPLAYED, CALL, SHOWN, ABOUT_AN_ENTRY),
+  /**
+   * {@code announced:X} says that X may have begun. It has the idempotency key, and the words {@code
+   * undo} or {@code once}.
+   */
+  ANNOUNCED("announced:", HANDLER, REPLAYED, ABOUT_AN_ENTRY),
+  /** Says that the ending has begun, and why: {@code cancel}, {@code return} or {@code failure}. */
+  UNWIND("unwind:", HANDLER, EXACT, REPLAYED, CALL, SHOWN),
+  /** {@code unwind:N} is the handler's own call to undo everything so far. */
+  UNWIND_CALL("unwind:", HANDLER, REPLAYED, CALL, SHOWN),
+  /** {@code undone:X} says that the undo of X has returned. */
+  UNDONE("undone:", HANDLER, REPLAYED, SHOWN),
+  /** {@code stop:X} cancels the child X. */
+  STOP("stop:", HANDLER, REPLAYED, CALL, SHOWN),
+  /** {@code send:X:SIGNAL:N} sends a signal to the child X. Only the request has the value. */
+  SEND("send:", HANDLER, REPLAYED, CALL, SHOWN),
   /** The latest published state. */
   STATE("state:", HANDLER, EXACT, REPLACING, SHOWN, SHOWN_WHOLE, OUTLIVES_RUNS),
   /** Says that the handler uses steps, so that a cancel must reach it. */
@@ -105,6 +120,11 @@ public enum EntryKind {
   /** Says that no retry can end otherwise than this failed attempt. */
   LAST_ATTEMPT("note:last", 0, EXACT, REQUEST),
   /**
+   * Says that nothing of an exact task works any more or is left to undo. The value is empty beside
+   * a failure, and {@code cancelled} beside the empty result of a stopped task.
+   */
+  SETTLED("note:settled", 9, EXACT, REQUEST),
+  /**
    * {@code note:late:NAME} has the result of a step inside {@code uncancellable}, for the clean-up
    * of a stopped run. The value is empty if the same report has the entry {@code NAME}.
    */
@@ -139,6 +159,8 @@ public enum EntryKind {
   TIMER("timer:", LEDGER, REPLAYED, SHOWN),
   /** {@code retry:NAME:N} says that the pause before the retry of a step is over. */
   RETRY("retry:", LEDGER, REPLAYED, SHOWN),
+  /** {@code lost:NAME:N} says that the time for a try that may still work elsewhere is over. */
+  LOST("lost:", LEDGER, REPLAYED, SHOWN),
   /** {@code run:N} is the result of a child without a name. */
   RUN("run:", LEDGER, VALUE, REPLAYED, SHOWN),
   /** {@code child:NAME} is the result of a child. */
@@ -155,6 +177,10 @@ public enum EntryKind {
   WINNER("winner:", LEDGER, ABOUT_AN_ENTRY),
   /** {@code unkept:X} says that this task has completed, but that its result is not kept. */
   UNKEPT("unkept:", LEDGER, ABOUT_AN_ENTRY),
+  /** {@code unknown:X}, right before {@code ended:X}, says that this child was terminated. */
+  UNKNOWN_OUTCOME("unknown:", LEDGER, ABOUT_AN_ENTRY),
+  /** {@code supplied:X} is an operator's word on X: empty behind its result, or else a failure. */
+  SUPPLIED("supplied:", LEDGER, SHOWN, ABOUT_AN_ENTRY),
 
   // ---- the marks that the ledger stores
 
@@ -194,10 +220,12 @@ public enum EntryKind {
   NEXT_TASK("next:", LEDGER, EXACT, OUTLIVES_RUNS),
   /** The payload of that task. */
   NEXT_PAYLOAD("next:payload", LEDGER, EXACT, OUTLIVES_RUNS),
-  /** The id of the task that this one cleans up after. */
+  /** The id of the stopped task: this one if it is exact, or the one that it cleans up after. */
   CANCEL("cancel:", LEDGER, SHOWN),
   /** The id of the task that cleans up after this one. */
   CLEANUP("cleanup:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
+  /** Says that an operator has ended the task at once. It names the undos that never run. */
+  TERMINATED("terminated:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
   /** The id that this task had, before a later task or run took that id. */
   KEPT_FROM("was:", LEDGER, SHOWN, SHOWN_WHOLE, SELF_CONTAINED, OF_LAST_RUN),
   /** In a shortened history, the number of the oldest entries that are left out. */
@@ -355,7 +383,12 @@ public enum EntryKind {
   }
 
   public boolean isTimer() {
-    return this == SLEEP || this == TIMER || this == RETRY;
+    return this == SLEEP || this == TIMER || isTimerOfStep();
+  }
+
+  /** Returns whether a library starts such a timer for a step, without a call of the handler. */
+  public boolean isTimerOfStep() {
+    return this == RETRY || this == LOST;
   }
 
   public boolean isChild() {
@@ -379,10 +412,10 @@ public enum EntryKind {
 
   /**
    * Returns whether an entry stands for a call, so that such entries have the order of the code.
-   * The pause before a retry is no call.
+   * The timer of a step is no call.
    */
   public static boolean isCall(String name) {
-    return of(name).has(CALL) && START.kindOfSubject(name) != RETRY;
+    return of(name).has(CALL) && !START.kindOfSubject(name).isTimerOfStep();
   }
 
   /**
@@ -391,6 +424,6 @@ public enum EntryKind {
    */
   static boolean isShown(String name) {
     EntryKind started = START.kindOfSubject(name);
-    return of(name).has(SHOWN) && started != SLEEP && started != TIMER && started != RUN;
+    return of(name).has(SHOWN) && started != SLEEP && started != TIMER && started != RUN && started != LOST;
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.protocols.tasks.history;
 
+import java.util.regex.Matcher;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Builds and reads the names of the entries whose subjects have several parts. */
@@ -18,6 +20,26 @@ public final class EntryNames {
   private static final Pattern WHOLE_CHUNK =
       Pattern.compile(
           EntryKind.CHUNK.entry("[1-9][0-9]{0,17}:[A-Za-z0-9._-]{0,120}(~[A-Za-z0-9._~-]{0,64})?"));
+
+  private static final Pattern SEND =
+      Pattern.compile(
+          EntryKind.SEND.entry(
+              "((?:child|run):[A-Za-z0-9._~-]{1,200}):([A-Za-z0-9._-]{1,120}):[1-9][0-9]{0,8}"));
+
+  /** The parts of a {@link EntryKind#SEND}: the entry of the child, and the name of the signal. */
+  public record Send(String child, String signal) {
+    /** Reads a name; empty if it lacks a part. */
+    public static Optional<Send> of(String entry) {
+      return Optional.of(SEND.matcher(entry))
+          .filter(Matcher::matches)
+          .map(it -> new Send(it.group(1), it.group(2)));
+    }
+
+    /** Returns the name; {@code number} counts these signals to this child from 1. */
+    public String entry(int number) {
+      return EntryKind.SEND.entry(child + ":" + signal + ":" + number);
+    }
+  }
 
   private EntryNames() {}
 

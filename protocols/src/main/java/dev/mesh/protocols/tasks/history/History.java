@@ -157,6 +157,11 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
     return list().count(Author.HANDLER) > (has(EntryKind.STATE) ? 1 : 0);
   }
 
+  /** Returns whether the handler follows the rules of exact kinds. */
+  public boolean isExact() {
+    return has(EntryNames.EXACT);
+  }
+
   /** Returns whether the history has a signal, or the id of one. */
   public boolean hasSignals() {
     return list().count(Author.SENDER) > 0;

@@ -64,7 +64,7 @@ public final class Notes {
 
   /** A handler that waits for the timer {@code retry:NAME:N} waits for the step NAME. */
   private static String stepOrEvent(String entry) {
-    return EntryKind.RETRY.matches(entry) ? EntryNames.stepOf(entry) : entry;
+    return EntryKind.of(entry).isTimerOfStep() ? EntryNames.stepOf(entry) : entry;
   }
 
   /**

@@ -42,6 +42,12 @@ public sealed interface StepCommand {
     /** Says that steps of the run may still work. From level 2 on. */
     public static final Store WORKING = new Store(EntryKind.WORKING.entry(), Bytes.EMPTY);
 
+    /** Ends the last report of an exact task that has failed, and has left nothing behind. */
+    public static final Store SETTLED = new Store(EntryKind.SETTLED.entry(), Bytes.EMPTY);
+
+    /** Ends the last report of an exact task that was stopped, and has left nothing behind. */
+    public static final Store SETTLED_CANCEL = SETTLED.withValue(Bytes.utf8("cancelled"));
+
     public Store(String name, Bytes value) {
       this(name, value, 0);
     }
@@ -109,6 +115,11 @@ public sealed interface StepCommand {
     return EntryKind.REPLY.matches(name());
   }
 
+  /** Returns whether the value goes to somebody else, so that the entry stays empty. */
+  default boolean passesValueOn() {
+    return isReply() || EntryKind.SEND.matches(name());
+  }
+
   default boolean isChunk() {
     return EntryKind.CHUNK.matches(name());
   }
@@ -125,7 +136,7 @@ public sealed interface StepCommand {
   /** Returns at least the size of the entry that the command adds. */
   default int entryBytes() {
     if (this instanceof Store it) {
-      return it.name().length() + (isReply() ? 0 : it.value().length());
+      return it.name().length() + (passesValueOn() ? 0 : it.value().length());
     }
     return START_BYTES + (this instanceof StartTimer it ? it.note().length() : 0);
   }

@@ -33,6 +33,8 @@ import java.util.stream.Stream;
  *     results of their steps
  * @param end how the task has ended; empty while the task is open
  * @param storedSeed empty while the {@link #seed} follows from the submission, and below level 4
+ * @param stop the cancel or the expiry of an exact task, which ends in that way once it has settled.
+ *     Only a record with a stored seed has one
  */
 public record TaskRecord(
     String id,
@@ -43,7 +45,8 @@ public record TaskRecord(
     Tries tries,
     History history,
     Optional<End> end,
-    Optional<Seed> storedSeed) {
+    Optional<Seed> storedSeed,
+ Optional<End> stop) {
 
   /** The approximate size of a record in memory, without the parts of variable length. */
   private static final int OVERHEAD = 300;
@@ -106,10 +109,13 @@ public record TaskRecord(
    *     end with the handler's result
    * @param isPermanent whether the task has failed, and its handler has said that a retry cannot
    *     help
+   * @param isStuck see {@link TaskRecord#isStuck}. Such a failure is not permanent
    */
-  public record End(Status status, Bytes output, long startedAt, long at, boolean isPermanent) {
+  public record End(Status status, Bytes output, long startedAt, long at, boolean isPermanent, boolean isStuck) {
     /** In the binary form, a permanent failure has this number in place of its status. */
     private static final int PERMANENT = 0x80;
+
+    private static final int STUCK = 0x81;
 
     private static final List<Status> STATUSES = List.of(Status.values());
 
@@ -122,8 +128,17 @@ public record TaskRecord(
       this(status, output, startedAt, at, false);
     }
 
+    public End(Status status, Bytes output, long startedAt, long at, boolean isPermanent) {
+      this(status, output, startedAt, at, isPermanent, false);
+    }
+
+    /** Returns this failure as the end of a stuck task. */
+    public End stuck() {
+      return new End(Status.FAILED, output, startedAt, at, false, true);
+    }
+
     public void writeTo(BinaryWriter out) {
-      out.u8(isPermanent ? PERMANENT : STATUSES.indexOf(status))
+      out.u8(isStuck ? STUCK : isPermanent ? PERMANENT : STATUSES.indexOf(status))
           .bytes(output)
           .i64(startedAt)
           .i64(at);
@@ -131,11 +146,12 @@ public record TaskRecord(
 
     public static End readFrom(BinaryReader in) {
       int code = in.u8();
-      if (code != PERMANENT && code >= STATUSES.size()) {
+      boolean isMarked = code == PERMANENT || code == STUCK;
+      if (!isMarked && code >= STATUSES.size()) {
         throw new BinaryReader.MalformedException(code + " is not the status of an ended task");
       }
-      Status status = code == PERMANENT ? Status.FAILED : STATUSES.get(code);
-      return new End(status, in.bytes(), in.i64(), in.i64(), code == PERMANENT);
+      Status status = isMarked ? Status.FAILED : STATUSES.get(code);
+      return new End(status, in.bytes(), in.i64(), in.i64(), code == PERMANENT, code == STUCK);
     }
   }
 
@@ -157,7 +173,7 @@ public record TaskRecord(
       Tries tries,
       History history,
       Optional<End> end) {
-    this(id, content, order, submittedAt, award, tries, history, end, Optional.empty());
+    this(id, content, order, submittedAt, award, tries, history, end, Optional.empty(), Optional.empty());
   }
 
   public Seed seed() {
@@ -170,6 +186,16 @@ public record TaskRecord(
 
   public boolean isOpen() {
     return end.isEmpty();
+  }
+
+  /** Returns whether an exact task is still open after its cancel or its deadline. */
+  public boolean isStopping() {
+    return isOpen() && stop.isPresent();
+  }
+
+  /** Returns whether an exact task has failed before its work was settled and undone. */
+  public boolean isStuck() {
+    return end.isPresent() && end.get().isStuck();
   }
 
   /** Returns whether a worker holds the task. */
@@ -288,7 +314,7 @@ public record TaskRecord(
 
   private TaskRecord with(Optional<Award> nextAward, Tries nextTries, History nextSteps) {
     return new TaskRecord(
-        id, content, order, submittedAt, nextAward, nextTries, nextSteps, end, storedSeed);
+        id, content, order, submittedAt, nextAward, nextTries, nextSteps, end, storedSeed, stop);
   }
 
   public TaskRecord with(Tries other) {
@@ -302,25 +328,31 @@ public record TaskRecord(
 
   public TaskRecord with(Seed seed) {
     return new TaskRecord(
-        id, content, order, submittedAt, award, tries, history, end, Optional.of(seed));
+        id, content, order, submittedAt, award, tries, history, end, Optional.of(seed), stop);
+  }
+
+  /** Returns the record with another {@link #stop}. */
+  public TaskRecord withStop(Optional<End> other) {
+    return new TaskRecord(
+        id, content, order, submittedAt, award, tries, history, end, Optional.of(seed()), other);
   }
 
   public TaskRecord with(Tags tags) {
     return new TaskRecord(
-        id, content.with(tags), order, submittedAt, award, tries, history, end, storedSeed);
+        id, content.with(tags), order, submittedAt, award, tries, history, end, storedSeed, stop);
   }
 
   /** Returns the record with another payload and other steps. */
   public TaskRecord withData(Bytes payload, History other) {
     TaskContent changed = new TaskContent(content.digest(), content.spec(), payload);
-    return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end, storedSeed);
+    return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end, storedSeed, stop);
   }
 
   /** Returns the record of a task that cannot run again, because its payload and steps are gone. */
   public TaskRecord withoutData() {
     TaskContent unknown = TaskContent.withUnknownPayload(content.spec());
     return new TaskRecord(
-        id, unknown, order, submittedAt, award, tries, History.NONE, end, storedSeed);
+        id, unknown, order, submittedAt, award, tries, History.NONE, end, storedSeed, stop);
   }
 
   public TaskRecord withoutPayload() {
@@ -340,7 +372,7 @@ public record TaskRecord(
   /** Returns a copy that does not share its bytes with a larger array. */
   public TaskRecord copy() {
     return new TaskRecord(
-        id, content.copy(), order, submittedAt, award, tries, history, end, storedSeed);
+        id, content.copy(), order, submittedAt, award, tries, history, end, storedSeed, stop);
   }
 
   /**
@@ -365,7 +397,7 @@ public record TaskRecord(
         tries,
         kept.history,
         Optional.of(how),
-        storedSeed);
+        storedSeed, stop);
   }
 
   /** Returns a short record for lists: without payload and result, and with the latest error. */
@@ -374,7 +406,7 @@ public record TaskRecord(
         end.map(
             how ->
                 new End(
-                    how.status(), briefOutput(how), how.startedAt(), how.at(), how.isPermanent()));
+                    how.status(), briefOutput(how), how.startedAt(), how.at(), how.isPermanent(), how.isStuck()));
     return new TaskRecord(
         id,
         content.withoutPayload(),
@@ -384,7 +416,7 @@ public record TaskRecord(
         tries.brief(),
         new History(List.of(), history.awaits(), history.until()),
         shorter,
-        storedSeed);
+        storedSeed, stop);
   }
 
   /** Works like {@link #brief}, and keeps the published state. */
@@ -415,7 +447,7 @@ public record TaskRecord(
             ? new Tries(0, 0, 0, tries.notes().stream().filter(Note::isRepair).toList())
             : withLastAttempt(award.get(), end.get()).retried(submittedAt, now);
     return new TaskRecord(
-        id, content, newOrder, now, last, next, history, Optional.empty(), storedSeed);
+        id, content, newOrder, now, last, next, history, Optional.empty(), storedSeed, stop);
   }
 
   /** Returns the record of a task that is open again after an end without a failure. */
@@ -439,7 +471,7 @@ public record TaskRecord(
         next,
         history,
         Optional.empty(),
-        storedSeed);
+        storedSeed, stop);
   }
 
   /**
@@ -449,7 +481,7 @@ public record TaskRecord(
     Optional<Award> last = award.map(it -> it.with(Award.State.FAILED));
     Tries next = award.map(it -> withLastAttempt(it, end.orElseThrow())).orElse(tries);
     return new TaskRecord(
-        id, content, order, submittedAt, last, next, history, Optional.empty(), storedSeed);
+        id, content, order, submittedAt, last, next, history, Optional.empty(), storedSeed, stop);
   }
 
   private Tries withLastAttempt(Award last, End how) {
@@ -485,6 +517,7 @@ public record TaskRecord(
     out.u8(end.isPresent() ? 1 : 0);
     end.ifPresent(it -> it.writeTo(out));
     storedSeed.ifPresent(it -> it.writeTo(out));
+ stop.ifPresent(it -> it.writeTo(out));
   }
 
   private int formOfAward() {
@@ -511,8 +544,9 @@ public record TaskRecord(
     History history = History.readFrom(in);
     Optional<End> end = in.optional(End::readFrom);
     Optional<Seed> storedSeed = in.hasMore() ? Optional.of(Seed.readFrom(in)) : Optional.empty();
+    Optional<End> stop = in.hasMore() ? Optional.of(End.readFrom(in)) : Optional.empty();
     in.end();
-    return new TaskRecord(id, content, order, submittedAt, award, tries, history, end, storedSeed);
+    return new TaskRecord(id, content, order, submittedAt, award, tries, history, end, storedSeed, stop);
   }
 
   private static Award readAward(BinaryReader in, int form) {

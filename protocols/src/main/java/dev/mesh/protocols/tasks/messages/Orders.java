@@ -77,6 +77,7 @@ public record Orders(
    *     dev.mesh.protocols.tasks.history.CachedPart} and {@link #batch}
    * @param isCut whether the history has more entries, see {@link WorkerCall.ReadSteps}
    * @param seed empty below level 4
+   * @param failures the failed attempts since the last manual retry; 0 below level 4
    */
   public record AwardedTask(
       String id,
@@ -86,10 +87,11 @@ public record Orders(
       TaskContent content,
       List<HistoryEntry> entries,
       boolean isCut,
-      Optional<Seed> seed) {
+      Optional<Seed> seed, int failures) {
     // The flags of the binary form.
     private static final int IS_CUT = 1;
     private static final int HAS_SEED = 2;
+ private static final int HAS_FAILURES = 4;
 
     /** Returns the latest award of a task, with the first entries of its history. */
     public static AwardedTask of(TaskRecord task, List<HistoryEntry> first, Optional<Seed> seed) {
@@ -104,11 +106,11 @@ public record Orders(
           task.content(),
           first,
           isCut,
-          seed);
+          seed, seed.isPresent() ? task.tries().failures() : 0);
     }
 
     public AwardedTask with(List<HistoryEntry> first, boolean hasMore) {
-      return new AwardedTask(id, token, attempt, at, content, first, hasMore, seed);
+      return new AwardedTask(id, token, attempt, at, content, first, hasMore, seed, failures);
     }
 
     /** Returns the award of a key's head with the next tasks of that key. */
@@ -146,8 +148,9 @@ public record Orders(
     void writeTo(BinaryWriter out) {
       content.writeTo(out.text(id).i64(token).i32(attempt).i64(at));
       out.list(entries, HistoryEntry::writeTo);
-      out.u8((isCut ? IS_CUT : 0) | (seed.isPresent() ? HAS_SEED : 0));
+      out.u8((isCut ? IS_CUT : 0) | (seed.isPresent() ? HAS_SEED : 0) | (failures > 0 ? HAS_FAILURES : 0));
       seed.ifPresent(it -> it.writeTo(out));
+ if (failures > 0) { out.i32(failures); }
     }
 
     static AwardedTask readFrom(BinaryReader in) {
@@ -160,7 +163,7 @@ public record Orders(
       int flags = in.u8();
       Optional<Seed> seed =
           (flags & HAS_SEED) != 0 ? Optional.of(Seed.readFrom(in)) : Optional.empty();
-      return new AwardedTask(id, token, attempt, at, content, entries, (flags & IS_CUT) != 0, seed);
+      return new AwardedTask(id, token, attempt, at, content, entries, (flags & IS_CUT) != 0, seed, (flags & HAS_FAILURES) != 0 ? in.i32() : 0);
     }
   }
 

@@ -47,9 +47,14 @@ public record Attempts(int retries, long timeoutMillis, Optional<Backoff> backof
             Integer.parseInt(it.group(1)), Long.parseLong(it.group(2)), Optional.of(pauses)));
   }
 
+  /** Returns the retries, unless the submitter has left them to the kind. */
+  public Optional<Integer> ownRetries() {
+    return retries > 0 || backoff.isPresent() ? Optional.of(retries) : Optional.empty();
+  }
+
   /** Fills in what the submitter has left to the kind. Retries and their pauses count as one. */
   public Attempts orElse(Attempts ofKind) {
-    Attempts retrying = retries > 0 || backoff.isPresent() ? this : ofKind;
+    Attempts retrying = ownRetries().isPresent() ? this : ofKind;
     return new Attempts(
         retrying.retries,
         timeoutMillis > 0 ? timeoutMillis : ofKind.timeoutMillis,

@@ -82,7 +82,7 @@ public final class Workflows {
       if (command instanceof StepCommand.Store it && it.isTag()) {
         task = task.with(it.addTo(task.spec().tags()));
       } else if (command instanceof StepCommand.Store it) {
-        Bytes value = it.isReply() ? Bytes.EMPTY : it.value();
+        Bytes value = it.passesValueOn() ? Bytes.EMPTY : it.value();
         HistoryEntry next =
             new HistoryEntry(it.name(), entry.wall(), value, worker, it.tookMillis());
         history = Notes.stored(history, attachments.overflow().placed(history, next, 0));

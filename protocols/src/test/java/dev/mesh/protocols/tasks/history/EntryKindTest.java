@@ -46,7 +46,7 @@ class EntryKindTest {
           EntryKind.COPIED_TO,
           EntryKind.SIBLING,
           EntryKind.UNTAKEN,
-          EntryKind.CLEANUP,
+          EntryKind.CLEANUP, EntryKind.TERMINATED,
           EntryKind.KEPT_FROM,
           EntryKind.NEXT_TASK,
           EntryKind.NEXT_PAYLOAD,

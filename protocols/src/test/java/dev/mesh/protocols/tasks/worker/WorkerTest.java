@@ -55,7 +55,7 @@ class WorkerTest {
             Optional.empty(),
             Optional.empty());
     TaskContent content = TaskContent.of(spec, Bytes.EMPTY);
-    return new AwardedTask(id, token, 1, 0, content, List.of(), false, Optional.empty());
+    return new AwardedTask(id, token, 1, 0, content, List.of(), false, Optional.empty(), 0);
   }
 
   private List<AwardId> order(

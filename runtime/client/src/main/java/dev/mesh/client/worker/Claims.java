@@ -266,7 +266,7 @@ final class Claims {
         new Claiming.History(run.steps(), run.moreSteps()).toPage(),
         Integer.MAX_VALUE, // only the peers know the largest result, and they refuse a larger one
         run.batch(),
-        run.seed());
+        run.seed(), run.failures().orElse(0), run.ownRetries());
   }
 
   private void deliverSingly(List<Slots.Result> results) {

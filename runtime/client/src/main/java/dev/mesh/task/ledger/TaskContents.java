@@ -176,7 +176,12 @@ public final class TaskContents {
         new HistoryPage(award.history(), award.isCut()),
         maxResult,
         batchOf(award),
-        award.seed().map(Seed::text));
+        award.seed().map(Seed::text), award.failures(), ownRetriesOf(award));
+  }
+
+  /** Returns the retries that the submitter has chosen; empty below feature level 4. */
+  public static Optional<Integer> ownRetriesOf(AwardedTask award) {
+    return award.seed().flatMap(any -> award.content().readSpec().attempts().ownRetries());
   }
 
   /** Returns the tasks that the worker of an award may run behind it. */

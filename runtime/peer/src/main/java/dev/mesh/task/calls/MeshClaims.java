@@ -192,7 +192,7 @@ final class MeshClaims implements StepClaims {
         new HistoryPage(award.history(), award.isCut()),
         ledgers.level(),
         TaskContents.batchOf(award),
-        award.seed().map(Seed::text));
+        award.seed().map(Seed::text), award.failures(), TaskContents.ownRetriesOf(award));
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {

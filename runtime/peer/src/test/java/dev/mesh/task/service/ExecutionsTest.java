@@ -100,7 +100,7 @@ class ExecutionsTest {
             Optional.empty());
     executions.start(
         new AwardedTask(
-            id, 1, 1, 0, TaskContent.of(spec, Bytes.EMPTY), List.of(), false, Optional.empty()),
+            id, 1, 1, 0, TaskContent.of(spec, Bytes.EMPTY), List.of(), false, Optional.empty(), 0),
         listener);
   }
 

@@ -108,6 +108,7 @@ public final class ReportChecks {
     for (StepRequest request : report.requests()) {
       bytes += request.bytes();
       checkExactParts(request, level);
+      EndingChecks.check(request, report, level);
       if (request instanceof StepRequest.Plain plain
           && plain.command() instanceof StepCommand.Store it
           && it.isNote()) {
@@ -263,10 +264,9 @@ public final class ReportChecks {
           MAX_NOTE);
     } else {
       StepCommand.Store it = (StepCommand.Store) ((StepRequest.Plain) request).command();
-      checkName(
-          it.name(),
-          EntryKind.of(it.name()).isStoredByHandler(),
-          "an entry that a handler may store");
+      if (it.kind() != EntryKind.SEND) { // its name has several parts, and may be longer
+        checkName(it.name(), it.kind().isStoredByHandler(), "an entry that a handler may store");
+      }
       int max =
           EntryKind.STATE.matches(it.name()) ? History.MAX_STATE_BYTES : History.MAX_VALUE_BYTES;
       require(
@@ -278,7 +278,7 @@ public final class ReportChecks {
     }
   }
 
-  private static void checkName(String name, boolean isOfKind, String kind) {
+  static void checkName(String name, boolean isOfKind, String kind) {
     require(
         isOfKind && ENTRY.matcher(name).matches(),
         "'%s' is not the name of %s; see the entries in runtime/docs/histories.md",
@@ -287,7 +287,7 @@ public final class ReportChecks {
   }
 
   @SuppressWarnings("AnnotateFormatMethod")
-  private static void require(boolean holds, String message, Object... values) {
+  static void require(boolean holds, String message, Object... values) {
     if (!holds) {
       throw new InvalidTaskException(message.formatted(values));
     }

@@ -13,6 +13,8 @@ import java.util.Optional;
  * @param maxResult the maximum size of a result, in bytes
  * @param batch the next tasks of its key, see {@code KeyBatch}
  * @param seed the source of its steps' idempotency keys; empty below feature level 4
+ * @param failures the failed attempts since the last manual retry; 0 below feature level 4
+ * @param ownRetries the retries of the task, unless those of its kind apply
  */
 public record RunInput(
     String id,
@@ -25,7 +27,7 @@ public record RunInput(
     HistoryPage history,
     int maxResult,
     List<StepClaims.Batched> batch,
-    Optional<String> seed) {
+    Optional<String> seed, int failures, Optional<Integer> ownRetries) {
 
   /** Creates a task without a batch and without a seed. */
   public RunInput(
@@ -49,16 +51,21 @@ public record RunInput(
         history,
         maxResult,
         List.of(),
-        Optional.empty());
+        Optional.empty(), 0, Optional.empty());
   }
 
   public RunInput with(HistoryPage other) {
     return new RunInput(
-        id, kind, payload, attempt, token, deadline, metadata, other, maxResult, batch, seed);
+        id, kind, payload, attempt, token, deadline, metadata, other, maxResult, batch, seed, failures, ownRetries);
   }
 
   public RunInput withSeed(Optional<String> other) {
     return new RunInput(
-        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, other);
+        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, other, failures, ownRetries);
+  }
+
+  public RunInput withAttempts(int failed, Optional<Integer> retries) {
+    return new RunInput(
+        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, seed, failed, retries);
   }
 }

@@ -18,7 +18,7 @@ public interface StepClaims extends TaskClaims {
    * @param seed see {@link RunInput#seed}
    */
   record Run(
-      Claimed task, HistoryPage history, int level, List<Batched> batch, Optional<String> seed) {}
+      Claimed task, HistoryPage history, int level, List<Batched> batch, Optional<String> seed, int failures, Optional<Integer> ownRetries) {}
 
   /**
    * A queued task that a worker may run behind the head of its key, see {@code KeyBatch}.
