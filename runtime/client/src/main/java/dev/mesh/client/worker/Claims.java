@@ -111,6 +111,7 @@ final class Claims {
   void stop(Duration limit) throws InterruptedException {
     slots.close();
     cache.close();
+    slots.alive().forEach(RemoteRun::handOver);
     replaceClaim();
     thread.join(limit.toMillis());
   }
@@ -248,6 +249,8 @@ final class Claims {
       slots.add(run);
       if (!session.isAlive()) {
         run.stop();
+      } else if (slots.isClosed()) {
+        run.handOver();
       }
       pool.execute(() -> run.run(handlers.get(task.kind())));
     }
@@ -266,7 +269,9 @@ final class Claims {
         new Claiming.History(run.steps(), run.moreSteps()).toPage(),
         Integer.MAX_VALUE, // only the peers know the largest result, and they refuse a larger one
         run.batch(),
-        run.seed(), run.failures().orElse(0), run.ownRetries());
+        run.seed(),
+        run.failures().orElse(0),
+        run.ownRetries());
   }
 
   private void deliverSingly(List<Slots.Result> results) {

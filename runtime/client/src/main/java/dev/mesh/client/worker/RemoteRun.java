@@ -148,6 +148,14 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     turn.stop();
   }
 
+  void noticeCancel() {
+    turn.noticeCancel();
+  }
+
+  void handOver() {
+    turn.handOver();
+  }
+
   /** See {@link Turn#waitsForLock}. */
   boolean waitsForLock() {
     return turn.waitsForLock();

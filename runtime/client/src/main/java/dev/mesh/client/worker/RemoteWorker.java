@@ -147,9 +147,10 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   }
 
   /**
-   * Claims no more tasks, and lets the running handlers finish for up to {@code grace}. Then
-   * interrupts the rest and gives their tasks back, which uses up none of their retries. An
-   * interrupt of the calling thread ends the grace time.
+   * Claims no more tasks, and lets the running handlers finish for up to {@code grace}. An exact
+   * run only finishes its working steps, and gives its task back. The worker then interrupts the
+   * rest and gives their tasks back, which uses up none of their retries. An interrupt of the
+   * calling thread ends the grace time.
    */
   public synchronized void close(Duration grace) {
     if (pool.isShutdown()) {

@@ -70,6 +70,8 @@ final class Supervisor {
           HELD.contains(task.path("status").asText()) && task.path("token").asLong() == run.token();
       if (!isHeld && !task.path("stale").asBoolean()) {
         run.stop();
+      } else if (isHeld && task.path("stopping").asBoolean()) {
+        run.noticeCancel();
       }
     }
   }

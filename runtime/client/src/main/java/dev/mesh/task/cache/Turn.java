@@ -35,6 +35,8 @@ public final class Turn {
   private Optional<HandlerRun> run = Optional.empty();
   private Optional<RunOutput> output = Optional.empty();
   private boolean isStopped;
+  private boolean isCancelled;
+  private boolean isHandingOver;
 
   public Turn(RunInput task, RunHost host, RunCache cache) {
     this(task, host, cache, RunChecks.OF_ENVIRONMENT);
@@ -101,6 +103,12 @@ public final class Turn {
   void begin(HandlerRun next) {
     synchronized (this) {
       run = Optional.of(next);
+      if (isCancelled) {
+        next.noticeCancel();
+      }
+      if (isHandingOver) {
+        next.handOver();
+      }
       if (!isStopped) {
         return;
       }
@@ -120,6 +128,7 @@ public final class Turn {
   void end(RunOutput report) {
     synchronized (this) {
       output = Optional.of(report);
+      isStopped = isStopped || (isHandingOver && report.outcome() == Outcome.STEP);
     }
     ended.countDown();
   }
@@ -134,6 +143,18 @@ public final class Turn {
       present = run;
     }
     present.ifPresent(HandlerRun::stop);
+  }
+
+  /** See {@link HandlerRun#noticeCancel}. */
+  public synchronized void noticeCancel() {
+    isCancelled = true;
+    run.ifPresent(HandlerRun::noticeCancel);
+  }
+
+  /** See {@link HandlerRun#handOver}. A turn that ends so counts as stopped. */
+  public synchronized void handOver() {
+    isHandingOver = true;
+    run.ifPresent(HandlerRun::handOver);
   }
 
   public synchronized boolean isStopped() {

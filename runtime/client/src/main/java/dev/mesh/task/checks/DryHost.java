@@ -66,7 +66,9 @@ public class DryHost implements RunHost {
     HandlerRun replay = begin(task);
     RunOutput end = replay.run(handler);
     return Trace.of(
-        calls, replay.isStopped() ? new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of()) : end);
+        calls,
+        replay.isStopped() ? new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of()) : end,
+        task.history().entries());
   }
 
   protected final CancellationException halt() {

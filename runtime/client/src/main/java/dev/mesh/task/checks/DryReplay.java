@@ -50,15 +50,17 @@ public final class DryReplay {
   public void begin(RunInput it) {
     awards.addFirst(
         new RunInput(
-            it.id(),
-            it.kind(),
-            it.payload(),
-            it.attempt(),
-            it.token(),
-            it.deadline(),
-            it.metadata(),
-            HistoryPage.EMPTY,
-            it.maxResult())); // without its batch
+                it.id(),
+                it.kind(),
+                it.payload(),
+                it.attempt(),
+                it.token(),
+                it.deadline(),
+                it.metadata(),
+                HistoryPage.EMPTY,
+                it.maxResult())
+            .withSeed(it.seed())
+            .withAttempts(it.failures(), it.ownRetries())); // without its batch
     calls.replaceAll(call -> new Trace.Call(call.entry(), Map.of()));
   }
 
@@ -78,7 +80,11 @@ public final class DryReplay {
     if (history.stream().map(HistoryEntry::name).noneMatch(DryReplay::isOwnCall)) {
       return; // such a handler may do its work without steps
     }
-    Trace trace = Trace.of(calls, end);
+    if (end.outcome() == Outcome.CONTINUED
+        && history.stream().anyMatch(it -> it.kind() == EntryKind.CANCEL)) {
+      return; // the replay would get a cancel that the run has not seen
+    }
+    Trace trace = Trace.of(calls, end, history);
     HistoryPage page = new HistoryPage(history, false);
     RunInput latest = awards.getFirst().with(page);
     Optional<String> found = find(host, trace, latest);

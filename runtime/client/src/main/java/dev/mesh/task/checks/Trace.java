@@ -1,8 +1,10 @@
 package dev.mesh.task.checks;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.checks.Inputs.Input;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The steps and children of a run in the order of their calls, and its end.
@@ -28,7 +31,7 @@ record Trace(List<Call> calls, Outcome outcome, String end) {
 
   record Call(String entry, Map<String, Input> inputs) {}
 
-  static Trace of(List<Call> calls, RunOutput end) {
+  static Trace of(List<Call> calls, RunOutput end, List<HistoryEntry> history) {
     StringBuilder words =
         new StringBuilder(
             switch (end.outcome()) {
@@ -39,14 +42,27 @@ record Trace(List<Call> calls, Outcome outcome, String end) {
                       .formatted(Continuation.fromBytes(end.output()).payload().asUtf8());
               default -> "failed (%s)".formatted(end.output().asUtf8());
             });
+    lastState(end, history)
+        .ifPresent(it -> words.append(" and left the state ").append(it.asUtf8()));
+    return new Trace(List.copyOf(calls), end.outcome(), words.toString());
+  }
+
+  /** Returns the last state of the key in a report, unless the key has that state already. */
+  private static Optional<Bytes> lastState(RunOutput end, List<HistoryEntry> history) {
+    Optional<Bytes> last = Optional.empty();
     for (StepRequest request : end.requests()) {
       if (request instanceof StepRequest.Plain plain
           && plain.command() instanceof StepCommand.Store it
           && EntryKind.NEXT_KEY_STATE.matches(it.name())) {
-        words.append(" and left the state ").append(it.value().asUtf8());
+        last = Optional.of(it.value());
       }
     }
-    return new Trace(List.copyOf(calls), end.outcome(), words.toString());
+    Optional<Bytes> stored =
+        Stream.of(EntryKind.NEXT_KEY_STATE, EntryKind.KEY)
+            .flatMap(kind -> history.stream().filter(it -> it.kind() == kind))
+            .map(HistoryEntry::result)
+            .findFirst();
+    return last.equals(stored) ? Optional.empty() : last;
   }
 
   /** Returns the first difference of a replay, with its rule; empty if none is certain. */

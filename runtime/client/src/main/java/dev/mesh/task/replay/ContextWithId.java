@@ -46,7 +46,7 @@ final class ContextWithId extends StepsWithId {
 
   @Override
   public <R> Pending<R> start(String name, Task child, TypeReference<R> type, Undo<R> undo) {
-    return context.start(name, child, type, undo);
+    return context.parts.childCalls.start(name, item, child, type.getType(), undo);
   }
 
   @Override

@@ -15,6 +15,7 @@ import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunTexts;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Request;
@@ -136,7 +137,10 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   public boolean cancelled() {
     // A clean-up step must not take the cancel for its own, so only the code between steps sees it.
     return parts.end.isStopped()
-        || (isCleanup && parts.gate.isBetweenCalls() && parts.cancels.isReached());
+        || parts.steps.tries.isInterrupted()
+        || ((isCleanup || parts.notices.isCancelled())
+            && parts.gate.isBetweenCalls()
+            && parts.cancels.isReached());
   }
 
   // ---- steps
@@ -194,7 +198,7 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
 
   @Override
   public String idempotencyKey() {
-    return parts.steps.tries.idempotencyKey(parts.task.seed());
+    return parts.steps.tries.idempotencyKey();
   }
 
   @Override
@@ -295,6 +299,11 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   }
 
   @Override
+  public <R> Pending<R> start(String name, Task child, TypeReference<R> type, Undo<R> undo) {
+    return parts.childCalls.start(name, CallId.NONE, child, type.getType(), undo);
+  }
+
+  @Override
   public Pending<byte[]> startDetached(String name, Task child) {
     return parts.childCalls.start(name, CallId.NONE, true, child);
   }
@@ -355,11 +364,21 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   }
 
   @Override
-  public void uncancellable(Action calls) throws Exception {
+  public void unwind() {
+    checkMayCompensate();
+    parts.undos.unwind();
+  }
+
+  private void checkMayCompensate() {
     // If the history has more, the calls either replay it or stop the run by themselves.
     if (parts.end.unhandled().isPresent() && parts.history.isReplayed()) {
       throw parts.end.wrongVersion(parts.end.unhandled().get().getMessage());
     }
+  }
+
+  @Override
+  public void uncancellable(Action calls) throws Exception {
+    checkMayCompensate();
     parts.cancels.shield(1);
     try {
       calls.run();
@@ -378,9 +397,9 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   public <T> T continueAsNew(Object payload) throws Exception {
     Bytes next = parts.payloads.writeNext(payload);
     parts.checks.checkSize("the new payload", next, parts.checks.maxResult());
+    parts.ending.beforeContinuation();
     return parts.gate.call(
         () -> {
-          parts.flow.prepareContinuation();
           Continuation continuation =
               new Continuation(parts.values.pack(next), parts.waitCalls.lastTaken());
           throw parts.end.leave(Outcome.CONTINUED, continuation.toBytes());

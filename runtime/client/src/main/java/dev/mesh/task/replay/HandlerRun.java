@@ -72,7 +72,7 @@ public final class HandlerRun extends HandlerContext {
       return parts.report.ofResult(resultOf(handler));
     } catch (Throwable failure) {
       thrown = Optional.of(failure);
-      return parts.report.ofFailure(StoredFailures.unwrap(failure), isCleanup);
+      return parts.ending.afterFailure(StoredFailures.unwrap(failure), isCleanup);
     } finally {
       parts.steps.close();
       parts.unsent.close();
@@ -118,9 +118,11 @@ public final class HandlerRun extends HandlerContext {
           RunTexts.tooLarge(value.length, parts.checks.maxResult())
               + parts.values.hint(value.length));
     }
-    return parts.end.decision().isPresent()
-        ? Bytes.EMPTY
-        : parts.values.pack(parts.gate.call(() -> parts.flow.complete(Bytes.wrap(value))));
+    if (parts.end.decision().isPresent()) {
+      return Bytes.EMPTY;
+    }
+    parts.ending.beforeResult();
+    return parts.values.pack(Bytes.wrap(value));
   }
 
   private byte[] call(TaskHandler handler) throws Throwable {
@@ -176,6 +178,19 @@ public final class HandlerRun extends HandlerContext {
     parts.steps.close();
     parts.unsent.close();
     parts.threads.interrupt(parts.unsent.shielded::interrupt);
+  }
+
+  /** Tells an exact run that its task is stopping. The run then reads its cancel, and settles. */
+  public void noticeCancel() {
+    parts.notices.cancel();
+  }
+
+  /**
+   * Lets an exact run end before its next step, with all outcomes stored and the report of a
+   * stopped run.
+   */
+  public void handOver() {
+    parts.notices.handOver();
   }
 
   public boolean isStopped() {

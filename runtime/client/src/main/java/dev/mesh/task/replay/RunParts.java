@@ -10,6 +10,7 @@ import dev.mesh.task.replay.calls.CallChecks;
 import dev.mesh.task.replay.calls.Calls;
 import dev.mesh.task.replay.calls.Checkpoints;
 import dev.mesh.task.replay.calls.ChildCalls;
+import dev.mesh.task.replay.calls.ChildMessages;
 import dev.mesh.task.replay.calls.Handles;
 import dev.mesh.task.replay.calls.InterceptedRun;
 import dev.mesh.task.replay.calls.KeyState;
@@ -20,6 +21,7 @@ import dev.mesh.task.replay.calls.RunValues;
 import dev.mesh.task.replay.calls.StepCalls;
 import dev.mesh.task.replay.calls.StoredDefaults;
 import dev.mesh.task.replay.calls.WaitCalls;
+import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.CallNaming;
@@ -27,10 +29,16 @@ import dev.mesh.task.replay.flow.CallObserver;
 import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.flow.ExactNaming;
 import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.flow.Notices;
+import dev.mesh.task.replay.flow.Outcomes;
 import dev.mesh.task.replay.flow.ReadTypes;
 import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.flow.Settling;
 import dev.mesh.task.replay.flow.SingleEntry;
+import dev.mesh.task.replay.flow.StartedCalls;
 import dev.mesh.task.replay.flow.StepRunner;
+import dev.mesh.task.replay.flow.StepTries;
+import dev.mesh.task.replay.flow.Undos;
 import dev.mesh.task.replay.flow.Waits;
 import dev.mesh.task.replay.history.ChildChecks;
 import dev.mesh.task.replay.history.FailureLog;
@@ -64,7 +72,8 @@ import java.util.function.Supplier;
  *       {@link RunWarnings};
  *   <li>large values: {@link ValueTransfers}, with {@link RunRoom};
  *   <li>what typed kinds do differently: {@link HandlerRules};
- *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
+ *   <li>changed code and outcomes: {@link Flow}, with {@link Border}, {@link ChildChecks} and
+ *       {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}, with {@link ParkedWait}; cancels: {@link Cancellation};
  *   <li>when a request leaves: {@link UnsentRequests};
  *   <li>parallel steps and their retries: {@link StepRunner}, with {@code UnseenFailures} and
@@ -73,6 +82,8 @@ import java.util.function.Supplier;
  *   <li>retries of the application's own: {@link SingleEntry} or {@link Repeats};
  *   <li>failures that the handler catches: {@link StoredFailures};
  *   <li>interceptors: {@link InterceptedRun};
+ *   <li>how an exact task ends: {@link Ending}, with {@link Settling}, {@code LostTries} and {@link
+ *       Undos}; a cancel or a stopping worker during a run: {@link Notices};
  *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
  * </ul>
  */
@@ -93,6 +104,12 @@ final class RunParts {
   final StoredDefaults defaults;
   final PayloadCalls payloads;
 
+  final Notices notices;
+  final StartedCalls started;
+  final Outcomes outcomes;
+  final Border border;
+  final Undos undos;
+  final Ending ending = new Ending(this);
   final Flow flow;
   final CallGate gate;
   final CallChecks checks;
@@ -134,10 +151,23 @@ final class RunParts {
     FailureLog log = new FailureLog(host, history, unsent, present);
     context = new ThreadContext(task.id(), task.kind(), warnings::add);
     threads = new RunThreads(end, warnings, context);
-    steps = new StepRunner(history, unsent, host, failures, end, values, log, threads, present);
+    steps =
+        new StepRunner(
+            history,
+            unsent,
+            host,
+            failures,
+            end,
+            values,
+            log,
+            threads,
+            new StepTries(end, task.seed()),
+            present);
+    notices = new Notices(history, steps, present);
+    started = new StartedCalls(history);
     intercepted =
         new InterceptedRun(() -> this.task, id, context, host.interceptors(), steps.sources);
-    cancels = new Cancellation(history, steps, end, present);
+    cancels = new Cancellation(history, steps, started, end, present);
     ReadTypes types = new ReadTypes(history);
     Supplier<CallNaming> naming = () -> plugins().naming();
     Waits waits =
@@ -149,10 +179,14 @@ final class RunParts {
             steps,
             end,
             cancels,
+            notices,
             types,
             naming,
             new ParkedWait(this, parking)::park);
-    flow = new Flow(history, steps, end, failures, cancels, waits, host);
+    outcomes = new Outcomes(history, cancels, started);
+    Settling settling = new Settling(history, steps, started, waits, end, warnings);
+    border = new Border(history, steps, end, failures, cancels, waits, notices, outcomes, settling);
+    flow = new Flow(history, steps, end, failures, cancels, waits, border, outcomes, started, host);
 
     gate = new CallGate(end, history, steps, failures, host);
     checks = new CallChecks(task, host, values, end);
@@ -160,14 +194,23 @@ final class RunParts {
         new StoredDefaults(history, host, gate, values, warnings, threads::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);
     keyState = new KeyState(history, gate, typed, end, cancels, this::newMatcher);
-    Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
     names = new CallNames(end, present, naming);
-    Calls calls = new Calls(gate, names, checks, handles, typed, flow, end, host);
+    undos = new Undos(history, gate, flow, border, settling, started, cancels, names, end, present);
+    ChildMessages messages =
+        new ChildMessages(gate, flow, names, checks, typed, started, end, present);
+    Handles handles = new Handles(host, gate, flow, types, values, typed, messages, end, present);
+    Calls calls = new Calls(gate, names, checks, handles, typed, flow, undos, end, host);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
     Supplier<CallObserver> observer = this::observer;
     returned =
         new ReturnedWork(
-            end, gate, threads, observer, warnings, () -> rules.followsRelease04(host));
+            end,
+            gate,
+            threads,
+            observer,
+            warnings,
+            () -> rules.followsRelease04(host),
+            () -> rules.isExact());
     stepCalls =
         new StepCalls(
             calls,
@@ -193,6 +236,7 @@ final class RunParts {
             unsent,
             steps,
             failures,
+            border,
             waits,
             keyState,
             log,

@@ -10,6 +10,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.calls.Calls;
 import dev.mesh.task.replay.calls.KeyState;
+import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.StepRunner;
@@ -41,6 +42,18 @@ import java.util.stream.Stream;
 /** Makes the last report of a run: its outcome, and the requests that go with it. */
 final class RunReport {
 
+  /** How far the ending of a task has come. */
+  enum Verdict {
+    /** The run has had no ending, or one with a return. */
+    NONE,
+    /** The task fails for good, and needs an operator. */
+    STUCK,
+    /** Nothing works any more, and no undo is left. */
+    SETTLED,
+    /** The task has failed and is undone, so none of its steps may run again. */
+    UNWOUND
+  }
+
   private final Supplier<RunInput> task;
   private final RunHost host;
   private final RunHistory history;
@@ -52,9 +65,11 @@ final class RunReport {
   private final Supplier<HandlerRules> rules;
   private final CallGate gate;
   private final Flow flow;
+  private final Border border;
   private final RunEnd end;
   private final FailureLog log;
   private final RunWarnings warnings;
+  private Verdict verdict = Verdict.NONE;
 
   RunReport(
       Supplier<RunInput> task,
@@ -64,6 +79,7 @@ final class RunReport {
       UnsentRequests unsent,
       StepRunner steps,
       StoredFailures failures,
+      Border border,
       Waits waits,
       KeyState keyState,
       FailureLog log,
@@ -75,6 +91,7 @@ final class RunReport {
     this.unsent = unsent;
     this.steps = steps;
     this.failures = failures;
+    this.border = border;
     this.waits = waits;
     this.keyState = keyState;
     this.rules = rules;
@@ -100,12 +117,81 @@ final class RunReport {
   RunOutput ofFailure(Throwable failure, boolean isCleanup) {
     if (isCleanup && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)) {
       try {
-        return ofResult(gate.call(() -> flow.complete(Bytes.EMPTY)));
+        gate.run(flow::complete);
+        return ofResult(Bytes.EMPTY);
       } catch (Throwable other) {
         return logged(fail(other), Optional.of(other));
       }
     }
     return logged(fail(failure), Optional.of(failure));
+  }
+
+  /** Returns the report of an exact task that has settled after its cancel. */
+  RunOutput ofCancel() {
+    verdict = Verdict.SETTLED;
+    return ofResult(Bytes.EMPTY);
+  }
+
+  RunOutput ofEnding(Throwable failure, Verdict reached) {
+    verdict = reached;
+    return ofFailure(failure, false);
+  }
+
+  RunOutput ofUnwound(Throwable failure, String error) {
+    verdict = Verdict.UNWOUND;
+    return logged(
+        report(Outcome.PERMANENT_FAILURE, Bytes.utf8(error), Optional.of(failure)),
+        Optional.of(failure));
+  }
+
+  /** Returns whether no retry follows this failure of a typed kind. */
+  boolean endsTask(Throwable failure) {
+    int retries =
+        task.get().ownRetries().orElse(rules.get().policy().orElseThrow().kind().retries());
+    boolean isLastAttempt =
+        Behaviour.ENDINGS.isAt(host.level()) && task.get().failures() >= retries;
+    return !isWrongVersion(failure)
+        && (isLastAttempt || isPermanent(failure) || holdsForGood(failure) || isLastWord(failure));
+  }
+
+  /** Keeps the stack of a failure whose ending may take further runs. */
+  void keepStack(Throwable failure) {
+    noteStack(Outcome.FAILURE, Optional.of(failure));
+  }
+
+  /** Requests the state of the key, unless an earlier run has come further than this one. */
+  void addKeyState() throws InterruptedException {
+    if (history.isReplayed() && history.distantWait().isEmpty()) {
+      history.addKeyState();
+    }
+  }
+
+  String errorOf(Throwable failure) {
+    return RunTexts.shortenError(
+        isPermanent(failure) || isWrongVersion(failure)
+            ? String.valueOf(failure.getMessage())
+            : host.describe(failures.originalOf(failure)));
+  }
+
+  private boolean isPermanent(Throwable failure) {
+    return failure instanceof PermanentFailure
+        || failure instanceof InvalidTaskException
+        || (rules.get().isExact()
+            && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance));
+  }
+
+  private boolean isWrongVersion(Throwable failure) {
+    return failure instanceof WrongVersion
+        || StoredFailures.withCauses(failure)
+            .anyMatch(
+                it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));
+  }
+
+  /** Returns whether each retry would get the same failure of a child. */
+  private boolean isLastWord(Throwable failure) {
+    return failures.sourcesOf(failure).stream().anyMatch(it -> EntryKind.of(it).isChild())
+        && !gate.allowsOtherWay()
+        && rules.get().allows(Behaviour.LAST_ATTEMPT, host);
   }
 
   private RunOutput logged(RunOutput report, Optional<Throwable> thrown) {
@@ -132,24 +218,35 @@ final class RunReport {
   private RunOutput fail(Throwable failure) {
     if (failures.comesAgain(failure) && !history.isReplayed()) {
       // Other code has caught this failure, and gone on.
-      return report(Outcome.WRONG_VERSION, Bytes.utf8(flow.leftOut("fails")), Optional.empty());
+      return report(Outcome.WRONG_VERSION, Bytes.utf8(border.leftOut("fails")), Optional.empty());
     }
-    boolean isFinal =
-        failure instanceof PermanentFailure || failure instanceof InvalidTaskException;
-    boolean isWrongVersion =
-        failure instanceof WrongVersion
-            || StoredFailures.withCauses(failure)
-                .anyMatch(
-                    it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));
-    String error =
-        isFinal || isWrongVersion
-            ? String.valueOf(failure.getMessage())
-            : host.describe(failures.originalOf(failure));
+    boolean isFinal = isPermanent(failure);
+    boolean isWrongVersion = isWrongVersion(failure);
+    String error = errorOf(failure);
+    if (!isWrongVersion
+        && !rules.get().isExact()
+        && flow.hasOpenShieldedSteps()
+        && (isFinal || holdsForGood(failure))) {
+      finishShieldedSteps();
+    }
     Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
     return report(
-        isWrongVersion ? Outcome.WRONG_VERSION : outcome,
-        Bytes.utf8(RunTexts.shortenError(error)),
-        Optional.of(failure));
+        isWrongVersion ? Outcome.WRONG_VERSION : outcome, Bytes.utf8(error), Optional.of(failure));
+  }
+
+  private void finishShieldedSteps() {
+    Thread.interrupted(); // as at the end of a run
+    try {
+      for (String step : gate.call(flow::finishShieldedSteps)) {
+        warnings.add(
+            "step '%s' inside uncancellable has failed, too; fix the cause, and retry this task"
+                .formatted(step));
+      }
+    } catch (Throwable left) {
+      if (!end.isDecided() && !end.isStopped()) { // or else the report has that end
+        warnings.add("the steps inside uncancellable have not ended: " + host.describe(left));
+      }
+    }
   }
 
   /** Returns the report of an end, unless one of the handler's calls has decided another end. */
@@ -164,10 +261,15 @@ final class RunReport {
       return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(CallGate.OVERLAP), List.of());
     }
     try {
-      if (end.decision().isEmpty()) {
+      if (outcome == Outcome.PERMANENT_FAILURE
+          || (verdict == Verdict.STUCK && outcome.isFailure())) {
+        addKeyState();
+      }
+      if (end.decision().isEmpty() && verdict != Verdict.UNWOUND) {
         steps.drain();
         outcome =
-            outcome == Outcome.FAILURE && isFinal(thrown.orElseThrow())
+            outcome == Outcome.FAILURE
+                    && (isFinal(thrown.orElseThrow()) || verdict == Verdict.STUCK)
                 ? Outcome.PERMANENT_FAILURE
                 : outcome;
         if (outcome != Outcome.SUCCESS) {
@@ -181,6 +283,7 @@ final class RunReport {
       }
       if (outcome == Outcome.PERMANENT_FAILURE
           && end.decision().isEmpty()
+          && verdict == Verdict.NONE
           && mustBlockKey(thrown.orElseThrow())) {
         outcome = Outcome.FAILURE;
         unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
@@ -229,9 +332,7 @@ final class RunReport {
 
   /** Spares the task the retries that cannot help, and warns of those that nobody wants. */
   private void prepareRetry(Throwable failure) throws InterruptedException {
-    if (failures.sourcesOf(failure).stream().anyMatch(it -> EntryKind.of(it).isChild())
-        && !gate.allowsOtherWay()
-        && rules.get().allows(Behaviour.LAST_ATTEMPT, host)) {
+    if (isLastWord(failure)) {
       unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
     } else if (rules.get().warnsOfZeroRetries()) {
       stepsBehind(failure)
@@ -244,22 +345,30 @@ final class RunReport {
     }
   }
 
-  /** Returns whether a retry would end the same way, because the failure holds for good. */
+  /** Works like {@link #holdsForGood}, and removes a stored failure that does not hold. */
   private boolean isFinal(Throwable failure) throws InterruptedException {
+    return holdsForGood(failure)
+        || (failures.comesAgain(failure) && !failures.undo(failure, history, finalSteps()));
+  }
+
+  private List<String> finalSteps() {
+    return steps.all().stream().filter(it -> it.hasFinalFailure).map(StepWork::entry).toList();
+  }
+
+  /** Returns whether a retry would end the same way, because the failure holds for good. */
+  private boolean holdsForGood(Throwable failure) {
     if (stepsBehind(failure).anyMatch(it -> it.hasFinalFailure)) {
       return true;
     }
-    List<String> finalSteps =
-        steps.all().stream().filter(it -> it.hasFinalFailure).map(StepWork::entry).toList();
     boolean mayUndo = host.takesNotes() && !flow.hasUnmarkedSignal();
     return failures.comesAgain(failure)
-        && !(mayUndo && failures.undo(failure, history, finalSteps));
+        && !(mayUndo && failures.canUndo(failure, history, finalSteps()));
   }
 
   private List<StepRequest> lastRequests(Outcome outcome, Bytes output)
       throws InterruptedException {
-    if (rules.get().hasCommonOrder() && !unsent.shielded.lateResults().isEmpty()) {
-      unsent.sendResults();
+    if (outcome != Outcome.SUCCESS && outcome != Outcome.CONTINUED) {
+      steps.lost.leave();
     }
     boolean isEnd = outcome == Outcome.SUCCESS || outcome.isFailure();
     Optional<WaitNote> timeOut =
@@ -268,13 +377,8 @@ final class RunReport {
             : Optional.empty();
     history.addTags();
     history.addState();
-    if (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED) {
-      for (StepRequest request :
-          keyState.change(rules.get().allows(Behaviour.STATE_OF_CLEANUP, host), warnings)) {
-        unsent.add(request);
-      }
-    } else if (outcome == Outcome.PERMANENT_FAILURE) {
-      keyState.warnOfFailure(warnings);
+    if (!history.isExact()) {
+      addLastKeyState(outcome);
     }
     if (timeOut.isPresent()) {
       history.note(timeOut.get());
@@ -290,7 +394,29 @@ final class RunReport {
       requests.add(0, unsent.begun());
     }
     requests.addAll(requests.indexOf(UnsentRequests.EXACT) + 1, unsent.shielded.marksFor(requests));
+    if (isEnd
+        && history.isExact()
+        && end.decision().isEmpty()
+        && (verdict == Verdict.SETTLED || verdict == Verdict.UNWOUND)) {
+      requests.add(
+          new StepRequest.Plain(
+              outcome == Outcome.SUCCESS
+                  ? StepCommand.Store.SETTLED_CANCEL
+                  : StepCommand.Store.SETTLED));
+    }
     return requests;
+  }
+
+  /** Without an exact history, the state of the key leaves only with a result. */
+  private void addLastKeyState(Outcome outcome) throws InterruptedException {
+    if (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED) {
+      for (StepRequest request :
+          keyState.change(rules.get().allows(Behaviour.STATE_OF_CLEANUP, host), warnings)) {
+        unsent.add(request);
+      }
+    } else if (outcome == Outcome.PERMANENT_FAILURE) {
+      keyState.warnOfFailure(warnings);
+    }
   }
 
   /**

@@ -5,7 +5,10 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
@@ -74,15 +77,41 @@ final class KitRun implements RunHost {
     RunOutput end = run.run(handler);
     if (!run.isStopped() && end.outcome() != Outcome.STEP && check.replaysBefore(end)) {
       isCutShort = true;
-      report(new RunOutput(Outcome.STEP, Bytes.EMPTY, end.requests()));
+      report(
+          new RunOutput(
+              Outcome.STEP,
+              Bytes.EMPTY,
+              end.requests().stream()
+                  .filter(it -> !EntryKind.SETTLED.matches(it.entry()))
+                  .toList()));
     } else if (!isCutShort && (end.outcome() != Outcome.STEP || !end.requests().isEmpty())) {
       report(end);
+    }
+    if (isCutShort && history().isExact()) {
+      noteThatNoStepWorks();
     }
     if (run.isStopped() && held().isEmpty()) {
       ledger.call(number -> new WorkerCall.GiveBack(number, task.id(), task.token()));
     }
     check.throwIfDifferent();
     return !isCutShort || held().isEmpty();
+  }
+
+  /** Keeps the next run from taking the steps of this one for lost tries. */
+  private void noteThatNoStepWorks() {
+    history().entries().stream()
+        .filter(it -> it.kind() == EntryKind.NOTE)
+        .findFirst()
+        .map(it -> WaitNote.fromBytes(it.result()))
+        .filter(it -> !it.working().isEmpty())
+        .map(
+            it ->
+                new StepCommand.Store(
+                    EntryKind.NOTE.entry(), WaitNote.of(List.of(), it.awaited()).toBytes()))
+        .ifPresent(
+            it ->
+                report(
+                    new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of(new StepRequest.Plain(it)))));
   }
 
   private Answer report(RunOutput output) {
@@ -129,6 +158,14 @@ final class KitRun implements RunHost {
   void stopIfRevoked() {
     if (held().isEmpty()) {
       run.stop();
+    } else {
+      noticeCancel();
+    }
+  }
+
+  private void noticeCancel() {
+    if (held().filter(TaskRecord::isStopping).isPresent()) {
+      run.noticeCancel();
     }
   }
 
@@ -138,6 +175,7 @@ final class KitRun implements RunHost {
   public void store(List<StepRequest> requests) {
     check.stores(requests);
     accepted(report(new RunOutput(Outcome.STEP, Bytes.EMPTY, requests)));
+    noticeCancel();
   }
 
   @Override

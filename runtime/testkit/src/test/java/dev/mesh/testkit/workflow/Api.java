@@ -5,6 +5,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
@@ -157,6 +158,13 @@ sealed interface Api {
       return withIdOf(child)
           .map(it -> isDetached ? it.startDetached(name, task) : it.start(name, task))
           .orElseGet(() -> isDetached ? steps.startDetached(name, task) : steps.start(name, task));
+    }
+
+    Pending<String> startChild(Op child, Undo<String> undo) {
+      TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
+      return withIdOf(child)
+          .map(it -> it.start(child.callName(), task, undo))
+          .orElseGet(() -> steps.start(child.callName(), task, undo));
     }
 
     @Override

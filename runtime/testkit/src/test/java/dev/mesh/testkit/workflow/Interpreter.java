@@ -8,6 +8,7 @@ import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.RetryAfter;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
@@ -62,6 +63,9 @@ final class Interpreter {
     /** Gets the answers for a step that has asked for them. */
     default void asked(String idempotencyKey, int tryNumber) {}
 
+    /** Gets the call that an undo takes back. */
+    default void undoes(String key, String result) {}
+
     /** Returns the order in which this run starts the elements of a wait. */
     default List<Op> orderOf(List<Op> elements) {
       return elements;
@@ -113,6 +117,9 @@ final class Interpreter {
 
   /** The task that has superseded a child, from the last caught failure. */
   private String supersededBy = "";
+
+  /** The call of the latest undo. */
+  private Undo.Was<?> was;
 
   Interpreter(Api api, World world) {
     this.api = api;
@@ -176,6 +183,10 @@ final class Interpreter {
           call(op.id(), op, List.of(), () -> steps.keyState(String.class).orElse("none"));
       case SET_KEY_STATE -> steps.setKeyState(op.name());
       case GIVE_UP -> steps.giveUp(started.get(op.name()).pending());
+      case CANCEL -> started.get(op.name()).pending().cancel();
+      case SEND -> started.get(op.name()).pending().signal("go", op.id());
+      case UNWIND -> steps.unwind();
+      case WAS -> world.undoes(was.key(), was.result().map(Interpreter::textOf).orElse("none"));
       case CHILD_ID -> call(op.id(), op, List.of(), () -> api.childId(started.get(op.name()).op()));
       case RESULT_OF -> get(op.id(), new Item(op, steps.resultOf(op.name()).as(String.class)));
       case WINNER -> call(op.id(), op, List.of(), () -> steps.winner(TYPED, supersededBy));
@@ -228,8 +239,16 @@ final class Interpreter {
       case VOTE -> api.startVote(op, Vote.of(op.id(), 2, VOTERS, time));
       case TIMER -> api.timer(op, time);
       case SIGNAL -> api.nextSignal(op.name(), isRequest(op));
-      case CHILD -> api.startChild(op);
+      case CHILD ->
+          op.other().isEmpty() ? api.startChild(op) : ((Api.Typed) api).startChild(op, undoOf(op));
       default -> throw new IllegalArgumentException("cannot start " + op);
+    };
+  }
+
+  private <T> Undo<T> undoOf(Op op) {
+    return it -> {
+      was = it;
+      block(op.other());
     };
   }
 
@@ -248,6 +267,9 @@ final class Interpreter {
           name, String.class, it -> outcomeOf(op, world.resume(op, steps::emit, it)));
     }
     Step<Value> step = Step.of(name, Value.class, () -> new Value(work(op), 1));
+    if (!op.other().isEmpty()) {
+      step = step.undo(undoOf(op));
+    }
     return op.flag() == Flag.FINAL
         ? step.finalFailure()
         : op.flag() == Flag.ONCE ? step.atMostOnce() : step;

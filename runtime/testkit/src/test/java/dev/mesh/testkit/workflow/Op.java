@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  *     get} refers to
  * @param minutes of a sleep, a timer, a time-out, or the pause between the tries of a step
  * @param fails how many times a step fails before it succeeds
+ * @param other the second block of a statement, or the undo of a step or a child
  * @param emits how many chunks each try of a step emits
  * @param large whether the result of a step, or a payload, is a large value
  */
@@ -63,6 +64,10 @@ record Op(
     KEY_STATE,
     SET_KEY_STATE,
     GIVE_UP,
+    CANCEL,
+    SEND,
+    UNWIND,
+    WAS,
     CHILD_ID,
     RESULT_OF,
     WINNER,

@@ -50,6 +50,9 @@ record SuiteRun(
     boolean exact,
     int level,
     String seed,
+    int failures,
+    Integer ownRetries,
+    boolean warns,
     Map<String, Integer> fails,
     Map<String, String> values,
     List<String> history,
@@ -74,15 +77,16 @@ record SuiteRun(
     Host host = new Host();
     RunInput input =
         new RunInput(
-            Play.TASK,
-            Interpreter.KIND,
-            Bytes.wrap(MeshJson.write(part)),
-            1,
-            1,
-            Optional.empty(),
-            TaskMetadata.NONE,
-            new HistoryPage(host.entries.subList(0, history.size()), false),
-            LargeValue.MAX_BYTES);
+                Play.TASK,
+                Interpreter.KIND,
+                Bytes.wrap(MeshJson.write(part)),
+                1,
+                1,
+                Optional.empty(),
+                TaskMetadata.NONE,
+                new HistoryPage(host.entries.subList(0, history.size()), false),
+                LargeValue.MAX_BYTES)
+            .withAttempts(failures, Optional.ofNullable(ownRetries));
     RunOutput output =
         new HandlerRun(input.withSeed(Optional.ofNullable(seed)), host).run(handlerOf(ops, host));
     host.store(output.requests());
@@ -94,6 +98,9 @@ record SuiteRun(
         exact,
         level,
         seed,
+        failures,
+        ownRetries,
+        warns,
         fails,
         values,
         history,
@@ -147,7 +154,9 @@ record SuiteRun(
 
   /** Returns an entry as the files have it. */
   static String textOf(String name, Bytes value) {
-    if (!isFailure(name, value)) {
+    if (name.equals("unwind:")) {
+      return name + "=" + value.asUtf8().split(" ", 2)[0];
+    } else if (!isFailure(name, value)) {
       return name + "=" + value.asUtf8();
     }
     Throwable failure = FailureEntries.read(value, SuiteRun.class.getClassLoader());
@@ -221,8 +230,16 @@ record SuiteRun(
     }
 
     @Override
+    public void undoes(String key, String result) {
+      trace.add("was " + key + " " + result);
+    }
+
+    @Override
     public void store(List<StepRequest> requests) {
       for (StepRequest it : requests) {
+        if (warns && it.entry().equals("note:warnings")) {
+          continue;
+        }
         boolean isExact = history.contains("mesh.exact=true") || trace.contains("mesh.exact=true");
         if (it.entry().equals("note:calls") ? isExact : !UNTRACED.contains(it.entry())) {
           trace.add(
@@ -279,7 +296,8 @@ record SuiteRun(
 
     @Override
     public void warn(String message) {
-      if (!message.contains("a task that has completed")
+      if (!warns
+          && !message.contains("a task that has completed")
           && !(exact && level < Build.LEVEL_4 && message.contains("level 4"))) {
         throw new AssertionError(message);
       }

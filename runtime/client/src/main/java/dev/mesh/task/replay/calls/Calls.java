@@ -5,6 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.flow.Undos;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.host.RunHost;
@@ -17,6 +18,7 @@ public record Calls(
     Handles handles,
     RunValues values,
     Flow flow,
+    Undos undos,
     RunEnd end,
     RunHost host) {
   /** Returns the bytes of a value, or fails the task for good because of its loss. */

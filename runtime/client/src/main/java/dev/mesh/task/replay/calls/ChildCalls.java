@@ -10,14 +10,19 @@ import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.flow.Cancellation;
+import dev.mesh.task.replay.history.Announcement;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.ChildChecks;
 import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.StartedCall;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.wire.Wire;
+import java.lang.reflect.Type;
+import java.util.Objects;
 import java.util.Optional;
 
 /** The calls of a handler that concern other tasks: its children, votes and predecessors. */
@@ -58,6 +63,32 @@ public final class ChildCalls {
     return calls.handles().of(startNamed(name, id, isDetached, child), Bytes::toArray);
   }
 
+  public <R> Pending<R> start(String name, CallId id, Task child, Type type, Undo<R> undo) {
+    Objects.requireNonNull(undo, "the undo is null");
+    calls.undos().checkAllowed("gives child '%s' an undo".formatted(name));
+    return calls
+        .gate()
+        .quietCall(
+            () -> {
+              String entry = calls.names().ofChild(name, id, child);
+              if (request(entry, child.kind(), false, child) && history.isExact()) {
+                Announcement.OF_CHILD.store(entry, history);
+              }
+              StartedCall started = new StartedCall.Child(entry, cancels.isShielded());
+              Handles.Handle<R> handle = calls.handles().typed(started.outcome(), type);
+              calls
+                  .undos()
+                  .register(started, id, Optional.of(() -> undo.run(undone(entry, handle))));
+              return handle;
+            });
+  }
+
+  private <R> Undo.Was<R> undone(String entry, Handles.Handle<R> handle) {
+    Started.Child start =
+        Started.Child.of(history.find(EntryKind.START.entry(entry)).orElseThrow().value());
+    return new UndoneCall<>(start::id, history.find(entry).map(RunHistory.Entry::value), handle);
+  }
+
   /** The application's mapper has no say in a vote, because a peer reads and writes it. */
   public Pending<Vote.Result> startVote(String name, CallId id, Vote vote) {
     calls.checks().requireNotes("asks for a vote");
@@ -83,6 +114,21 @@ public final class ChildCalls {
 
   private Awaitable start(String entry, String check, boolean isDetached, Task child)
       throws InterruptedException {
+    request(entry, check, isDetached, child);
+    if (isDetached) {
+      calls.undos().checkNoneIsAnnounced(entry);
+    } else {
+      calls
+          .undos()
+          .register(
+              new StartedCall.Child(entry, cancels.isShielded()), CallId.NONE, Optional.empty());
+    }
+    return new Awaitable.Event(entry);
+  }
+
+  /** Requests the start of a child, and returns false if an earlier run has. */
+  private boolean request(String entry, String check, boolean isDetached, Task child)
+      throws InterruptedException {
     StepRequest.Child request =
         new StepRequest.Child(entry, check, isDetached || cancels.isShielded(), child);
     calls
@@ -92,7 +138,8 @@ public final class ChildCalls {
     cancels.checkMayStart();
     calls.host().noteCall(entry, child);
     checks.check(request);
-    if (calls.flow().isNew(entry)) {
+    boolean isNew = calls.flow().isNew(entry);
+    if (isNew) {
       Bytes payload =
           calls.values().takesAdditions()
               ? child.payload()
@@ -107,7 +154,7 @@ public final class ChildCalls {
       }
       history.startChild(new StepRequest.Child(entry, check, request.isDetached(), packed));
     }
-    return new Awaitable.Event(entry);
+    return isNew;
   }
 
   /**

@@ -64,6 +64,16 @@ public final class Handles {
       return typed(awaitable, type.getType());
     }
 
+    @Override
+    public void signal(String name, Object value) {
+      messages.signal(awaitable, name, value);
+    }
+
+    @Override
+    public void cancel() {
+      messages.cancel(awaitable);
+    }
+
     private Handles owner() {
       return Handles.this;
     }
@@ -75,6 +85,7 @@ public final class Handles {
   private final ReadTypes types;
   private final ValueTransfers values;
   private final RunValues typedValues;
+  private final ChildMessages messages;
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
 
@@ -85,6 +96,7 @@ public final class Handles {
       ReadTypes types,
       ValueTransfers values,
       RunValues typedValues,
+      ChildMessages messages,
       RunEnd end,
       Supplier<HandlerRules> rules) {
     this.host = host;
@@ -93,6 +105,7 @@ public final class Handles {
     this.types = types;
     this.values = values;
     this.typedValues = typedValues;
+    this.messages = messages;
     this.end = end;
     this.rules = rules;
   }

@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A run's copy of its key's state. A new value leaves only with the end of the run, and keeps the
- * stored fields that this code does not know.
+ * A run's copy of its key's state. A new value leaves at the next border of an exact history, and
+ * otherwise only with the end of the run. It keeps the stored fields that this code does not know.
  */
 public final class KeyState {
   private static final String PLACE = "the state of the key";
@@ -113,6 +113,7 @@ public final class KeyState {
     gate.quietRun(
         () -> {
           next = Optional.of(bytesOf(value, next.orElse(stored())));
+          history.setKeyState(next.get());
           isSetAfterCancel = cancels.isSeen();
           despiteCancel = isSetAfterCancel || cancels.isShielded() ? next : despiteCancel;
         });

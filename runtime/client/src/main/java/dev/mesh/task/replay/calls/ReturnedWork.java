@@ -26,6 +26,7 @@ public final class ReturnedWork {
   private final Supplier<CallObserver> observer;
   private final RunWarnings warnings;
   private final BooleanSupplier awaitsOnlyStages;
+  private final BooleanSupplier settles;
 
   public ReturnedWork(
       RunEnd end,
@@ -33,7 +34,9 @@ public final class ReturnedWork {
       RunThreads threads,
       Supplier<CallObserver> observer,
       RunWarnings warnings,
-      BooleanSupplier awaitsOnlyStages) {
+      BooleanSupplier awaitsOnlyStages,
+      BooleanSupplier settles) {
+    this.settles = settles;
     this.end = end;
     this.gate = gate;
     this.threads = threads;
@@ -112,7 +115,11 @@ public final class ReturnedWork {
             new Returned.Watcher() {
               @Override
               public void abandon(Future<?> work) {
-                threads.lingerUntil(work::isDone);
+                if (settles.getAsBoolean()) {
+                  threads.stayUntil(work::isDone);
+                } else {
+                  threads.lingerUntil(work::isDone);
+                }
               }
             });
     checkNoneIsLost("step '" + step + "'", value);

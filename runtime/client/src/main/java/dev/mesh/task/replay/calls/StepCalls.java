@@ -5,6 +5,7 @@ import dev.mesh.json.JsonValues;
 import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.flow.CallObserver;
 import dev.mesh.task.replay.flow.Cancellation;
@@ -15,6 +16,7 @@ import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Undo;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
@@ -116,16 +118,28 @@ public final class StepCalls {
             .quietCall(
                 () -> {
                   String name = calls.names().ofDraw(call);
-                  return calls.valueOf(
-                      add(
-                          Step.of(name, byte[].class, work),
-                          CallId.NONE,
-                          (entry, checkpoint) -> work.call()));
+                  boolean isShielded = cancels.isShielded();
+                  int shield = rules.get().isExact() ? 1 : 0; // no cancel comes from these calls
+                  cancels.shield(shield);
+                  try {
+                    StepWork step =
+                        add(
+                            Step.of(name, byte[].class, work),
+                            CallId.NONE,
+                            (entry, checkpoint) -> work.call());
+                    step.isShielded = isShielded;
+                    return calls.valueOf(step);
+                  } finally {
+                    cancels.shield(-shield);
+                  }
                 });
     return JsonValues.read(Bytes.wrap(json), JsonNode.class);
   }
 
-  private StepWork add(Step<?> given, CallId id, Body body) {
+  private <T> StepWork add(Step<T> given, CallId id, Body body) {
+    if (given.undo().isPresent()) {
+      calls.undos().checkAllowed("gives step '%s' an undo".formatted(given.name()));
+    }
     cancels.checkMayStart();
     Optional<String> obstacle = rules.get().guardsSteps() ? guard.get() : Optional.empty();
     if (obstacle.isPresent()) {
@@ -141,12 +155,24 @@ public final class StepCalls {
         new StepWork(entry, steps.hasResult(entry) ? work : surroundings.wrap(entry, work), given);
     step.isShielded = cancels.isShielded();
     steps.add(step);
+    calls
+        .undos()
+        .register(step, id, given.undo().map(undo -> () -> undo.run(undone(step, given.type()))));
     observer.get().onStepAdded(given, step);
     return step;
   }
 
+  private <T> Undo.Was<T> undone(StepWork step, Type type) {
+    return new UndoneCall<>(
+        () -> steps.tries.keyOf(step), steps.resultOf(step), calls.handles().<T>typed(step, type));
+  }
+
   public void giveUp(Pending<?> pending) {
     Awaitable awaitable = calls.handles().own(pending).awaitable;
+    if (rules.get().hasUndos() && EntryKind.of(awaitable.entry()).isChild()) {
+      pending.cancel();
+      return;
+    }
     if (!(awaitable instanceof StepWork step)) {
       throw calls
           .end()

@@ -139,7 +139,9 @@ public final class WaitCalls {
 
   private Awaitable next(String signal) {
     names.countWait();
-    return new Awaitable.Signal(Task.checkStep(signal), signalsTaken);
+    Awaitable next = new Awaitable.Signal(Task.checkStep(signal), signalsTaken);
+    history.askFor(next.entry());
+    return next;
   }
 
   /** Returns the entry of the last signal of each name that the run has taken. */

@@ -92,6 +92,15 @@ public final class CallGate {
     }
   }
 
+  /** Works like {@link #call} for a call without a result. */
+  public void run(Action body) throws Exception {
+    call(
+        () -> {
+          body.run();
+          return body;
+        });
+  }
+
   /** Runs a call that gives the handler no failure of a step. */
   public <T> T quietCall(Callable<T> body) {
     try {

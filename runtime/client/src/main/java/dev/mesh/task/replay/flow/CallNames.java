@@ -35,6 +35,9 @@ public final class CallNames {
 
   private final List<String> children = new ArrayList<>();
 
+  /** The id of the call whose undo runs now. */
+  CallId inherited = CallId.NONE;
+
   public CallNames(RunEnd end, Supplier<HandlerRules> rules, Supplier<CallNaming> naming) {
     this.end = end;
     this.rules = rules;
@@ -67,7 +70,10 @@ public final class CallNames {
   }
 
   /** Returns the entry of a call that the handler has named. */
-  private String unique(EntryKind kind, String name, CallId id, UnaryOperator<String> numbering) {
+  private String unique(
+      EntryKind kind, String name, CallId given, UnaryOperator<String> numbering) {
+    boolean inherits = given.equals(CallId.NONE) && kind != EntryKind.FIRST && !isDrawn(name);
+    CallId id = inherits ? inherited : given;
     String first = kind.entry(Task.checkStep(name));
     String entry = first;
     if (rules.get().namesCallsById()) {
@@ -122,7 +128,9 @@ public final class CallNames {
 
   /** Returns the entry of the latest use of a name; empty if the handler has not used it. */
   public Optional<String> latestUse(EntryKind kind, String name, CallId id) {
-    return Optional.ofNullable(latest.get(kind.entry(name) + id.suffix()))
+    return Optional.ofNullable(latest.get(kind.entry(name) + inherited.suffix()))
+        .filter(any -> id.equals(CallId.NONE))
+        .or(() -> Optional.ofNullable(latest.get(kind.entry(name) + id.suffix())))
         .or(() -> Optional.of(kind.entry(name) + id.suffix()).filter(used::contains));
   }
 

@@ -15,15 +15,16 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Decides which calls of a clean-up throw {@link Cancelled}. The first new call outside {@code
- * uncancellable} does. If the cancel is sticky, so does each later one. The history keeps both
- * decisions. Used by one thread at a time.
+ * Decides which calls of an exact run or of a clean-up throw {@link Cancelled}. The first new call
+ * outside {@code uncancellable} does. If the cancel is sticky, so does each later one. The history
+ * keeps both decisions. Used by one thread at a time.
  */
 public final class Cancellation {
   private static final String STICKY = EntryKind.CANCELLED.entry("sticky");
 
   private final RunHistory history;
   private final StepRunner steps;
+  private final StartedCalls started;
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
 
@@ -38,7 +39,12 @@ public final class Cancellation {
   private int shields;
 
   public Cancellation(
-      RunHistory history, StepRunner steps, RunEnd end, Supplier<HandlerRules> rules) {
+      RunHistory history,
+      StepRunner steps,
+      StartedCalls started,
+      RunEnd end,
+      Supplier<HandlerRules> rules) {
+    this.started = started;
     this.rules = rules;
     this.end = end;
     this.history = history;
@@ -61,7 +67,18 @@ public final class Cancellation {
     shields += change;
   }
 
-  boolean isCleanup() {
+  /** Runs a call as if it were outside all {@code uncancellable} blocks. */
+  void unshielded(CallGate.Action call) throws Exception {
+    int depth = shields;
+    shields = 0;
+    try {
+      call.run();
+    } finally {
+      shields = depth;
+    }
+  }
+
+  boolean hasCancel() {
     return history.has(EntryKind.CANCEL);
   }
 
@@ -72,7 +89,7 @@ public final class Cancellation {
 
   /** Returns whether the handler has yet to get the cancel. */
   boolean isPending() {
-    return !isSeen && isCleanup();
+    return !isSeen && hasCancel();
   }
 
   public boolean isSeen() {
@@ -87,19 +104,23 @@ public final class Cancellation {
     return hasStartedSince;
   }
 
+  boolean isExact() {
+    return rules.get().isExact();
+  }
+
   boolean isDue() {
     return shields == 0 && isPending();
   }
 
   boolean isSticking() {
-    return isSeen && history.has(STICKY);
+    return isSeen && (isExact() || history.has(STICKY));
   }
 
   /** Throws the cancel from a new call, if it is due. */
   void deliver(String call) throws InterruptedException {
     if (isDue()) {
       history.store(EntryKind.CANCELLED.entry(), Bytes.utf8(call));
-      if (wantsSticky()) {
+      if (wantsSticky() && !isExact()) {
         history.store(STICKY, Bytes.EMPTY);
       }
       throw cancel();
@@ -154,7 +175,10 @@ public final class Cancellation {
    * before the cancel, such as the booking that it must release.
    */
   void checkMayAwait(Awaitable awaitable) {
-    if (isSticking() && !known.contains(awaitable) && !hasEndedBeforeCancel(awaitable)) {
+    if (isSticking()
+        && !known.contains(awaitable)
+        && !hasEndedBeforeCancel(awaitable)
+        && !hasSettledWithResult(awaitable)) {
       checkMayStart();
     }
   }
@@ -167,8 +191,19 @@ public final class Cancellation {
             .anyMatch(it -> it >= 0 && it < cancel);
   }
 
+  /**
+   * The result of a detached child does not count, because it may overtake {@code cancelled:}
+   * unread.
+   */
+  private boolean hasSettledWithResult(Awaitable awaitable) {
+    return isExact()
+        && started.find(awaitable).isPresent()
+        && history.has(awaitable.entry())
+        && history.positionOf(awaitable.entry()) < history.positionOf(EntryKind.CANCELLED.entry());
+  }
+
   void got(Awaitable awaitable) {
-    if (isCleanup()) {
+    if (hasCancel() || isExact()) {
       known.add(awaitable);
     }
   }

@@ -8,21 +8,20 @@ import dev.mesh.task.replay.history.Release02Histories;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.RunHistory.Entry;
+import dev.mesh.task.replay.history.StartedCall;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.replay.history.UnstoredFailure;
 import dev.mesh.task.replay.host.RunHost;
-import dev.mesh.task.replay.host.RunTexts;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -30,9 +29,8 @@ import java.util.stream.Stream;
  * has come across everything that it has done before. Used by one thread at a time.
  *
  * <ul>
- *   <li>{@link #beginNew} is the border between the replay and new work. It finds changed code,
- *       stores the failures that the handler has caught, and delivers a cancel.
- *   <li>{@link #awaitAny} lets {@link Waits} go on until an outcome is there.
+ *   <li>{@link Border} lies between the replay and new work.
+ *   <li>{@link #awaitAny} lets {@link Waits} go on until {@link Outcomes} has an outcome.
  *   <li>{@link #get} gives the handler an outcome.
  * </ul>
  *
@@ -50,11 +48,11 @@ public final class Flow {
   private final StoredFailures failures;
   private final Cancellation cancels;
   private final Waits waits;
+  private final Border border;
+  private final Outcomes outcomes;
+  private final StartedCalls started;
   private final RunHost host;
   private boolean hasWarnedOfUnkept;
-
-  /** The marks of the signals that the handler has got and not yet acted on. */
-  private final Map<String, Bytes> takenSignals = new LinkedHashMap<>();
 
   /** The answer to each version that the handler has asked for, by its mark. */
   private final Map<String, Boolean> versions = new HashMap<>();
@@ -69,6 +67,9 @@ public final class Flow {
       StoredFailures failures,
       Cancellation cancels,
       Waits waits,
+      Border border,
+      Outcomes outcomes,
+      StartedCalls started,
       RunHost host) {
     this.history = history;
     this.steps = steps;
@@ -76,47 +77,13 @@ public final class Flow {
     this.failures = failures;
     this.cancels = cancels;
     this.waits = waits;
+    this.border = border;
+    this.outcomes = outcomes;
+    this.started = started;
     this.host = host;
   }
 
-  // ---- the border
-
-  /** Prepares a call that adds to the history or waits. */
-  void beginNew(String call) throws InterruptedException {
-    checkReplayed(() -> "asks for '%s'".formatted(RunTexts.plain(call)));
-    history.begin();
-    history.forgetWait();
-    waits.noteCode();
-    cancels.deliver(call);
-  }
-
-  /** Stops the run unless it has met the whole history. Then stores what it has seen. */
-  private void checkReplayed(Supplier<String> what) throws InterruptedException {
-    if (!history.isReplayed()) {
-      throw end.wrongVersion(leftOut(what.get()));
-    }
-    history.addTags();
-    failures.storeSeen(history);
-    steps.unseen.store();
-    for (Map.Entry<String, Bytes> mark : takenSignals.entrySet()) {
-      history.store(mark.getKey(), mark.getValue());
-    }
-    takenSignals.clear();
-  }
-
-  /** Says that the handler does something although it has not met the whole history. */
-  public String leftOut(String what) {
-    String difference =
-        history
-            .firstUnreplayed()
-            .map(it -> "has left out '%s' of an earlier run".formatted(RunTexts.plain(it)))
-            .orElseGet(
-                () ->
-                    "takes the signal '%s' at another point than an earlier run did"
-                        .formatted(history.movedSignal()));
-    return "the handler %s, but %s; let older tasks take their old way (steps.version tells them apart), and retry this task"
-        .formatted(what, difference);
-  }
+  // ---- starts and signals
 
   /** Returns whether no earlier run has started a timer or a child, so that this run must. */
   public boolean isNew(String entry) throws InterruptedException {
@@ -130,32 +97,33 @@ public final class Flow {
     } else if (EntryKind.RUN.matches(entry) && Release02Histories.mayLackFailure(history)) {
       throw new UnstoredFailure(entry, history);
     }
-    beginNew(start);
+    border.cross(start);
     return true;
   }
 
   /** Gives a signal its number. The history gets a mark of it when the handler goes on. */
   private void take(Awaitable.Signal signal) throws InterruptedException {
     signal.take();
+    history.askFor(signal.entry());
     String mark = EntryKind.TAKEN.entry(signal.entry());
     history.replayMark(signal.name(), mark);
-    if (!history.has(mark) && !takenSignals.containsKey(mark)) {
+    if (!history.has(mark) && !border.takenSignals.containsKey(mark)) {
       // A history of data format 4 has no marks, and only the first signal of each name.
       if (!signal.isFirst() && !history.isReplayed()) {
-        checkReplayed(() -> "asks for '%s'".formatted(signal.entry()));
+        border.checkReplayed(() -> "asks for '%s'".formatted(signal.entry()));
       }
-      takenSignals.put(mark, Bytes.EMPTY);
+      border.takenSignals.put(mark, Bytes.EMPTY);
     }
   }
 
   /** Notes that the handler could not read a signal, so that later code skips it too. */
   public void skip(Awaitable signal) {
-    takenSignals.replace(EntryKind.TAKEN.entry(signal.entry()), SKIPPED);
+    border.takenSignals.replace(EntryKind.TAKEN.entry(signal.entry()), SKIPPED);
   }
 
   /** Returns whether the handler has taken a signal that the history has no mark of. */
   public boolean hasUnmarkedSignal() {
-    return !takenSignals.isEmpty();
+    return !border.takenSignals.isEmpty();
   }
 
   public boolean wasSkipped(Awaitable signal) {
@@ -184,31 +152,13 @@ public final class Flow {
 
   // ---- waiting
 
-  /** Returns the position of an outcome in the history; empty if there is none yet. */
-  private Optional<Integer> positionOf(Awaitable awaitable) {
-    String name = awaitable.entry();
-    Optional<Entry> stored = history.find(EntryKind.FAILED.entry(name));
-    if (stored.isPresent()) {
-      return stored.map(Entry::position);
-    }
-    Optional<Integer> result = history.find(name).map(Entry::position);
-    if (awaitable instanceof StepWork step) {
-      return cancels.isDue()
-          ? result
-          : result.or(() -> step.failure.map(StepWork.Failure::position));
-    } else if (cancels.isDue()) {
-      // The cancel came before any later event, and has caused the ends of the children.
-      return result.filter(it -> it < history.positionOf(EntryKind.CANCEL.entry()));
-    }
-    return result.or(() -> errorOf(awaitable).map(Entry::position));
-  }
-
-  private Optional<Entry> errorOf(Awaitable task) {
-    return history.find(EntryKind.ENDED.entry(task.entry())).filter(it -> !it.value().isEmpty());
-  }
-
   /** Returns the index of the awaitable whose outcome came first. */
   private int awaitAny(String call, List<Awaitable> awaitables) throws InterruptedException {
+    return awaitAny(call, awaitables, awaitables);
+  }
+
+  private int awaitAny(String call, List<Awaitable> awaitables, List<Awaitable> ofCall)
+      throws InterruptedException {
     end.goOn();
     cancels.replay(call);
     history.replayWait(awaitables);
@@ -216,7 +166,7 @@ public final class Flow {
       int first = -1;
       int earliest = Integer.MAX_VALUE;
       for (int i = 0; i < awaitables.size(); i++) {
-        int position = positionOf(awaitables.get(i)).orElse(Integer.MAX_VALUE);
+        int position = outcomes.positionOf(awaitables.get(i)).orElse(Integer.MAX_VALUE);
         first = position < earliest ? i : first;
         earliest = Math.min(position, earliest);
       }
@@ -224,8 +174,9 @@ public final class Flow {
         history.reach(earliest);
         return first;
       }
-      beginNew(call);
-      waits.advance(call, awaitables, round);
+      if (!border.cross(call, awaitables, ofCall)) {
+        waits.advance(call, awaitables, round);
+      }
       end.checkGoesOn();
     }
   }
@@ -241,6 +192,8 @@ public final class Flow {
     waits.got(awaitable);
     if (awaitable instanceof StepWork step) {
       step.isSeen = true;
+    } else {
+      started.find(awaitable).ifPresent(it -> it.isSeen = true);
     }
     Optional<Entry> stored = history.find(EntryKind.FAILED.entry(name));
     if (stored.isPresent()) {
@@ -248,12 +201,13 @@ public final class Flow {
     } else if (history.has(name)) {
       return Optional.empty();
     } else if (history.has(EntryKind.UNKEPT.entry(name))) {
-      abortOrWarn(errorOf(awaitable).orElseThrow().value().asUtf8());
+      abortOrWarn(outcomes.errorOf(awaitable).orElseThrow().value().asUtf8());
     }
     Throwable failure =
         awaitable instanceof StepWork step
             ? step.failure.orElseThrow().thrown()
-            : failures.ofTask(name, errorOf(awaitable).orElseThrow().value().asUtf8(), history);
+            : failures.ofTask(
+                name, outcomes.errorOf(awaitable).orElseThrow().value().asUtf8(), history);
     if (!(failure instanceof Cancelled)) {
       failures.seen(name, failure, awaitable instanceof StepWork step ? step.tookMillis : 0);
     }
@@ -280,7 +234,7 @@ public final class Flow {
     cancels.checkMayAwait(awaitable);
     if (awaitable instanceof StepWork step
         && Release02Histories.mayLackFailure(history)
-        && positionOf(step).isEmpty()) {
+        && outcomes.positionOf(step).isEmpty()) {
       steps.giveUp(step);
       throw new UnstoredFailure(step.name, history);
     }
@@ -319,7 +273,7 @@ public final class Flow {
     }
     // The last one most likely ends last, so waiting for it first wakes the handler least often.
     for (int i = awaitables.size() - 1; i >= 0; i--) {
-      awaitAny(call, List.of(awaitables.get(i)));
+      awaitAny(call, List.of(awaitables.get(i)), awaitables);
     }
     awaitables.forEach(this::failureOf);
     List<Bytes> results = new ArrayList<>();
@@ -338,7 +292,7 @@ public final class Flow {
     if (!history.has(entry)) {
       cancels.replay(entry);
       history.replayWait(awaitables);
-      beginNew(entry);
+      border.cross(entry, awaitables, awaitables);
       decide(entry, awaitables.get(awaitAny(entry, awaitables)), awaitables);
     }
     String stored = history.find(entry).orElseThrow().value().asUtf8();
@@ -358,6 +312,8 @@ public final class Flow {
         take(signal);
       } else if (awaitables.get(i) instanceof StepWork winner) {
         steps.want(winner);
+      } else if (i != first) {
+        started.markLoser(awaitables.get(i));
       }
     }
     cancels.got(awaitables.get(first));
@@ -386,7 +342,11 @@ public final class Flow {
     cancels.replay(mark);
     history.replayCall(mark);
     if (!history.has(mark) && history.isReplayed() && !history.hasWaitAhead()) {
-      beginNew(mark);
+      if (cancels.isExact()) {
+        border.enter(() -> "asks for '%s'".formatted(mark));
+      } else {
+        border.cross(mark);
+      }
       history.store(mark, Bytes.EMPTY);
     }
     versions.put(mark, history.has(mark));
@@ -401,32 +361,79 @@ public final class Flow {
     cancels.replay(entry);
     history.replay(entry);
     if (!history.has(entry)) {
-      beginNew(entry);
+      border.cross(entry);
       history.reply(entry, value);
+    }
+  }
+
+  /** Stores the entry of a call on a child's handle, unless an earlier run has. */
+  public void tell(String entry, Bytes value) throws InterruptedException {
+    cancels.checkMayStart();
+    cancels.replay(entry);
+    history.replayCall(entry);
+    if (!history.has(entry)) {
+      border.cross(entry);
+      history.store(entry, value);
     }
   }
 
   // ---- the end
 
-  /** Returns the handler's result when nothing else is left to do. */
-  public Bytes complete(Bytes result) throws Exception {
+  /** Returns when nothing else is left to do. */
+  public void complete() throws Exception {
     awaitStarted();
-    checkReplayed(() -> "has ended");
-    return result;
+    border.checkReplayed(() -> "has ended");
+    border.storeSeen();
   }
 
-  /** Returns when the task may start afresh. A cancelled task may not. */
+  /**
+   * Gets the started calls of an exact run that continues as new, and throws a cancel even inside
+   * {@code uncancellable}.
+   */
+  public void prepareExactContinuation() throws Exception {
+    cancels.unshielded(
+        () -> {
+          cancels.checkMayStart();
+          getStarted(0, any -> true);
+          cancels.replay(CONTINUE);
+          if (!outcomes.isEndingAhead()) {
+            border.cross(CONTINUE);
+          }
+        });
+  }
+
+  /** Returns when any other task may start afresh. A cancelled task may not. */
   public void prepareContinuation() throws Exception {
     cancels.replay(CONTINUE);
     awaitStarted();
-    beginNew(CONTINUE);
-    if (cancels.isCleanup()) {
+    border.cross(CONTINUE);
+    if (cancels.hasCancel()) {
       throw cancels.cancel();
     }
   }
 
+  /**
+   * Gets the started calls from an index on that are no losers, and that the handler has not got.
+   */
+  public void getStarted(int from, Predicate<StartedCall> counts) throws Exception {
+    for (StartedCall call : started.all().subList(from, started.all().size())) {
+      if (call.isWanted && !call.isSeen && counts.test(call)) {
+        get(call.outcome());
+      }
+    }
+  }
+
+  /** Waits for such calls inside {@code uncancellable}, and gets none of them. */
+  public void awaitShielded() throws InterruptedException {
+    for (StartedCall call : started.all()) {
+      if (call.isWanted && !call.isSeen && call.isShielded) {
+        awaitAny(call.name, List.of(call.outcome()));
+      }
+    }
+  }
+
   /** Waits for the steps that the handler has started and never asked for. */
-  private void awaitStarted() throws Exception {
+  public void awaitStarted() throws Exception {
     // After a sticky cancel, these are steps of the clean-up.
     int shield = cancels.isSticking() ? 1 : 0;
     cancels.shield(shield);
@@ -439,6 +446,33 @@ public final class Flow {
     } finally {
       cancels.shield(-shield);
     }
+  }
+
+  /**
+   * Returns whether a run that may go on has steps inside {@code uncancellable} without an outcome.
+   */
+  public boolean hasOpenShieldedSteps() {
+    return !end.isDecided() && steps.all().stream().anyMatch(this::isOwed) && history.isReplayed();
+  }
+
+  private boolean isOwed(StepWork step) {
+    return step.isShielded && step.isWanted && !step.isSeen && !history.isSettled(step.name);
+  }
+
+  /**
+   * Runs the steps that a failed handler has started inside {@code uncancellable}, and no others.
+   * Returns the names of those that fail.
+   */
+  public List<String> finishShieldedSteps() throws InterruptedException {
+    steps.drain();
+    steps.all().stream().filter(it -> !isOwed(it)).forEach(steps::giveUp);
+    cancels.shield(1);
+    for (StepWork step : steps.all()) {
+      if (isOwed(step)) {
+        awaitAny(step.entry(), List.of(step));
+      }
+    }
+    return steps.all().stream().filter(this::isOwed).map(StepWork::entry).toList();
   }
 
   /**

@@ -137,8 +137,12 @@ public final class RunThreads {
    * platform thread in that call could keep the clean-up waiting.
    */
   private boolean isCutByStop(Throwable failure) {
-    return end.isStopped()
-        && Interrupter.ofThisThread().closesSockets()
+    return end.isStopped() && hasClosedSocket(failure);
+  }
+
+  /** Returns whether an interrupt of this thread explains a failure as a closed socket. */
+  static boolean hasClosedSocket(Throwable failure) {
+    return Interrupter.ofThisThread().closesSockets()
         && StoredFailures.withCauses(failure)
             .anyMatch(
                 it -> it instanceof SocketException || it instanceof ClosedByInterruptException);
@@ -146,15 +150,18 @@ public final class RunThreads {
 
   /** Keeps this thread in a stopped run until some work has ended, in spite of interrupts. */
   public void lingerUntil(BooleanSupplier hasEnded) {
+    linger(() -> !end.isStopped() || hasEnded.getAsBoolean(), POLL_MILLIS);
+  }
+
+  /** Works like {@link #lingerUntil}, also in a run that goes on. */
+  public void stayUntil(BooleanSupplier hasEnded) {
     linger(hasEnded, POLL_MILLIS);
   }
 
   private void linger(BooleanSupplier hasEnded, long pollMillis) {
     long startNanos = System.nanoTime();
     boolean wasInterrupted = false;
-    while (end.isStopped()
-        && !hasEnded.getAsBoolean()
-        && System.nanoTime() - startNanos < LINGER_NANOS) {
+    while (!hasEnded.getAsBoolean() && System.nanoTime() - startNanos < LINGER_NANOS) {
       try {
         Thread.sleep(pollMillis);
       } catch (InterruptedException e) {

@@ -5,6 +5,7 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.replay.history.Announcement;
 import dev.mesh.task.replay.history.FailureLog;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
@@ -36,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -54,7 +56,9 @@ public final class StepRunner {
   /** The most steps of one run that work at the same time. */
   private static final int MAX_PARALLEL = 32;
 
-  /** The end of a step's work: a result, or else a failure. */
+  /**
+   * The end of a step's work: a result, a failure, or neither after the interrupt of a settling.
+   */
   private record Done(StepWork step, Optional<Bytes> result, Optional<Throwable> failure) {}
 
   /** Says why the result of a step cannot be stored. */
@@ -76,13 +80,15 @@ public final class StepRunner {
   private final ValueTransfers values;
   public final ChunkSources sources = new ChunkSources();
   public final StepTries tries;
+  public final LostTries lost;
   private final Supplier<HandlerRules> rules;
   private final List<StepWork> all = new ArrayList<>();
   private final Deque<StepWork> queued = new ArrayDeque<>();
   private final List<StepWork> paused = new ArrayList<>();
   private final Set<StepWork> running = new LinkedHashSet<>();
 
-  private final BlockingQueue<Done> done = new LinkedBlockingQueue<>();
+  /** An empty element only wakes the waiting thread. */
+  private final BlockingQueue<Optional<Done>> done = new LinkedBlockingQueue<>();
 
   /** The threads that do parallel work now. Guarded by this runner. */
   private final Set<Interrupter> threads = new HashSet<>();
@@ -100,9 +106,11 @@ public final class StepRunner {
       ValueTransfers values,
       FailureLog log,
       RunThreads runThreads,
+      StepTries tries,
       Supplier<HandlerRules> rules) {
     this.rules = rules;
-    this.tries = new StepTries(runEnd);
+    this.tries = tries;
+    this.lost = new LostTries(history);
     this.runThreads = runThreads;
     this.log = log;
     this.values = values;
@@ -140,12 +148,20 @@ public final class StepRunner {
           history.isBeforeRetry(EntryKind.START.entry(step.retryTimer(step.retried))) ? 1 : 0;
     }
     unseen.replay(step);
+    if (rules.get().isExact()) {
+      lost.replay(step);
+      step.announcedKey = Announcement.of(step.name, history).map(Announcement::key);
+    }
     want(step);
   }
 
   /** Returns whether the history has the result of a step, whose work then never runs again. */
   public boolean hasResult(String step) {
     return history.has(step);
+  }
+
+  public Optional<Bytes> resultOf(StepWork step) {
+    return history.find(step.name).map(RunHistory.Entry::value);
   }
 
   /** Lets a step run, unless it has ended. */
@@ -180,6 +196,26 @@ public final class StepRunner {
     }
   }
 
+  /** Interrupts a step for a settling, or keeps it from starting until the handler waits for it. */
+  void halt(StepWork step) {
+    dequeue(step);
+    if (step.state == State.RUNNING && step.isInterruptible()) {
+      tries.interrupt(step);
+    }
+  }
+
+  /** Takes back a step that was taken and has not begun. */
+  void withdraw(StepWork step) throws InterruptedException {
+    running.remove(step);
+    step.state = State.IDLE;
+    if (step.isAtMostOnce) {
+      unseen.add(
+          step,
+          new PermanentFailure(
+              "step '%s' has not begun, because its task was cancelled".formatted(step.name)));
+    }
+  }
+
   /** Returns the timers that paused steps wait for. */
   List<String> retryTimers() {
     return paused.isEmpty()
@@ -196,14 +232,23 @@ public final class StepRunner {
     return running.stream().map(it -> it.name).toList();
   }
 
-  /** Takes the steps that are next, as many as may run. */
-  List<StepWork> takeDue(Predicate<StepWork> mayStart) {
+  boolean hasDue(Predicate<StepWork> mayStart) {
+    endPauses();
+    return queued.stream().anyMatch(mayStart);
+  }
+
+  private void endPauses() {
     for (StepWork step : List.copyOf(paused)) {
       if (history.has(step.retryTimer(step.retried))) {
         dequeue(step);
         enqueue(step);
       }
     }
+  }
+
+  /** Takes the steps that are next, as many as may run. */
+  List<StepWork> takeDue(Predicate<StepWork> mayStart) {
+    endPauses();
     List<StepWork> due = new ArrayList<>();
     for (Iterator<StepWork> next = queued.iterator();
         next.hasNext() && running.size() < MAX_PARALLEL; ) {
@@ -211,6 +256,7 @@ public final class StepRunner {
       if (mayStart.test(step)) {
         next.remove();
         step.state = State.RUNNING;
+        step.isInterrupted = false;
         running.add(step);
         due.add(step);
       }
@@ -218,23 +264,27 @@ public final class StepRunner {
     return due;
   }
 
-  /** Requests the marks that the ledger must have before these steps start. */
-  void markStarts(List<StepWork> due) throws InterruptedException {
-    if (rules.get().hasCommonOrder()) {
-      unseen.markStarts(due);
-      markShielded(due);
-    } else {
-      markShielded(due);
-      unseen.markStarts(due);
+  /** Requests the announcements of the steps whose start must be known for certain. */
+  void announce(List<StepWork> due) throws InterruptedException {
+    for (StepWork step : due) {
+      if (rules.get().isExact()
+          && (step.hasUndo || step.isAtMostOnce)
+          && step.announcedKey.isEmpty()) {
+        step.announcedKey = Optional.of(tries.keyToAnnounce(step));
+        new Announcement(step.announcedKey.get(), step.hasUndo, step.isAtMostOnce)
+            .store(step.name, history);
+      }
     }
   }
 
-  private void markShielded(List<StepWork> due) throws InterruptedException {
+  /** Requests the marks that the ledger must have before these steps start. */
+  void markStarts(List<StepWork> due) throws InterruptedException {
     for (StepWork step : due) {
       if (step.isShielded) {
         history.markUncancellable(step.name);
       }
     }
+    unseen.markStarts(due);
   }
 
   /** Returns whether a step that was taken is the only one that has anything to do. */
@@ -244,7 +294,7 @@ public final class StepRunner {
 
   /** Does the work of a step on this thread. */
   void runHere(StepWork step) {
-    done.add(runThreads.include(() -> attempt(step)));
+    done.add(Optional.of(runThreads.include(() -> attempt(step))));
   }
 
   void runInParallel(StepWork step) {
@@ -254,7 +304,7 @@ public final class StepRunner {
             if (enter()) {
               Done end = attempt(step);
               leave();
-              done.add(end);
+              done.add(Optional.of(end));
             }
           });
     } catch (RejectedExecutionException e) {
@@ -283,13 +333,17 @@ public final class StepRunner {
                 .formatted(result.length, values.maxBytes(), values.hint(result.length)));
       }
       Bytes copy = values.pack(Bytes.wrap(result.clone()));
-      if (step.isShielded && Behaviour.LATE_RESULTS.isAt(host.level())) {
+      if (step.isShielded && !rules.get().isExact() && Behaviour.LATE_RESULTS.isAt(host.level())) {
         unsent.shielded.addResult(step.name, copy);
       }
       unsent.addResult(step.name, copy, step.tookMillis);
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
-      return new Done(step, Optional.empty(), Optional.of(failure));
+      boolean counts = !step.isInterrupted || failure instanceof UnusableResult;
+      if (!counts && rules.get().isExact() && RunThreads.hasClosedSocket(failure)) {
+        lost.add(step); // the server goes on with the call
+      }
+      return new Done(step, Optional.empty(), Optional.of(failure).filter(any -> counts));
     } finally {
       turn.ifPresent(RunRoom.Turn::end);
     }
@@ -328,6 +382,7 @@ public final class StepRunner {
   /** Does the work on another thread, because a read of a socket ignores an interrupt. */
   private byte[] inTime(StepWork step, FutureTask<byte[]> work, Duration timeout) throws Throwable {
     AtomicReference<Interrupter> worker = new AtomicReference<>();
+    CountDownLatch ended = new CountDownLatch(1);
     host.execute(
         () -> {
           if (isOnStepThread()) {
@@ -339,12 +394,16 @@ public final class StepRunner {
           } else {
             work.cancel(false);
           }
+          ended.countDown();
         });
     try {
       return work.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw e.getCause();
     } catch (TimeoutException e) {
+      if (rules.get().isExact()) {
+        lost.addTimedOut(step, ended);
+      }
       String why =
           "step '%s' has not ended within its time-out of %d ms"
               .formatted(step.name, timeout.toMillis());
@@ -401,20 +460,34 @@ public final class StepRunner {
 
   /** Waits until the work of a step has ended or the time is over, and records all such ends. */
   void awaitWork(long millis, Interlude beforeEntries) throws InterruptedException {
-    Done next = done.poll();
-    if (next == null) {
+    if (done.isEmpty()) {
       history.flush();
-      next = done.poll(millis, TimeUnit.MILLISECONDS);
     }
+    awaitQuietly(millis, beforeEntries);
+  }
+
+  /** Works like {@link #awaitWork}, and sends no report. */
+  void awaitQuietly(long millis, Interlude beforeEntries) throws InterruptedException {
+    Optional<Done> next = done.isEmpty() ? done.poll(millis, TimeUnit.MILLISECONDS) : done.poll();
     beforeEntries.run();
     for (next = next == null ? done.poll() : next; next != null && !isClosed; next = done.poll()) {
-      record(next);
+      if (next.isPresent()) {
+        record(next.get());
+      }
     }
+  }
+
+  /** Ends the present or next wait for work. Any thread may call this. */
+  void wake() {
+    done.add(Optional.empty());
   }
 
   /** Records the ends of all wanted steps that work now, so that a retry of the task finds them. */
   public void drain() throws InterruptedException {
-    while (!isClosed && isWorking() && running.stream().anyMatch(it -> it.isWanted)) {
+    while (!isClosed
+        && isWorking()
+        && running.stream()
+            .anyMatch(it -> it.isWanted || (it.isAtMostOnce && rules.get().isExact()))) {
       awaitWork(Long.MAX_VALUE, () -> {});
     }
   }
@@ -425,6 +498,8 @@ public final class StepRunner {
     step.state = State.IDLE;
     if (end.result().isPresent()) {
       history.addResult(step.name, end.result().get());
+      return;
+    } else if (end.failure().isEmpty()) {
       return;
     }
     Throwable failure = end.failure().orElseThrow();

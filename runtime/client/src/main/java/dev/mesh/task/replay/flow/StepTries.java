@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.usercode.Interrupter;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
@@ -11,29 +12,65 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Tells the work of a step its idempotency key and the number of its try. Thread-safe. */
+/**
+ * Tells the work of a step its idempotency key and the number of its try, and interrupts that work
+ * for a settling. Thread-safe.
+ */
 public final class StepTries {
 
-  private record Try(StepWork step, int number) {}
+  private record Try(StepWork step, int number, Interrupter thread) {}
 
   private final RunEnd end;
   private final Map<Thread, Try> working = new ConcurrentHashMap<>();
 
-  StepTries(RunEnd end) {
+  private final Optional<String> seed;
+
+  public StepTries(RunEnd end, Optional<String> seed) {
+    this.seed = seed;
     this.end = end;
   }
 
   /** Returns the work of a step's next try, which keeps its number if it outlasts its time-out. */
   Callable<byte[]> next(StepWork step) {
-    Try next = new Try(step, step.tryNumber());
+    int number = step.tryNumber();
     return () -> {
-      working.put(Thread.currentThread(), next);
+      enter(new Try(step, number, Interrupter.ofThisThread()));
       try {
         return step.body.call();
       } finally {
-        working.remove(Thread.currentThread());
+        leave(step);
       }
     };
+  }
+
+  private synchronized void enter(Try next) throws InterruptedException {
+    if (next.step().isInterrupted) {
+      throw new InterruptedException("step '%s' is no longer wanted".formatted(next.step().name));
+    }
+    working.put(Thread.currentThread(), next);
+  }
+
+  private synchronized void leave(StepWork step) {
+    working.remove(Thread.currentThread());
+    if (step.isInterrupted && !end.isStopped()) {
+      Thread.interrupted(); // a result must still be stored
+    }
+  }
+
+  /** Interrupts the work of a step once, or keeps that work from beginning. */
+  synchronized void interrupt(StepWork step) {
+    if (!step.isInterrupted) {
+      step.isInterrupted = true;
+      working.values().stream()
+          .filter(it -> it.step().equals(step))
+          .forEach(it -> it.thread().interrupt());
+    }
+  }
+
+  /** Returns whether this thread does the work of a step that was told to stop. */
+  public boolean isInterrupted() {
+    Try present = working.get(Thread.currentThread());
+    return present != null && present.step().isInterrupted;
   }
 
   public int number() {
@@ -42,11 +79,26 @@ public final class StepTries {
     return present.number();
   }
 
+  public String idempotencyKey() {
+    return keyOf(ofThisThread("idempotencyKey").step());
+  }
+
+  public String keyOf(StepWork step) {
+    return step.announcedKey.orElseGet(() -> deriveKey(step.name));
+  }
+
+  /**
+   * Returns the key for an announcement. The replay of an export may lack the seed, and stores
+   * nothing.
+   */
+  String keyToAnnounce(StepWork step) {
+    return seed.isPresent() ? deriveKey(step.name) : UUID.randomUUID().toString();
+  }
+
   /**
    * Returns the start of a hash of the task's seed and the step's entry, as a UUID of version 8.
    */
-  public String idempotencyKey(Optional<String> seed) {
-    String step = ofThisThread("idempotencyKey").step().name;
+  private String deriveKey(String step) {
     if (seed.isEmpty()) {
       throw end.refuse(
           "step '%s' asks for its idempotency key, for which all peers need release 0.6; finish the upgrade, and retry this task"

@@ -16,6 +16,7 @@ import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -42,6 +43,7 @@ public final class Waits {
   private final StepRunner steps;
   private final RunEnd end;
   private final Cancellation cancels;
+  private final Notices notices;
   private final ReadTypes types;
   private final Supplier<CallNaming> naming;
 
@@ -58,6 +60,7 @@ public final class Waits {
       StepRunner steps,
       RunEnd end,
       Cancellation cancels,
+      Notices notices,
       ReadTypes types,
       Supplier<CallNaming> naming,
       Keeper keeper) {
@@ -70,6 +73,7 @@ public final class Waits {
     this.steps = steps;
     this.end = end;
     this.cancels = cancels;
+    this.notices = notices;
     this.types = types;
   }
 
@@ -116,24 +120,77 @@ public final class Waits {
         awaitsLedger = true;
       }
     }
-    List<StepWork> due =
-        steps.takeDue(it -> !cancels.isPending() || it.isShielded || awaited.contains(it));
+    Predicate<StepWork> mayStart =
+        it ->
+            !cancels.isPending() || it.isShielded || (cancels.isShielded() && awaited.contains(it));
+    List<StepWork> due = takeDue(mayStart, awaited);
     if (!steps.isWorking()) {
-      suspend(awaited);
+      suspend(eventsOf(awaited));
       return;
     } else if (!due.isEmpty() || !call.equals(noted)) {
       noted = call;
       history.awaits(awaited);
       note();
     }
-    start(due, awaited);
+    start(due, mayStart, awaited.equals(due));
+    if (!steps.isWorking() || cancels.isDue()) {
+      return; // the answer to the note has brought the cancel
+    }
     if (awaitsLedger || !steps.retryTimers().isEmpty()) {
       // Events that have happened during a step come before that step's end.
-      long poll = Math.min(FIRST_POLL_MILLIS << Math.min(round, 10), LONGEST_POLL_MILLIS);
-      steps.awaitWork(poll, history::refresh);
+      steps.awaitWork(pollMillis(round), history::refresh);
     } else {
       steps.awaitWork(Long.MAX_VALUE, () -> {});
     }
+  }
+
+  /**
+   * Works like {@link #advance} for a settling, which starts only steps inside {@code
+   * uncancellable}.
+   *
+   * @param events the entries of the ledger that it waits for
+   */
+  void advanceSettling(List<Awaitable> awaited, List<String> events, int round)
+      throws InterruptedException {
+    List<StepWork> due = takeDue(it -> it.isShielded, awaited);
+    if (!steps.isWorking()) {
+      suspend(events);
+      return;
+    } else if (!due.isEmpty()) {
+      noted = "";
+      history.awaits(awaited);
+      note();
+      start(due, any -> true, false);
+    }
+    if (events.isEmpty()) {
+      steps.awaitQuietly(Long.MAX_VALUE, () -> {});
+    } else {
+      steps.awaitWork(pollMillis(round), history::refresh);
+    }
+  }
+
+  private static long pollMillis(int round) {
+    return Math.min(FIRST_POLL_MILLIS << Math.min(round, 10), LONGEST_POLL_MILLIS);
+  }
+
+  /**
+   * Takes and announces the next steps. A stopping worker takes none, and ends the run between two
+   * steps.
+   */
+  private List<StepWork> takeDue(Predicate<StepWork> mayStart, List<Awaitable> awaited)
+      throws InterruptedException {
+    if (!notices.isHandingOver()) {
+      List<StepWork> due = steps.takeDue(mayStart);
+      steps.announce(due);
+      return due;
+    } else if (steps.isWorking() || !steps.hasDue(mayStart)) {
+      return List.of();
+    }
+    steps.lost.leave();
+    history.awaits(awaited);
+    history.note(history.noteWith(List.of()));
+    history.flush();
+    throw end.leave(Outcome.STEP, Bytes.EMPTY);
   }
 
   /** The very first step does not wait for its note, which saves each workflow one commit. */
@@ -143,6 +200,7 @@ public final class Waits {
     boolean isFirst =
         !hasRunStep
             && history.isEmpty()
+            && !(history.isExact() && steps.all().stream().anyMatch(it -> it.isShielded))
             && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD
             && LargeValue.referredBy(task.payload()).isEmpty();
     if (!isFirst) {
@@ -155,7 +213,8 @@ public final class Waits {
     }
   }
 
-  private void start(List<StepWork> due, List<Awaitable> awaited) throws InterruptedException {
+  private void start(List<StepWork> due, Predicate<StepWork> mayStart, boolean isAwaited)
+      throws InterruptedException {
     if (due.isEmpty()) {
       return;
     }
@@ -163,19 +222,22 @@ public final class Waits {
     history.flush();
     hasRunStep = true;
     end.checkGoesOn();
-    if (steps.hasOneStep() && awaited.equals(due)) {
-      steps.runHere(due.get(0));
-    } else {
-      due.forEach(steps::runInParallel);
+    notices.readCancel();
+    boolean runsHere = isAwaited && steps.hasOneStep();
+    for (StepWork step : due) {
+      if (!mayStart.test(step)) {
+        steps.withdraw(step);
+      } else if (!runsHere) {
+        steps.runInParallel(step);
+      } else if (cancels.isShielded()) {
+        steps.runHere(step);
+      } else {
+        notices.runExposed(step);
+      }
     }
   }
 
-  private void suspend(List<Awaitable> awaited) throws InterruptedException {
-    host.obstacleToWait()
-        .ifPresent(
-            why -> {
-              throw end.refuse(why);
-            });
+  private List<String> eventsOf(List<Awaitable> awaited) {
     Stream<String> events =
         awaited.stream().filter(it -> !(it instanceof StepWork)).map(Awaitable::entry);
     Stream<String> ownRetries =
@@ -185,13 +247,19 @@ public final class Waits {
                     it instanceof StepWork step
                         ? Stream.of(step.retryTimer(step.retried))
                         : Stream.of());
-    List<String> entries =
-        Stream.of(events, ownRetries, steps.retryTimers().stream())
-            .flatMap(it -> it)
-            .distinct()
-            .limit(Wait.MAX_ENTRIES)
-            .toList();
-    Bytes wait = Wait.forAny(entries).toBytes();
+    return Stream.of(events, ownRetries, steps.retryTimers().stream())
+        .flatMap(it -> it)
+        .distinct()
+        .toList();
+  }
+
+  private void suspend(List<String> events) throws InterruptedException {
+    host.obstacleToWait()
+        .ifPresent(
+            why -> {
+              throw end.refuse(why);
+            });
+    Bytes wait = Wait.forAny(events.stream().limit(Wait.MAX_ENTRIES).toList()).toBytes();
     if (!keeper.park(wait)) {
       throw end.leave(Outcome.SUSPENDED, wait);
     }

@@ -46,6 +46,11 @@ public record HandlerRules(
         Optional.of(policy), true, true, true, true, true, true, isExact, isOld);
   }
 
+  /** Returns whether calls may have undos. An older task of an exact kind runs them, too. */
+  public boolean hasUndos() {
+    return policy.filter(it -> it.kind().isExact()).isPresent();
+  }
+
   /** Returns whether ids tell the calls of one name apart. Otherwise they are ignored. */
   public boolean namesCallsById() {
     return isExact;
@@ -62,9 +67,8 @@ public record HandlerRules(
   }
 
   /**
-   * Returns whether the marks and outcomes of steps that start at most once, or inside {@code
-   * uncancellable}, have the order that all libraries share. Otherwise they have that of Java's
-   * 0.5.
+   * Returns whether the outcomes of steps that start at most once have the order that all libraries
+   * share. Otherwise they have that of Java's 0.5.
    */
   public boolean hasCommonOrder() {
     return isExact;

@@ -78,6 +78,11 @@ public final class RunEnd {
     }
   }
 
+  /** Works like {@link #throwFailure}, and returns that failure. */
+  public Optional<Throwable> takeFailure() {
+    return Optional.ofNullable(failure.getAndSet(null));
+  }
+
   /** Notes that the result of the run is no longer wanted. */
   public void stop() {
     isStopped = true;

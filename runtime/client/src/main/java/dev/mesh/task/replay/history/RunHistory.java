@@ -59,6 +59,12 @@ public final class RunHistory {
   /** What the latest wait of an earlier run was for, until this run has come to that wait. */
   private Set<String> openWait = Set.of();
 
+  /** Whether this run has started or asked for a part of that wait. */
+  private boolean isNearWait;
+
+  /** The steps that the loaded note lists as working. */
+  private List<String> leftWorking = List.of();
+
   /** The latest position that the run has come across, in the order of its calls. */
   private int reached = -1;
 
@@ -69,6 +75,7 @@ public final class RunHistory {
   private String lastCall = "";
 
   private Optional<Bytes> published = Optional.empty();
+  private Optional<Bytes> keyState = Optional.empty();
 
   /** The latest value of each tag that the handler has set since its last request. */
   private final Map<String, String> tags = new TreeMap<>();
@@ -135,6 +142,7 @@ public final class RunHistory {
       } else if (isOfEarlierRuns && EntryKind.NOTE.matches(name)) {
         WaitNote note = WaitNote.fromBytes(step.result());
         openSteps.addAll(note.working());
+        leftWorking = note.working();
         openWait = Set.copyOf(note.awaited());
       }
       if (EntryKind.of(name).author() == EntryKind.Author.HANDLER
@@ -177,6 +185,11 @@ public final class RunHistory {
     return has(step) || has(EntryKind.FAILED.entry(step));
   }
 
+  /** Returns the failure that an operator has supplied for a step or a child. */
+  public Optional<Entry> suppliedFailure(String call) {
+    return find(EntryKind.SUPPLIED.entry(call)).filter(it -> !it.value().isEmpty());
+  }
+
   /** Returns whether an operator has retried the task after this entry was stored. */
   public boolean isBeforeRetry(String name) {
     return positionOf(name) < positionOf(EntryKind.RETRIED.entry());
@@ -190,6 +203,11 @@ public final class RunHistory {
         || has(EntryKind.UNSEEN.entry(call + ":1"))
         || has(EntryKind.START.entry(EntryKind.RETRY.entry(call + ":1")))
         || openSteps.contains(call);
+  }
+
+  /** Returns whether an earlier run has ended while this step may have worked. */
+  public boolean wasLeftWorking(String step) {
+    return leftWorking.contains(step);
   }
 
   /** Returns whether there is no entry, apart from this run's own {@code mesh.exact}. */
@@ -224,7 +242,9 @@ public final class RunHistory {
 
   /** Notes that the handler has come across the entries of a step, a timer or a child. */
   public void replay(String name) {
+    askFor(name);
     if (!isReplayed()) {
+      unreplayed.remove(EntryKind.ANNOUNCED.entry(name));
       unreplayed.remove(name);
       unreplayed.remove(EntryKind.START.entry(name));
       unreplayed.remove(EntryKind.FAILED.entry(name));
@@ -321,14 +341,25 @@ public final class RunHistory {
     return !openWait.isEmpty();
   }
 
+  /** Notes that the handler has started or asked for something, and may wait for it later. */
+  public void askFor(String entry) {
+    isNearWait = isNearWait || openWait.contains(entry);
+  }
+
+  /** Returns an entry of the wait ahead, if the handler has started or asked for none of them. */
+  public Optional<String> distantWait() {
+    return isNearWait ? Optional.empty() : openWait.stream().sorted().findFirst();
+  }
+
   /** Lets the handler leave out the wait of an earlier run. A wait has had no effect. */
   public void forgetWait() {
     openWait = Set.of();
   }
 
-  /** Lets the handler leave out the steps that an earlier run was in. */
+  /** Lets the handler leave out the steps and the wait that an earlier run was in. */
   public void forgetOpenSteps() {
     openSteps.clear();
+    isNearWait = true;
   }
 
   public boolean isReplayed() {
@@ -440,7 +471,7 @@ public final class RunHistory {
 
   /** Marks a step or a child that begins inside {@code uncancellable}, for later repairs. */
   public void markUncancellable(String call) throws InterruptedException {
-    if (Behaviour.CAREFUL_REPAIRS.isAt(host.level())) {
+    if (!unsent.isExact() && Behaviour.CAREFUL_REPAIRS.isAt(host.level())) {
       unsent.add(UnsentRequests.store(EntryKind.UNCANCELLABLE.entry(), Bytes.utf8(call)));
     }
   }
@@ -448,6 +479,21 @@ public final class RunHistory {
   /** Sets the state for the next batch. Of all states that a replay sets, only the last is sent. */
   public void publish(Bytes state) {
     published = Optional.of(state);
+  }
+
+  public void setKeyState(Bytes state) {
+    keyState = Optional.of(state);
+  }
+
+  /** Requests the state of the key in an exact history, if the key has another one. */
+  public void addKeyState() throws InterruptedException {
+    if (unsent.isExact() && isExact() && has(EntryKind.KEY)) {
+      Entry first = find(EntryKind.KEY).orElseThrow();
+      Bytes state = keyState.orElse(first.value());
+      if (!state.equals(find(EntryKind.NEXT_KEY_STATE).orElse(first).value())) {
+        store(EntryKind.NEXT_KEY_STATE.entry(), state);
+      }
+    }
   }
 
   /** Sets a tag for the next request, and returns why the task cannot have it. */

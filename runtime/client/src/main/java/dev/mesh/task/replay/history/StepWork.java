@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /** A step of one run. {@code StepRunner} changes its state. */
-public final class StepWork implements Awaitable {
+public final class StepWork extends StartedCall implements Awaitable {
   public enum State {
     /** The step has its result, has failed, or is not wanted now. */
     IDLE,
@@ -21,28 +21,25 @@ public final class StepWork implements Awaitable {
   /** A failure that the handler has not acted on, so that a retry of the task may undo it. */
   public record Failure(Throwable thrown, int position) {}
 
-  public final String name;
   public final Callable<byte[]> body;
   public final int retries;
   public final Backoff backoff;
   public final Optional<Duration> timeout;
   public final boolean hasFinalFailure;
   public final boolean isAtMostOnce;
+  public final boolean hasUndo;
 
-  /** Whether a cancel does not keep the step from running. */
-  public volatile boolean isShielded;
+  /** Whether the present try was told to stop, so that its failure does not count. */
+  public volatile boolean isInterrupted;
 
-  /**
-   * Whether the task must wait for the step. False after the step has lost against another outcome,
-   * until the handler waits for it again.
-   */
-  public boolean isWanted = true;
+  /** The idempotency key from the step's announcement. */
+  public volatile Optional<String> announcedKey = Optional.empty();
 
   /** Whether the step neither starts nor is retried, until the handler waits for it again. */
   public boolean isGivenUp;
 
-  /** Whether the handler has got the outcome. */
-  public boolean isSeen;
+  /** The number of the step's timers {@link EntryKind#LOST}. */
+  public int lost;
 
   public State state = State.IDLE;
 
@@ -67,7 +64,8 @@ public final class StepWork implements Awaitable {
   public volatile long tookMillis;
 
   public StepWork(String name, Callable<byte[]> body, Step<?> policy) {
-    this.name = name;
+    super(name);
+    this.hasUndo = policy.undo().isPresent();
     this.body = body;
     this.retries = policy.retries();
     this.backoff = new Backoff(policy.firstPause(), policy.longestPause());
@@ -81,6 +79,16 @@ public final class StepWork implements Awaitable {
     return name;
   }
 
+  @Override
+  public Awaitable outcome() {
+    return this;
+  }
+
+  /** Returns whether a settling may interrupt the work. */
+  public boolean isInterruptible() {
+    return !isShielded && !isAtMostOnce;
+  }
+
   public int tryNumber() {
     return 1 + retried + dropped;
   }
@@ -88,6 +96,10 @@ public final class StepWork implements Awaitable {
   /** Returns the entry of the timer before a retry, which is counted from 1. */
   public String retryTimer(int retry) {
     return EntryKind.RETRY.entry(name + ":" + retry);
+  }
+
+  public String lostTimer(int number) {
+    return EntryKind.LOST.entry(name + ":" + number);
   }
 
   String unseenEntry(int number) {

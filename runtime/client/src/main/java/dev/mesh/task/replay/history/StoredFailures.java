@@ -2,12 +2,14 @@ package dev.mesh.task.replay.history;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.FirstCopy;
 import dev.mesh.task.failure.UnreadableFailure;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunTexts;
+import dev.mesh.task.steps.OutcomeUnknown;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -66,6 +68,12 @@ public final class StoredFailures {
 
   /** Returns what the handler gets from a task that has ended without a result. */
   public Throwable ofTask(String name, String why, RunHistory history) {
+    Optional<RunHistory.Entry> supplied = history.suppliedFailure(name);
+    if (supplied.isPresent()) {
+      return new PermanentFailure(supplied.get().value().asUtf8());
+    } else if (history.has(EntryKind.UNKNOWN_OUTCOME.entry(name))) {
+      return new OutcomeUnknown("the outcome of '%s' is unknown: %s".formatted(name, why));
+    }
     Optional<RunHistory.Entry> winner = history.find(EntryKind.WINNER.entry(name));
     if (winner.isPresent()) {
       return new TasksException.Superseded(why, winner.get().value().asUtf8());
@@ -118,6 +126,15 @@ public final class StoredFailures {
         .filter(it -> chain.contains(it.getValue()) || chain.contains(unwrap(it.getValue())))
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  /** Returns those of these calls whose own failure is or has an unknown outcome. */
+  public Stream<String> sourcesOfUnknown(Throwable failure) {
+    return sourcesOf(failure).stream()
+        .filter(
+            it ->
+                withCauses(stored.getOrDefault(it, seen.get(it)))
+                    .anyMatch(OutcomeUnknown.class::isInstance));
   }
 
   public void storeSeen(RunHistory history) throws InterruptedException {
@@ -174,6 +191,22 @@ public final class StoredFailures {
    */
   public boolean undo(Throwable failure, RunHistory history, List<String> finalSteps)
       throws InterruptedException {
+    Optional<Removal> removal = removalOf(failure, history, finalSteps);
+    if (removal.isPresent()) {
+      history.undo(removal.get().step(), removal.get().entries());
+    }
+    return removal.isPresent();
+  }
+
+  /** Returns the answer of {@link #undo}, and changes nothing. */
+  public boolean canUndo(Throwable failure, RunHistory history, List<String> finalSteps) {
+    return removalOf(failure, history, finalSteps).isPresent();
+  }
+
+  private record Removal(String step, List<String> entries) {}
+
+  private Optional<Removal> removalOf(
+      Throwable failure, RunHistory history, List<String> finalSteps) {
     List<Throwable> chain = withCauses(failure).toList();
     String step =
         stored.keySet().stream()
@@ -186,10 +219,7 @@ public final class StoredFailures {
         history.isReplayed()
             && since.stream().allMatch(it -> EntryKind.FAILED.kindOfSubject(it) == EntryKind.STEP)
             && since.stream().map(EntryKind.FAILED::subjectOf).noneMatch(finalSteps::contains);
-    if (hasOnlyPaused) {
-      history.undo(step, since);
-    }
-    return hasOnlyPaused;
+    return hasOnlyPaused ? Optional.of(new Removal(step, since)) : Optional.empty();
   }
 
   /** Returns whether an entry shows that the handler has done more than start a timer. */

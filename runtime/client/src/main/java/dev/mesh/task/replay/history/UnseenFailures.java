@@ -36,7 +36,13 @@ public final class UnseenFailures {
       history.replay(entry);
       step.dropped += history.find(entry).orElseThrow().value().isEmpty() ? 1 : 0;
     }
-    step.failure = find(step).map(it -> read(step, it));
+    step.failure =
+        history
+            .suppliedFailure(step.name)
+            .map(
+                it ->
+                    new StepWork.Failure(new PermanentFailure(it.value().asUtf8()), it.position()))
+            .or(() -> find(step).map(it -> read(step, it)));
   }
 
   /** Reads a failure. The mark of a start has become one only with the end of its run. */
@@ -105,6 +111,9 @@ public final class UnseenFailures {
    */
   public void drop(List<StepWork> steps, Predicate<Throwable> stays) throws InterruptedException {
     for (StepWork step : steps) {
+      if (history.suppliedFailure(step.name).isPresent()) {
+        continue;
+      }
       Optional<Throwable> open =
           step.failure
               .map(StepWork.Failure::thrown)

@@ -1,0 +1,153 @@
+package dev.mesh.task.replay.flow;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.StoredFailures;
+import dev.mesh.task.replay.host.RunTexts;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The border between the replay and new work. It finds changed code, stores what the handler has
+ * seen, and delivers a cancel. Used by one thread at a time.
+ */
+public final class Border {
+  private final RunHistory history;
+  private final StepRunner steps;
+  private final RunEnd end;
+  private final StoredFailures failures;
+  private final Cancellation cancels;
+  private final Waits waits;
+  private final Notices notices;
+  private final Outcomes outcomes;
+  private final Settling settling;
+
+  /** The marks of the signals that the handler has got and not yet acted on. */
+  final Map<String, Bytes> takenSignals = new LinkedHashMap<>();
+
+  public Border(
+      RunHistory history,
+      StepRunner steps,
+      RunEnd end,
+      StoredFailures failures,
+      Cancellation cancels,
+      Waits waits,
+      Notices notices,
+      Outcomes outcomes,
+      Settling settling) {
+    this.history = history;
+    this.steps = steps;
+    this.end = end;
+    this.failures = failures;
+    this.cancels = cancels;
+    this.waits = waits;
+    this.notices = notices;
+    this.outcomes = outcomes;
+    this.settling = settling;
+  }
+
+  /** Prepares a call that adds to the history. */
+  public void cross(String call) throws InterruptedException {
+    cross(call, List.of(), List.of());
+  }
+
+  /**
+   * Prepares a wait, and returns whether that wait has its outcome by now.
+   *
+   * @param awaited the outcomes of which the wait needs one
+   * @param ofCall all outcomes that the call waits for
+   */
+  boolean cross(String call, List<Awaitable> awaited, List<Awaitable> ofCall)
+      throws InterruptedException {
+    Supplier<String> what = () -> "asks for '%s'".formatted(RunTexts.plain(call));
+    notices.readCancel();
+    checkReplayed(what);
+    boolean settles = cancels.isDue() && cancels.isExact();
+    if (settles) {
+      checkPlaceOfCancel(call);
+    }
+    enter(what);
+    if (settles) {
+      settling.settle(any -> true, () -> enter(what));
+      boolean hasOutcome = hasAny(awaited);
+      settling.checkKnown(hasOutcome ? ofCall : List.of());
+      if (hasOutcome) {
+        return true;
+      }
+      storeSeen();
+    }
+    cancels.deliver(call);
+    return hasAny(awaited);
+  }
+
+  private boolean hasAny(List<Awaitable> awaited) {
+    return awaited.stream().anyMatch(it -> outcomes.positionOf(it).isPresent());
+  }
+
+  /** Code that gets the cancel too early would not compensate for all that its task has done. */
+  private void checkPlaceOfCancel(String call) {
+    Optional<String> wait = history.distantWait();
+    if (wait.isPresent()) {
+      throw end.wrongVersion(
+          "the handler would get the cancel at '%s', but an earlier run has come as far as '%s'; let older tasks take their old way (steps.version tells them apart), and retry this task"
+              .formatted(RunTexts.plain(call), wait.get()));
+    }
+  }
+
+  /** Crosses the border without a look at the cancel. */
+  public void enter(Supplier<String> what) throws InterruptedException {
+    checkReplayed(what);
+    history.begin();
+    storeSeen();
+    history.forgetWait();
+    waits.noteCode();
+  }
+
+  /**
+   * Stops the run unless it has met the whole history. Stops only the handler if the ending has
+   * begun.
+   */
+  public void checkReplayed(Supplier<String> what) {
+    if (outcomes.isEndingAhead()) {
+      throw end.fail(new PermanentFailure("the ending of the task has begun"));
+    } else if (!history.isReplayed()) {
+      throw end.wrongVersion(leftOut(what.get()));
+    }
+  }
+
+  /**
+   * Stores the state of the key, the tags, the failures, the marks of signals, and the timers of
+   * lost tries.
+   */
+  public void storeSeen() throws InterruptedException {
+    history.addKeyState();
+    history.addTags();
+    failures.storeSeen(history);
+    steps.unseen.store();
+    for (Map.Entry<String, Bytes> mark : takenSignals.entrySet()) {
+      history.store(mark.getKey(), mark.getValue());
+    }
+    takenSignals.clear();
+    steps.lost.startTimers(it -> it.hasUndo);
+  }
+
+  /** Says that the handler does something although it has not met the whole history. */
+  public String leftOut(String what) {
+    String difference =
+        history
+            .firstUnreplayed()
+            .map(it -> "has left out '%s' of an earlier run".formatted(RunTexts.plain(it)))
+            .orElseGet(
+                () ->
+                    "takes the signal '%s' at another point than an earlier run did"
+                        .formatted(history.movedSignal()));
+    return "the handler %s, but %s; let older tasks take their old way (steps.version tells them apart), and retry this task"
+        .formatted(what, difference);
+  }
+}

@@ -1,0 +1,116 @@
+package dev.mesh.task.replay.flow;
+
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.StepWork;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The tries of an exact run's steps that may still work, although nobody will get their outcome.
+ * Each has 30 s before its step is undone: in this run if it works here, and otherwise as a timer.
+ */
+public final class LostTries {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  private record TimedOut(StepWork step, CountDownLatch ended, long atNanos) {}
+
+  private final RunHistory history;
+
+  // The threads of steps add to these two.
+  private final Queue<TimedOut> timedOut = new ConcurrentLinkedQueue<>();
+  private final Queue<StepWork> withoutTimer = new ConcurrentLinkedQueue<>();
+
+  /** The steps with a try that has worked here for too long. */
+  private final Set<StepWork> overdue = new HashSet<>();
+
+  LostTries(RunHistory history) {
+    this.history = history;
+  }
+
+  /** Meets the timers of a step, and finds a try that an earlier run has left. */
+  void replay(StepWork step) {
+    while (history.has(EntryKind.START.entry(step.lostTimer(step.lost + 1)))) {
+      history.replay(step.lostTimer(++step.lost));
+    }
+    if (history.wasLeftWorking(step.name) && !CallNames.isDrawn(step.name)) {
+      add(step);
+    }
+  }
+
+  /** Notes a try that may go on in another process. */
+  void add(StepWork step) {
+    withoutTimer.add(step);
+  }
+
+  void addTimedOut(StepWork step, CountDownLatch ended) {
+    timedOut.removeIf(it -> it.ended().getCount() == 0);
+    timedOut.add(new TimedOut(step, ended, System.nanoTime()));
+  }
+
+  boolean needsTimer(Predicate<StepWork> counts) {
+    withoutTimer.removeIf(it -> history.has(it.name));
+    return !withoutTimer.isEmpty() && withoutTimer.stream().anyMatch(counts);
+  }
+
+  void startTimers(Predicate<StepWork> counts) throws InterruptedException {
+    if (needsTimer(counts)) {
+      for (StepWork step : withoutTimer.stream().filter(counts).distinct().toList()) {
+        withoutTimer.removeIf(step::equals);
+        history.startTimer(step.lostTimer(++step.lost), PATIENCE.toMillis(), "");
+      }
+    }
+  }
+
+  /**
+   * Starts the timers for the timed-out tries that outlive this run, if their steps have an undo.
+   */
+  public void leave() throws InterruptedException {
+    if (!timedOut.isEmpty()) {
+      timedOut.stream()
+          .filter(it -> it.ended().getCount() > 0)
+          .map(TimedOut::step)
+          .forEach(this::add);
+      timedOut.clear();
+      startTimers(it -> it.hasUndo);
+    }
+  }
+
+  /** Returns the timers that are not over, unless the step has a result. */
+  Stream<String> openTimers(StepWork step) {
+    return IntStream.rangeClosed(1, history.has(step.name) ? 0 : step.lost)
+        .mapToObj(step::lostTimer)
+        .filter(it -> !history.has(it));
+  }
+
+  /** Waits for the timed-out tries that still work in this run. */
+  void awaitTimedOut(Predicate<StepWork> counts) throws InterruptedException {
+    for (TimedOut it : timedOut) {
+      if (counts.test(it.step())) {
+        if (!it.ended()
+            .await(it.atNanos() + PATIENCE.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          overdue.add(it.step());
+        }
+        timedOut.remove(it);
+      }
+    }
+  }
+
+  /** Returns the warning for a step without a result whose lost try has had its time. */
+  Optional<String> warningFor(StepWork step) {
+    return (step.lost > 0 || overdue.contains(step)) && !history.has(step.name)
+        ? Optional.of(
+            "a try of step '%s' has not told its outcome within %d s, and may still have its effect; let the other system refuse the keys that were undone"
+                .formatted(step.name, PATIENCE.toSeconds()))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,144 @@
+package dev.mesh.task.replay.flow;
+
+import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.RunWarnings;
+import dev.mesh.task.replay.history.StartedCall;
+import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.OutcomeUnknown;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Learns the true outcome of all that an exact run has started, before a cancel is thrown, before
+ * undos, and before the end. A settling that is over stores nothing, so a replay passes through it.
+ * Used by one thread at a time.
+ */
+public final class Settling {
+  private final RunHistory history;
+  private final StepRunner steps;
+  private final StartedCalls started;
+  private final Waits waits;
+  private final RunEnd end;
+  private final RunWarnings warnings;
+
+  public Settling(
+      RunHistory history,
+      StepRunner steps,
+      StartedCalls started,
+      Waits waits,
+      RunEnd end,
+      RunWarnings warnings) {
+    this.history = history;
+    this.steps = steps;
+    this.started = started;
+    this.waits = waits;
+    this.end = end;
+    this.warnings = warnings;
+  }
+
+  /**
+   * Stops the steps outside {@code uncancellable}, and returns when nothing works any more. Like
+   * any wait, this may end the run.
+   *
+   * @param isLossAwaited says of which steps the lost tries count
+   * @param border stores what the handler has seen
+   */
+  void settle(Predicate<StepWork> isLossAwaited, StepRunner.Interlude border)
+      throws InterruptedException {
+    for (int round = 0; ; round++) {
+      haltSteps();
+      if (!steps.isWorking()) {
+        steps.lost.awaitTimedOut(isLossAwaited);
+      }
+      if (steps.lost.needsTimer(isLossAwaited)) {
+        border.run();
+        steps.lost.startTimers(isLossAwaited);
+      }
+      boolean startsStep = steps.hasDue(it -> it.isShielded);
+      List<Awaitable> open =
+          started.all().stream().flatMap(it -> openPartsOf(it, isLossAwaited)).toList();
+      if (open.isEmpty()) {
+        break;
+      } else if (startsStep || !steps.isWorking()) {
+        border.run();
+      }
+      waits.advanceSettling(open, open.stream().flatMap(Settling::eventOf).toList(), round);
+      end.checkGoesOn();
+    }
+    steps.all().stream()
+        .filter(isLossAwaited)
+        .forEach(it -> steps.lost.warningFor(it).ifPresent(warnings::add));
+  }
+
+  private void haltSteps() {
+    steps.all().stream().filter(it -> !it.isShielded).forEach(steps::halt);
+  }
+
+  private Stream<Awaitable> openPartsOf(StartedCall call, Predicate<StepWork> isLossAwaited) {
+    if (call instanceof StepWork step) {
+      return Stream.concat(
+          Stream.of(step).filter(it -> it.state != StepWork.State.IDLE),
+          steps
+              .lost
+              .openTimers(step)
+              .filter(any -> isLossAwaited.test(step))
+              .map(Awaitable.Event::new));
+    }
+    return started.isOpenChild(call) ? Stream.of(call.outcome()) : Stream.empty();
+  }
+
+  private static Stream<String> eventOf(Awaitable open) {
+    if (open instanceof StepWork step) {
+      return step.state == StepWork.State.PAUSED
+          ? Stream.of(step.retryTimer(step.retried))
+          : Stream.empty();
+    }
+    return Stream.of(open.entry());
+  }
+
+  /**
+   * Leaves the task stuck if an outcome is unknown that the handler has not got, and is not about
+   * to get.
+   */
+  void checkKnown(List<Awaitable> awaited) {
+    for (StartedCall call : started.all()) {
+      if (!call.isSeen && started.isUnknown(call.outcome()) && !awaited.contains(call.outcome())) {
+        throw end.fail(
+            new Stuck(
+                new OutcomeUnknown(
+                    "the outcome of '%s' is unknown; find out whether it has had its effect, and supply that outcome"
+                        .formatted(call.name))));
+      }
+    }
+  }
+
+  /** Stops and awaits the steps of a task that has begun before its kind became exact. */
+  void stopSteps() throws InterruptedException {
+    while (steps.isWorking()) {
+      haltSteps();
+      steps.awaitWork(Long.MAX_VALUE, () -> {});
+      end.checkGoesOn();
+    }
+  }
+
+  /** Makes all calls so far losers, and lets none of their steps work again. */
+  void close() {
+    for (StartedCall call : started.all()) {
+      call.isWanted = false;
+      if (call instanceof StepWork step && !history.isSettled(step.name)) {
+        steps.giveUp(step);
+        step.failure =
+            Optional.of(
+                new StepWork.Failure(
+                    new Cancelled(
+                        "step '%s' was stopped, because its handler unwinds".formatted(step.name)),
+                    0));
+      }
+    }
+  }
+}
