@@ -12,6 +12,7 @@ from .._core._waiting import _Outcome
 from .._http._interceptors import TaskRun, _Around
 from .._stored._entries import _EntryKind
 from .._stored._old_releases import _Feature, _warn_of_ignored_policy, _warn_of_inexact_runs
+from ._ending import _Ending
 from ._failed_attempts import _AttemptFailure
 from ._parking import _cache_history, _Parking
 from .calls._key_state import _KeyState
@@ -49,6 +50,7 @@ class _Execution:
         self.history = flow.history
         self._key_state = key_state
         self._failure = _AttemptFailure(flow)
+        self._ending = _Ending(flow, self._failure) if flow.rules.has_exact_kind else None
         self._kind = flow.rules.policy if flow.run.has(_Feature.POLICIES) else None
         self._home = home if flow.run.has(_Feature.CACHES) else None
 
@@ -94,9 +96,10 @@ class _Execution:
             _warn_of_inexact_runs(flow.rules.policy)
 
     async def _last_report(self, is_own_end: bool) -> Json | None:
-        run, unsent = self.run, self.history.unsent
+        run, unsent, decided = self.run, self.history.unsent, self.run.end
         if not is_own_end and not run.is_lost and run.end and "error" in run.end:
-            self.flow.steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", None)
+            steps = self.flow.steps
+            steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", steps.thrown)
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
                 if unsent.late.is_pending():  # a refused end would let the clean-up begin without these results
@@ -112,6 +115,8 @@ class _Execution:
             return None
         end, home = run.end or {}, self._home
         requests = unsent.rest(end)
+        if self._ending and self._ending.settled is not None and end is decided:
+            requests.append(_storing(_EntryKind.SETTLED.entry(), self._ending.settled).body)
         if "waitFor" in end and home and home.cache.wants(self.history.read) and home.stays_known(run):
             requests.append(_cache_history(home, self.history))
         return {**end, "steps": requests}
@@ -127,6 +132,8 @@ class _Execution:
         try:
             with self._interceptors():
                 try:
+                    if self._ending:
+                        return await self._ending.after(handler, place)
                     try:
                         result = self.flow.values.checked((await handler()).get(), place)
                     except Exception as error:
@@ -142,6 +149,8 @@ class _Execution:
                         await self.flow.drain()  # the steps may use what an interceptor has opened
                     raise
         except BaseException as error:
+            if self._ending:  # an interceptor may have made the failure final
+                await self._ending.after_failure(error)
             return await self._failure.end_with(error)
 
     def _interceptors(self) -> ContextManager[None]:
@@ -156,7 +165,11 @@ class _Execution:
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._failure.add_notes(self._kind._policy)
         if "error" in end:
-            self.flow.steps.stacks.show(self._failure.thrown)
+            self.flow.steps.stacks.show(self.flow.steps.thrown)
+            if history.is_exact:
+                self.flow.steps.lost.leave_behind(self.flow.steps.all)
+            if end.get("permanent") or (self._failure.is_last_attempt() and "wrongVersion" not in end):
+                self._key_state.store()
         history.add_tags()
         history.add_state()
         if not end.keys() & {"error", "waitFor"}:

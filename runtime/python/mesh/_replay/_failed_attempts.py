@@ -25,7 +25,6 @@ class _AttemptFailure:
         self.run = flow.run
         self.history = flow.history
         self.has_undone = False
-        self.thrown: BaseException | None = None
 
     async def end_with(self, error: BaseException) -> Json:
         """Returns the report for the handler's exception, after the working steps. Raises _Left for another end."""
@@ -38,7 +37,7 @@ class _AttemptFailure:
             raise _Left() from error
         await self.flow.drain()
         self.run.check_goes_on()
-        end, self.thrown = self._failed(error, failed, self._undo), error
+        end, self.flow.steps.thrown = self._failed(error, failed, self._undo), error
         may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
         self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
         self.run.check_goes_on()
@@ -58,13 +57,26 @@ class _AttemptFailure:
         end = self._failed(error, self._steps_behind(chain), self._undoable)
         return {**end, "permanent": False} if self._must_block_key(chain) else end
 
+    def final_text(self, error: BaseException) -> str | None:
+        """Returns the text of an exception after which the task of an exact kind will not be retried; else None."""
+        chain = _with_causes(error)
+        end = self._failed(error, self._steps_behind(chain), self._undoable)
+        if end.get("wrongVersion"):  # the history of an older task does not say that the undos follow
+            is_own = self.history.is_exact or any(isinstance(it, WrongVersion) for it in chain)
+            return None if is_own else _describe(error)
+        return end["error"] if end["permanent"] or self._is_dead_end(chain) or self.is_last_attempt() else None
+
+    def is_last_attempt(self) -> bool:
+        claimed, kind = self.run.claimed, self.flow.rules.policy
+        return bool(kind and claimed.get("failures", 0) >= claimed.get("ownRetries", kind.retries))
+
     def add_notes(self, policy: str) -> None:
         """Adds the kind's retries to a failure, and for a child its exception."""
-        run, unsent = self.run, self.history.unsent
+        run, unsent, thrown = self.run, self.history.unsent, self.flow.steps.thrown
         unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
-        if isinstance(self.thrown, Exception) and (":" in run.id or self.history.key_state() is not None):
+        if isinstance(thrown, Exception) and (":" in run.id or self.history.key_state() is not None):
             for keeps_library_objects in (self.flow.values.has_additions, False):
-                note = b"%d %s" % (run.token, _freeze(self.thrown, False, keeps_library_objects))
+                note = b"%d %s" % (run.token, _freeze(thrown, False, keeps_library_objects))
                 if len(note) <= self.MAX_FAILURE_BYTES:
                     unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
                     return
@@ -85,6 +97,7 @@ class _AttemptFailure:
     def _must_block_key(self, chain: list[BaseException]) -> bool:
         """Returns whether the state of the task's key may lack an effect. A permanent failure would pass the key on."""
         return (self.run.has(_Feature.UNKNOWN_OUTCOMES) and bool(self.run.claimed.get("serialKey"))
+                and not self.history.has_exact_mark()
                 and any(isinstance(it, OutcomeUnknown) for it in chain)
                 and (not self.run.acts_as_0_4 or any(it.is_at_most_once for it in self.flow.steps.all)))
 
@@ -110,7 +123,7 @@ class _AttemptFailure:
             return {"error": _text_of(error), "wrongVersion": True}
         if isinstance(error, PermanentFailure):
             return {"error": _text_of(error), "permanent": True}
-        if any(it.is_final for it in failed):
+        if any(it.is_final or it.is_stopped for it in failed):
             return {"error": _describe(error), "permanent": True}
         return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
 

@@ -76,6 +76,7 @@ class _Handler:
             await history.load(home.cache if home and run.has(_Feature.CACHES) else None)
         flow = self._flow_for(history)
         key_state = _KeyState(flow.history, flow.values, flow.cancels)
+        flow.store_key_state = key_state.store
         call = self._call_async if self.is_async else self._call_plain
         kind = self.rules.policy
         batch = _Batch(run, self.execute) if home and kind and kind.only_state and run.has(_Feature.BATCHES) else None
@@ -107,6 +108,7 @@ class _Handler:
         if not flow.run.may_suspend():
             raise flow.run.leave_closed_loop()
         driver = _ExactDriver(flow) if flow.rules.has_own_loop else _Driver(flow)
+        flow.call_as_handler = driver.call
         task = AsyncTask(flow, key_state, _Checkpoints(flow), driver)
         await task._load_payload(self._takes_payload)
         return await driver.call(lambda: self._function(*self._arguments(task)))

@@ -37,6 +37,11 @@ class _EntryKind(enum.Enum):
     REPLY = "reply:", _BY_HANDLER, _REPLAYED, _CALL
     CANCELLED = "cancelled:", _BY_HANDLER, _REPLAYED, _CALL
     STICKY_CANCEL = "cancelled:sticky", _BY_HANDLER, _REPLAYED, _CALL
+    ANNOUNCED = "announced:", _BY_HANDLER, _REPLAYED
+    UNWIND = "unwind:", _BY_HANDLER, _REPLAYED, _CALL  # without a number, it has a _Reason
+    UNDONE = "undone:", _BY_HANDLER, _REPLAYED
+    STOP = "stop:", _BY_HANDLER, _REPLAYED, _CALL
+    SEND = "send:", _BY_HANDLER, _REPLAYED, _CALL
 
     # The reports of a run to the mesh.
     BEGUN = "begun:"
@@ -59,6 +64,7 @@ class _EntryKind(enum.Enum):
     UNDO = "note:undo"
     WORKING = "note:working"
     LAST_ATTEMPT = "note:last"
+    SETTLED = "note:settled"
     UNCANCELLABLE = "note:uncancellable"
     BATCH = "note:batch"
     BATCHED = "note:batch:"
@@ -68,6 +74,7 @@ class _EntryKind(enum.Enum):
     SLEEP = "sleep:", _REPLAYED, _TIMER, _EVENT
     TIMER = "timer:", _REPLAYED, _TIMER, _EVENT
     RETRY = "retry:", _REPLAYED, _TIMER, _EVENT
+    LOST = "lost:", _REPLAYED, _TIMER, _EVENT
     CHILD = "child:", _REPLAYED, _EVENT
     RUN = "run:", _REPLAYED  # a child that only the Java library starts
     SIGNAL = "signal:", _EVENT
@@ -76,6 +83,8 @@ class _EntryKind(enum.Enum):
     CAUSE = "cause:"
     WINNER = "winner:"
     UNKEPT = "unkept:"
+    UNKNOWN = "unknown:"
+    SUPPLIED = "supplied:"
     KEY_STATE = "key:"
     RETRIED = "retried:"
     CANCEL = "cancel:"
@@ -134,7 +143,7 @@ def _kind_of(entry: str) -> _EntryKind:
 
 def _is_of_call(entry: str) -> bool:
     """Returns whether a call of the handler has added an entry."""
-    return _kind_of(entry).is_call and not _EntryKind.START.wraps(entry, _EntryKind.RETRY)
+    return _kind_of(entry).is_call and not _EntryKind.START.wraps(entry, _EntryKind.RETRY, _EntryKind.LOST)
 
 
 def _starts_pause(entry: str) -> bool:
@@ -205,6 +214,22 @@ def _chunk_entry(number: int, step: str) -> str:
 def _step_of_chunk(entry: str) -> str:
     """Returns the step that has emitted a chunk; empty for the code outside steps."""
     return _EntryKind.CHUNK.parts(entry)[1]
+
+
+def _announcement(key: str, has_undo: bool, is_at_most_once: bool = False) -> bytes:
+    return (key + " undo" * has_undo + " once" * is_at_most_once).encode()
+
+
+def _announces_undo(announcement: str) -> bool:
+    return "undo" in announcement.split()[1:]
+
+
+class _Reason:
+    """The values of the entry that begins an ending."""
+
+    RETURN = "return"
+    CANCEL = "cancel"
+    FAILURE = "failure "  # the text of the error follows
 
 
 class _WaitNote(NamedTuple):

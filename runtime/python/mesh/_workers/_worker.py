@@ -198,6 +198,7 @@ class Worker:
     def stop(self) -> None:
         """Claims nothing more, evicts the kept runs, waits for the others, and gives back what outlasts the grace.
 
+        An exact run begins no further step, and is handed over when its working steps have ended.
         On the handlers' event loop, it only begins with that.
         """
         self._stopping.set()
@@ -242,7 +243,7 @@ class Worker:
     def _new_run(self, claimed: Json, asked_at: float) -> _Run:
         run = _Run(self.client, claimed, self._keeper, asked_at)
         run.line, run.loop_line, run.loop = self._line, self._loop_line, self._loop
-        run.acts_as_0_4 = self._compat.is_0_4
+        run.acts_as_0_4, run.is_worker_stopping = self._compat.is_0_4, self._stopping.is_set
         self._keeper.hold(run)
         return run
 
@@ -313,7 +314,8 @@ class Worker:
         try:
             await run.report_end(end)
         except MeshError as error:
-            of_end = (_EntryKind.NEXT_KEY_STATE, _EntryKind.CACHED, _EntryKind.BATCH, _EntryKind.BATCHED)
+            of_end = (_EntryKind.NEXT_KEY_STATE, _EntryKind.CACHED, _EntryKind.BATCH, _EntryKind.BATCHED,
+                      _EntryKind.SETTLED)
             valid = [it for it in _before_children(end["steps"]) if _kind_of(it["name"]) not in of_end]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise

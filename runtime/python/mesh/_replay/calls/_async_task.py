@@ -22,6 +22,7 @@ from ..flow._signals import _Signal
 from ._awaiting import AsyncPending, _AsyncDriver
 from ._base_task import _BaseTask
 from ._checkpoints import _Checkpoints
+from ._child_handles import Child
 from ._children import _child_id
 from ._chunks import _sparing
 from ._continuation import _continue_as_new
@@ -31,6 +32,7 @@ from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _StepOptions
 from ._task import Task
 from ._timers import _next_sleep, _sleep, _start_timer
+from ._undos import _unwind
 from ._votes import Verdict
 
 if TYPE_CHECKING:
@@ -53,6 +55,25 @@ class AsyncRequest(Generic[T]):
     def reply(self, value: Any = None) -> AsyncPending[None]:
         """Sends the one reply, of at most 256 KiB. Await it outside steps, and before continue_as_new()."""
         return self._task._later(f"the reply to '{self._request._signal}'", lambda: self._request._send(value))
+
+
+class AsyncChild(AsyncPending[T]):
+    """A child as its async parent sees it. Await it for its result. See Child."""
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, task: AsyncTask, child: Child[T]) -> None:
+        super().__init__(task._driver, f"'{child._entry()}'", None)
+        self._task = task
+        self._pending = self._child = child
+
+    def signal(self, name: Signal[Any] | str, value: Any = None) -> AsyncPending[None]:
+        """Queues a signal for the child, once and in order. Await this call."""
+        return self._task._later(f"the signal for {self._what}", lambda: self._child._signal(name, value))
+
+    def cancel(self) -> AsyncPending[None]:
+        """Cancels the child. Await this call, which does not wait for the end of the child."""
+        return self._task._later(f"the cancel of {self._what}", self._child._cancel)
 
 
 class _Rest:
@@ -189,14 +210,14 @@ class AsyncTask(_BaseTask):
         return self._begun(self._plain._start_random())
 
     @overload
-    def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> AsyncPending[R]: ...
+    def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> AsyncChild[R]: ...
 
     @overload
-    def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> AsyncPending[Any]: ...
+    def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> AsyncChild[Any]: ...
 
-    def child(self, name: str, kind: Any, payload: Any = None, **fields: Any) -> AsyncPending[Any]:
+    def child(self, name: str, kind: Any, payload: Any = None, **fields: Any) -> AsyncChild[Any]:
         """Starts the task ID:name, whether it is awaited or not. See Task.child()."""
-        return self._begun(self._plain.child(name, kind, payload, **fields))
+        return AsyncChild(self, self._plain.child(name, kind, payload, **fields))
 
     @overload
     def winner(self, kind: Kind[Any, R], task_id: str) -> AsyncPending[R]: ...
@@ -209,9 +230,9 @@ class AsyncTask(_BaseTask):
         return self._begun(self._plain._start_winner(kind, task_id))
 
     def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
-             within: Seconds, id: _CallId = _UNSET) -> AsyncPending[Verdict]:
+             within: Seconds, id: _CallId = _UNSET) -> AsyncChild[Verdict]:
         """Starts a vote, which ends when `needed` voters approve, too many reject, or the time is over."""
-        return self._begun(self._plain.start_vote(name, question, voters, needed=needed, within=within, id=id))
+        return AsyncChild(self, self._plain.start_vote(name, question, voters, needed=needed, within=within, id=id))
 
     start_vote = vote
 
@@ -291,6 +312,10 @@ class AsyncTask(_BaseTask):
     def give_up(self, pending: AsyncPending[Any]) -> None:
         """Keeps a step from starting or being retried until it is awaited again. See Task.give_up()."""
         self._plain.give_up(self._listed([pending])[0]._started())
+
+    def unwind(self) -> AsyncPending[None]:
+        """Stops and undoes the steps and children of all branches so far. See Task.unwind()."""
+        return self._later("unwind()", lambda: _unwind(self._flow))
 
     def _listed(self, pending: Iterable[AsyncPending[T]]) -> list[AsyncPending[T]]:
         listed = list(pending)

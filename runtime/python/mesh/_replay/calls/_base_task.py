@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import inspect
 import re
 import threading
@@ -17,13 +16,13 @@ from ..._codec._packing import _Place
 from ..._codec._typed import _is_beyond_json
 from ..._core._background import _running_loop
 from ..._core._blocks import _block
-from ..._core._errors import _text_of
 from ..._core._modes import _finish
 from ..._core._values import _MAX_STATE_BYTES, Json
 from ..._http._routes import _tag_value
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
+from ..flow._tries import _current_try
 from ._checkpoints import _Checkpoints
 from ._key_state import _KeyState
 from ._versions import _has_version
@@ -107,7 +106,8 @@ class _BaseTask:
     @property
     def is_lost(self) -> bool:
         """Whether the run was cancelled, has timed out, has lost its lease, or has ended. Long steps may ask."""
-        return self._flow.run.is_lost or self._flow.run.has_returned
+        current = _current_try.get()
+        return self._flow.run.is_lost or self._flow.run.has_returned or bool(current and current.step.is_interrupted)
 
     def tag(self, name: str, value: str | int | uuid.UUID) -> None:
         """Sets one of the task's 16 tags, from the next step or wait on. Later children inherit it."""
@@ -122,8 +122,7 @@ class _BaseTask:
     def uncancellable(self) -> Iterator[None]:
         """Holds Cancelled and a cancel of asyncio back until after the block. Children started in it are detached."""
         flow = self._flow
-        if flow.unhandled and flow.history.is_replayed():  # other code may succeed, so nothing is compensated
-            raise flow.run.wrong_version(_text_of(flow.unhandled))
+        flow.check_may_compensate()
         flow.cancels.shields += 1
         try:
             with flow.host.holding_cancels():
@@ -152,8 +151,9 @@ class _BaseTask:
     def set_key_state(self, state: Any) -> None:
         """Sets the state of the task's key, of at most 256 KiB; None removes it.
 
-        The mesh stores the state with the result or with continue_as_new(). A failure changes nothing.
-        A cancelled task stores it if its work is done, as docs/keys.md says.
+        An exact workflow stores the state with its next call or its end, and only an undo restores it.
+        Any other task stores it with the result or with continue_as_new(). A failure changes nothing.
+        Such a task that is cancelled stores it if its work is done, as docs/keys.md says.
         Fields of the stored state that its type does not know stay.
         """
         with self._flow.call():
@@ -171,13 +171,11 @@ class _BaseTask:
 
         All tries of the step get the same key. It changes with continue_as_new(), a reused task id and a rerun.
         """
-        run, step = self._flow.run, self._flow.own_try("idempotency_key()").step.name
-        if not (seed := run.claimed.get("seed")):
-            raise run.refuse(f"step '{step}' asks for its idempotency key, for which all peers need release 0.6;"
-                             " finish the upgrade, and retry this task")
-        key = bytearray(hashlib.sha256(f"{seed} {step}".encode()).digest()[:16])
-        key[6], key[8] = key[6] & 0x0F | 0x80, key[8] & 0x3F | 0x80  # version 8 and the variant of RFC 9562
-        return str(uuid.UUID(bytes=bytes(key)))
+        step = self._flow.own_try("idempotency_key()").step
+        if not (key := self._flow.steps.key_of(step)):
+            raise self._flow.run.refuse(f"step '{step.name}' asks for its idempotency key, for which all peers need"
+                                        " release 0.6; finish the upgrade, and retry this task")
+        return key
 
     def try_number(self) -> int:
         """Returns the number of the calling step's try, from 1. A try that a crash cuts off repeats its number."""

@@ -52,7 +52,7 @@ class _Checkpoints:
             raise RuntimeError("a forked process cannot save a checkpoint; hand it to the worker's process")
         if run.is_lost and _is_spared():
             return
-        if run.is_lost or run.has_returned:
+        if run.is_lost or run.has_returned or current.step.is_interrupted:
             raise _Left()
         with current.lock, _sparing(self._flow):
             if current.is_over:

@@ -12,20 +12,26 @@ from ..._http._headers import _with_checked_headers
 from ..._http._interceptors import NewTask, _Around
 from ..._http._large import _LONGEST_REFERENCE, _needs_reference
 from ..._http._routes import _has_tags, _task_fields
-from ..._stored._entries import _EntryKind
+from ..._stored._entries import _announcement, _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
-from ..flow._pending import Pending
 from ..flow._variables import _context_without_steps
 from ..history._history import _OLD_WAY
 from ..host._run import _Run
+from ._child_handles import Child
+from ._undos import _check_undo, _id_or_inherited, _Undo
 from ._votes import _VOTE_KIND
 
 
 def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: Any, is_detached: bool,
-                 fields: Json, call_id: _CallId) -> Pending[Any]:
+                 fields: Json, call_id: _CallId, undo: _Undo | None = None, handle: type[Child[Any]] = Child,
+                 hint: Any = Any) -> Child[Any]:
+    """hint: the type of the result, unless the kind has one"""
     entry = flow.names.of_child(name, getattr(kind, "name", kind), payload, call_id)
+    _check_undo(flow, entry, undo)
+    if undo and is_detached:
+        raise flow.run.refuse(f"child '{name}' is detached, and has an undo; choose one of the two")
     place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any),
                    is_exact=getattr(kind, "exact", False))
     if flow.run.on_call:
@@ -37,28 +43,31 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
     except (TypeError, ValueError) as error:
         raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
     flow.run.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
-    kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, Any)
+    kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, hint)
     if flow.must_start(entry):
         _intercept_child(flow, entry, {**fields, "kind": kind}, is_detached, data, flow.is_handler())
+        if undo and flow.history.is_exact:
+            flow.history.store(_EntryKind.ANNOUNCED.entry(entry), _announcement("-", has_undo=True))
     else:
         child, check, _ = flow.history.text(_EntryKind.START.entry(entry)).split(" ")
         if check != kind:
             raise flow.run.wrong_version(
                 f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
                 f" has started task '{child}' there, with the kind '{check}'; {_OLD_WAY}")
-    return Pending(flow, entry, hint)
+    started = handle(flow, entry, hint)
+    started.undo, started.call_id, started.is_shielded = undo, call_id, flow.cancels.shields > 0
+    if flow.rules.has_exact_kind and not is_detached:
+        flow.steps.effects.append(started)
+    return started
 
 
 async def _child_id(flow: _Flow, name: str, call_id: _CallId) -> str:
-    name = flow.names.latest_use(_EntryKind.CHILD, name, call_id)
+    name = flow.names.latest_use(_EntryKind.CHILD, name, _id_or_inherited(call_id))
     child = _EntryKind.CHILD.entry(f"{name}")
     start = _EntryKind.START.entry(child)
     if child not in flow.names.used or start not in flow.history:
         raise flow.run.refuse(f"the handler asks for the id of child '{name}'; start that child first")
-    if not flow.history.text(start):
-        await flow.host.perform(flow.history.flush())
-        await flow.host.perform(flow.history.refresh())
-    return flow.history.text(start).partition(" ")[0]
+    return await flow.id_of_child(child)
 
 
 def _intercept_child(flow: _Flow, entry: str, task: Json, is_detached: bool, payload: bytes, is_on_loop: bool) -> None:

@@ -18,7 +18,7 @@ def _emit_chunk(flow: _Flow, data: bytes) -> None:
         raise RuntimeError("a forked process cannot emit; hand its chunks to the worker's process")
     if run.is_lost and _is_spared():
         return
-    if run.is_lost or run.has_returned or (run.end and not current):
+    if run.is_lost or run.has_returned or (current.step.is_interrupted if current else run.end):
         raise run.left()
     run.require(_Feature.NOTES, "the handler emits a chunk")
     if current and current.step._flow is flow:

@@ -7,7 +7,7 @@ from typing import Any
 from ..._core._waiting import _Outcome, _outcome_of
 from ..._stored._entries import _kind_of, _WaitNote
 from ..flow._flow import _Flow
-from ..flow._pending import Pending
+from ..flow._pending import Pending, _Effect
 from ..flow._signals import _Signal
 from ..flow._tries import _Step
 from ..flow._turns import _Wait
@@ -56,11 +56,11 @@ async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pen
         raise flow.run.wrong_version(f"in an earlier run, '{stored}' came first at '{entry}',"
                                      f" where the handler no longer waits for it; {_OLD_WAY}")
     winner._take()
-    for step in awaited:
-        if isinstance(step, _Step):
-            if step.is_given_up:
-                flow.steps.want(step)  # as the run did that has waited here
-            step.is_wanted = step is winner
+    for it in awaited:
+        if isinstance(it, _Step) and it.is_given_up:
+            flow.steps.want(it)  # as the run did that has waited here
+        if isinstance(it, _Effect):
+            it.is_wanted = it is winner
     flow.cancels.known.add(winner)
     flow.note_outcome(stored)
     return winner

@@ -49,9 +49,18 @@ class _KeyState:
             return None
         return self._history.key_state() if self._next is None else self._next
 
+    def store(self) -> None:
+        """Stores a changed state of an exact workflow, but none that a replay has only passed through."""
+        history, entry = self._history, _EntryKind.NEXT_KEY_STATE.entry()
+        if self._next is not None and history.has_exact_mark() and history.is_replayed():
+            if self._next != (history.entries[entry].value if entry in history else history.key_state()):
+                history.store(entry, self._next)
+
     def add_requests(self) -> None:
         """Adds the state that goes with a result, unless it stays as it is."""
         history = self._history
+        if history.has_exact_mark():
+            return self.store()
         is_after_cancel = (self._cancels.is_seen and history.run.has(_Feature.STATES_OF_CLEANUPS)
                            and not history.run.acts_as_0_4)
         state = self._despite_cancel if is_after_cancel else self._next

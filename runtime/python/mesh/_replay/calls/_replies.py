@@ -46,6 +46,7 @@ async def _store_reply(flow: _Flow, signal: str, data: bytes) -> None:
     flow.run.require(_Feature.NOTES, f"the handler replies to '{signal}'")
     if entry in flow.names.used:
         raise flow.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
+    await flow.settle_before(entry)
     flow.cancels.replay(entry)
     flow.history.meet(entry)
     is_new = entry not in flow.history

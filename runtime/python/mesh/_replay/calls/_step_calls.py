@@ -17,6 +17,7 @@ from ..._stored._old_releases import _Feature, _LooseAnnotation
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
 from ..flow._tries import _result_hint, _Step
+from ._undos import _check_undo, _id_or_inherited, _Undo
 
 _Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
 
@@ -29,22 +30,23 @@ class _StepOptions(TypedDict, total=False):
     timeout: Seconds | None
     final_failure: bool
     at_most_once: bool
+    undo: _Undo | None
 
 
-def _is_id_of_step(flow: _Flow, work: Callable[..., Any], args: tuple[Any, ...]) -> bool:
-    """Returns False if the keyword `id` goes to the work. It does outside exact kinds, if the work takes it."""
+def _is_option(flow: _Flow, keyword: str, work: Callable[..., Any], args: tuple[Any, ...]) -> bool:
+    """Returns False if a keyword like `id` goes to the work. It does outside exact kinds, if the work takes it."""
     if flow.rules.has_exact_kind:
         return True
     try:
-        _signature_of(work, False).bind_partial(*args, id=None)
+        _signature_of(work, False).bind_partial(*args, **{keyword: None})
     except (TypeError, ValueError) as error:  # the second: a built-in function has no signature
         return isinstance(error, TypeError)
     return False
 
 
 def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
-                options: _StepOptions) -> _Step:
-    """Adds a step to the run, or fails the task for good if the step cannot work."""
+                options: _StepOptions, is_own: bool = False) -> _Step:
+    """Adds a step to the run, or fails the task for good if the step cannot work. is_own: like now()"""
     retries, timeout, returns = options.get("retries"), options.get("timeout"), options.get("returns", _UNSET)
     is_at_most_once = options.get("at_most_once", False)
     is_final = is_at_most_once or options.get("final_failure", False)
@@ -65,14 +67,19 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
         raise flow.run.refuse(f"step '{name}' starts at most once, and has {retries} retries; choose one of the two")
     if timeout is not None and not _seconds(timeout) > 0:
         raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
-    call_id = keywords.pop("id") if "id" in keywords and _is_id_of_step(flow, work, args) else _UNSET
+    call_id = keywords.pop("id") if "id" in keywords and _is_option(flow, "id", work, args) else _UNSET
+    call_id = call_id if is_own else _id_or_inherited(call_id)
+    undo = keywords.pop("undo") if "undo" in keywords and _is_option(flow, "undo", work, args) else None
     if keywords:
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
             _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
-    flow.cancels.check_may_start()
+    if not (ignores_cancel := is_own and flow.rules.settles):
+        flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
     entry = flow.names.of_step(name, work, args, keywords, is_at_most_once, call_id)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
+    _check_undo(flow, entry, undo)
+    step.undo, step.call_id, step.ignores_cancel = undo, call_id, ignores_cancel
     if returns is _UNSET and not flow.rules.trusts_annotations:
         step.loose = _LooseAnnotation(entry, work, hint, flow.run.acts_as_0_4)
     if timeout is not None:
@@ -82,7 +89,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.names_no_retries = (options.get("retries") == 0 and flow.rules.warns_of_correct_programs
                              and not flow.run.acts_as_0_4)
     if flow.cancels.shields > 0:
-        step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS)
+        step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS) and not flow.rules.settles
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
     if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
         step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)

@@ -11,6 +11,7 @@ from uuid import UUID, uuid4
 from ..._codec._classes import _UNSET
 from ..._codec._kinds import _WINNER_KIND, Kind, P, R, Signal
 from ..._core._errors import _flat_name
+from ..._core._modes import _finish
 from ..._core._values import Seconds, T
 from ..._core._waiting import _Outcome
 from ..._http._streams import _MAX_CHUNK_BYTES
@@ -22,6 +23,7 @@ from ..flow._signals import _Signal
 from ..flow._tries import _Step
 from ..flow._turns import _MAX_AWAITED
 from ._base_task import _BaseTask
+from ._child_handles import Child
 from ._children import _child_id, _start_child
 from ._chunks import _emit_chunk, _sparing
 from ._continuation import _continue_as_new
@@ -29,6 +31,7 @@ from ._joins import _all_results, _first_of
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _start_step, _StepOptions
 from ._timers import _comes_in_time, _sleep, _start_timer
+from ._undos import _id_or_inherited, _Undo, _unwind
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
 if TYPE_CHECKING:
@@ -116,6 +119,8 @@ class Task(_BaseTask):
         timeout: for each try, which then fails with TimeoutError. Async work is cancelled; a thread goes on
         final_failure: whether no retry of the task runs the failed step again; it has no retries by default
         at_most_once: whether the work never starts twice; after a crash, the step fails with OutcomeUnknown
+        undo: in an exact kind, handler code that gets a mesh.Undone, and takes the effect back with steps of its own.
+            It runs after a cancel, a failure for good or unwind(), and after a return without this step's result
         """
         with self._flow.call() as flow:
             step = _start_step(flow, name, work, args, keywords, _StepOptions(
@@ -172,26 +177,27 @@ class Task(_BaseTask):
 
     def _start_own(self, series: str, work: Callable[[], T], hint: type[T]) -> Pending[T]:
         with self._flow.call() as flow:
-            step = _start_step(flow, flow.names.next_step(series), work, (), {}, _StepOptions(returns=hint))
+            step = _start_step(flow, flow.names.next_step(series), work, (), {}, _StepOptions(returns=hint), True)
         step.around = None
         return step
 
     @overload
-    def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> Pending[R]: ...
+    def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> Child[R]: ...
 
     @overload
-    def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> Pending[Any]: ...
+    def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> Child[Any]: ...
 
     def child(self, name: str, kind: Kind[Any, Any] | str, payload: Any = None, *, detached: bool = False,
-              id: _CallId = _UNSET, **fields: Any) -> Pending[Any]:
+              id: _CallId = _UNSET, undo: _Undo | None = None, **fields: Any) -> Child[Any]:
         """Starts the task ID:name, which is cancelled with this one unless it is detached.
 
         The fields are those of Client.submit(). get() raises NotCompleted if there is no result.
         For a child with a key, ID:name is a proxy that ends as the real task does.
         id: in an exact kind, tells the children of one name apart; the task is then ID:name~id
+        undo: like that of a step, but it runs only if the child has completed
         """
         with self._flow.call() as flow:
-            return _start_child(flow, name, kind, payload, detached, fields, id)
+            return _start_child(flow, name, kind, payload, detached, fields, _id_or_inherited(id), undo)
 
     @overload
     def winner(self, kind: Kind[Any, R], task_id: str) -> R: ...
@@ -216,8 +222,9 @@ class Task(_BaseTask):
                              " finish the upgrade, and retry this task")
         names = self._flow.names
         name = _WINNER_KIND if self._flow.rules.policy else names.next_step(_WINNER_KIND)
-        child = self.child(name, _WINNER_KIND, task_id, id=names.next_id(_EntryKind.CHILD, name))
-        return Pending(self._flow, child._entry(), getattr(kind, "result", Any))
+        with self._flow.call() as flow:
+            return _start_child(flow, name, _WINNER_KIND, task_id, False, {}, names.next_id(_EntryKind.CHILD, name),
+                                hint=getattr(kind, "result", Any))
 
     def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int, within: Seconds,
              id: _CallId = _UNSET) -> Verdict:
@@ -225,7 +232,7 @@ class Task(_BaseTask):
         return self.start_vote(name, question, voters, needed=needed, within=within, id=id).get()
 
     def start_vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
-                   within: Seconds, id: _CallId = _UNSET) -> Pending[Verdict]:
+                   within: Seconds, id: _CallId = _UNSET) -> Child[Verdict]:
         """Starts a vote as the child ID:name, which publishes the id of its decision as {"decision": ID}."""
         run = self._flow.run
         run.require(_Feature.NOTES, f"the handler asks for the vote '{name}'")
@@ -233,7 +240,8 @@ class Task(_BaseTask):
             payload = _vote_payload(question, voters, needed, within)
         except (TypeError, ValueError) as error:
             raise run.refuse(f"vote '{name}' is invalid: {error}") from None
-        return _PendingVote(self._flow, self.child(name, _VOTE_KIND, payload, id=id)._entry())
+        with self._flow.call() as flow:
+            return _start_child(flow, name, _VOTE_KIND, payload, False, {}, _id_or_inherited(id), handle=_PendingVote)
 
     def child_id(self, name: str, *, id: _CallId = _UNSET) -> str:
         """Returns the id of a child that was started. It is ID:name, unless another task has that id."""
@@ -247,7 +255,7 @@ class Task(_BaseTask):
         """Starts a timer, for example as a time-out in first()."""
         with self._flow.call() as flow:
             flow.names.note_pause()
-            return _start_timer(flow, flow.names.identified(_EntryKind.TIMER, name, id), span)
+            return _start_timer(flow, flow.names.identified(_EntryKind.TIMER, name, _id_or_inherited(id)), span)
 
     @overload
     def signal(self, name: Signal[T], timeout: Seconds | None = None) -> T: ...
@@ -323,13 +331,23 @@ class Task(_BaseTask):
     def give_up(self, pending: Pending[Any]) -> None:
         """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.
 
-        A try that works now goes on. The task does not wait for it.
+        A try that works now goes on. Only an exact task waits for it. In an exact kind, this also cancels a child.
         """
         with self._flow.call([pending]) as flow:
+            if isinstance(pending, Child) and flow.rules.has_exact_kind:
+                return pending._stop()
             if not isinstance(pending, _Step):
                 raise flow.run.refuse(f"the handler gives up '{pending._entry()}', which is no step;"
-                                      " give up only what start() has returned")
+                                      " give up only what start() has returned, or a child in an exact kind")
             flow.steps.give_up(pending)
+
+    def unwind(self) -> None:
+        """Stops all steps and attached children so far, waits for their outcomes, and runs their undos, latest first.
+
+        The handler may then go on. Call it before a compensation by hand. It needs an exact kind.
+        """
+        self._flow.check_call()
+        _finish(_unwind(self._flow))
 
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""

@@ -27,6 +27,7 @@ def _next_sleep(flow: _Flow, span: Seconds) -> str:
 async def _sleep(flow: _Flow, span: Seconds) -> None:
     timer = _next_sleep(flow, span)
     is_late = _is_late_timer(flow, timer)
+    await flow.settle_before(_EntryKind.START.entry(timer))
     (await flow.get(_start_timer(flow, timer, span))).get()
     _check_place_of_timer(flow, timer, is_late)
 
@@ -36,6 +37,7 @@ async def _comes_in_time(flow: _Flow, pending: _Signal, span: Seconds) -> bool:
     timer = flow.names.next(_EntryKind.TIMER, pending._name)
     first = flow.names.next(_EntryKind.FIRST, pending._name)
     is_late = _is_late_timer(flow, timer)
+    await flow.settle_before(_EntryKind.START.entry(timer))
     both: list[Pending[Any]] = [pending, _start_timer(flow, timer, span)]
     if is_late and timer in flow.history and first not in flow.history:
         # The decision would cross the border, and a wrong version stores nothing.

@@ -6,7 +6,7 @@ from typing import Iterable, Literal
 
 from ..._core._errors import _flat_name
 from ..._core._values import Json, Seconds, _millis
-from ..flow._pending import Pending
+from ._child_handles import Child
 
 _VOTE_KIND = "mesh.vote"
 
@@ -28,7 +28,7 @@ class Verdict:
         return f"Verdict({vars(self)})"
 
 
-class _PendingVote(Pending[Verdict]):
+class _PendingVote(Child[Verdict]):
     def _read(self, stored: bytes) -> Verdict:
         return Verdict(super()._read(stored))
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import contextvars
-from typing import Any
+from typing import Any, Iterator
 
+from ..._core._blocks import _block
 from ..._core._errors import Cancelled
-from ..._stored._entries import _EntryKind
+from ..._stored._entries import _EntryKind, _kind_of
 from ..history._history import _History
 from ._pending import Pending
 from ._signals import _Signal
@@ -17,10 +18,10 @@ _shields: contextvars.ContextVar[int] = contextvars.ContextVar("mesh_shields", d
 
 
 class _Cancellation:
-    """Decides which calls of a clean-up raise Cancelled.
+    """Decides which calls of a cancelled task raise Cancelled.
 
     The first new call outside uncancellable() does. If the cancel is sticky, so does each later one.
-    The history keeps both decisions.
+    The history keeps both decisions. The cancel of an exact run is always sticky, and comes after a _Settling.
     """
 
     MESSAGE = "the task was cancelled, or has expired"
@@ -30,7 +31,7 @@ class _Cancellation:
         self.known: set[Pending[Any]] = set()  # the outcomes that the handler has got
         self._history = history
         self._steps = steps
-        self._wants_sticky = wants_sticky
+        self._wants_sticky = wants_sticky and not history.is_exact
         self.is_seen = False
         self.has_started_since = False  # whether the handler has started anything after the cancel
         self._repeats = 0
@@ -45,6 +46,19 @@ class _Cancellation:
         if depth != _shields.get():
             _shields.set(depth)
 
+    @_block
+    def shielded(self, depth: int = 1) -> Iterator[None]:
+        outer = self.shields
+        self.shields = outer + depth
+        try:
+            yield
+        finally:
+            self.shields = outer
+
+    def needs_settling(self) -> bool:
+        """Returns whether a new call has to settle, because it would be the first to get the cancel."""
+        return self.is_due() and self._history.is_exact and _EntryKind.CANCELLED.entry() not in self._history
+
     def is_pending(self) -> bool:
         return not self.is_seen and self._history.is_cleanup
 
@@ -52,7 +66,7 @@ class _Cancellation:
         return self._history.is_cleanup and not self.is_seen and self.shields == 0
 
     def is_sticking(self) -> bool:
-        return self.is_seen and _EntryKind.STICKY_CANCEL.entry() in self._history
+        return self.is_seen and (self._history.is_exact or _EntryKind.STICKY_CANCEL.entry() in self._history)
 
     def deliver(self, call: str) -> None:
         """Raises the cancel from a new call, if it is due."""
@@ -73,6 +87,9 @@ class _Cancellation:
         """Ends the steps that were started before the cancel, and returns the exception."""
         self.is_seen = True
         cancelled = Cancelled(self.MESSAGE)
+        if self._history.is_exact:
+            self._steps.stop_unfinished(self._history.position(_EntryKind.CANCELLED.entry()))
+            return cancelled
         for step in self._steps.all:
             if not (step.is_shielded or step in self._steps.running or self._steps.is_settled(step)):
                 self._steps.give_up(step)
@@ -94,6 +111,9 @@ class _Cancellation:
         """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
         position = self._history.position
         entry, cancel = pending._entry(), position(_EntryKind.CANCEL.entry())
+        if self._history.is_exact and 0 <= position(entry) < position(_EntryKind.CANCELLED.entry()) and (
+                _kind_of(entry) in (_EntryKind.STEP, _EntryKind.CHILD)):
+            return True
         outcomes = (entry, _EntryKind.FAILED.entry(entry), _EntryKind.ENDED.entry(entry))
         return pending in self.known or (
             not isinstance(pending, _Signal) and any(0 <= position(it) < cancel for it in outcomes))

@@ -6,13 +6,14 @@ import contextlib
 from typing import Any
 
 from ..._core._errors import Cancelled, NotCompleted, _log
+from ..._http._transport import OutcomeUnknown
 from ..._stored._entries import _EntryKind, _kind_of
 from ..._stored._failures import _thaw
 from ..history._history import _History
 from ..history._rules import _HandlerRules
 from ..history._run_values import _RunValues
 from ..host._run import _Run
-from ._pending import Pending
+from ._pending import Pending, _Effect
 from ._steps import _Steps
 from ._tries import _Failure, _Step
 
@@ -43,7 +44,7 @@ class _CaughtFailures:
     def catch(self, pending: Pending[Any]) -> Exception | None:
         """Returns the failure of an outcome, and notes that the handler sees it."""
         history, name = self._history, pending._entry()
-        if isinstance(pending, _Step):
+        if isinstance(pending, _Effect):
             pending.is_seen = True
         if stored := history.entries.get(_EntryKind.FAILED.entry(name)):
             if name not in self.stored:
@@ -57,13 +58,23 @@ class _CaughtFailures:
             if isinstance(pending.failure.error, Cancelled):
                 return pending.failure.error
             self._caught[name] = pending.failure
+        elif name not in self._caught and isinstance(pending, _Effect) and (
+                supplied := self._steps.supplied_failure(pending)):
+            self._caught[name] = supplied
         elif name not in self._caught:
-            ended = NotCompleted(history.text(_EntryKind.ENDED.entry(name)))
-            if winner := history.text(_EntryKind.WINNER.entry(name)):
-                ended.superseded_by = winner
+            ended = self._end_of(name)
             frozen = self._cause_of(name) or self._values.freeze(ended, f"the failure of '{name}'")
             self._caught[name] = _Failure(history.position(_EntryKind.ENDED.entry(name)), _thaw(frozen), frozen)
         return self._caught[name].error
+
+    def _end_of(self, child: str) -> Exception:
+        why = self._history.text(_EntryKind.ENDED.entry(child))
+        if self._rules.settles and _EntryKind.UNKNOWN.entry(child) in self._history:
+            return OutcomeUnknown(f"the outcome of '{child}' is unknown, because {why}; check its effects")
+        ended = NotCompleted(why)
+        if winner := self._history.text(_EntryKind.WINNER.entry(child)):
+            ended.superseded_by = winner
+        return ended
 
     def _refuse_or_warn(self, reason: str) -> None:
         """Deals with a result that the mesh could not keep."""

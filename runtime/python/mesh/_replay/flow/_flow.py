@@ -5,13 +5,13 @@ from __future__ import annotations
 import contextlib
 import itertools
 import threading
-from typing import Any, Callable, Coroutine, Iterable
+from typing import Any, Awaitable, Callable, Coroutine, Iterable
 
 from ..._codec._unknown_fields import _PartMatcher
-from ..._core._errors import WrongVersion, _Left, _log
+from ..._core._errors import WrongVersion, _Left, _log, _text_of
 from ..._core._modes import _finish
 from ..._core._values import Json, T
-from ..._core._waiting import _Outcome, _outcome_of
+from ..._core._waiting import _awaited_outcome, _Outcome, _outcome_of
 from ..._http._interceptors import TaskRun, _Interceptors
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _WaitNote
@@ -21,11 +21,14 @@ from ..history._run_values import _RunValues
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._names import _CallNaming
-from ._pending import Pending
+from ._pending import Pending, _Effect
+from ._settling import _Settling
 from ._signals import _Signals
 from ._steps import _Steps
-from ._tries import _current_try, _Try
+from ._tries import _current_try, _Step, _Try
 from ._turns import _Host, _Turns, _Wait
+
+_STOPPED: Json = {"waitFor": []}  # an end that only takes the handler out of its calls; _Ending goes on from there
 
 
 class _Flow:
@@ -38,7 +41,7 @@ class _Flow:
 
     The other rules are in its parts: the place of a replay in _History, waits in _Turns, retries in _Steps, marks in
     _Signals, names in _CallNaming, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
-    _RunValues. The room `calls` has the rules of each family of calls.
+    _RunValues. _Settling waits for all work. The room `calls` has the rules of each family of calls.
     """
 
     def __init__(self, history: _History, rules: _HandlerRules, payload_type: Any, interceptors: _Interceptors,
@@ -55,7 +58,8 @@ class _Flow:
         self.names = naming(self.history, rules, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
-        self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
+        self.turns = _Turns(self.steps, self.signals, self.cancels, self.cross_border, self._settle_for_cancel)
+        self.store_key_state: Callable[[], object] = bool  # at each border of an exact run
         self.use_plain_host()
         self.on_claim: list[Callable[[Json], None]] = []  # each gets the claim with which a parked run goes on
         self.call_numbers = itertools.count()
@@ -75,6 +79,8 @@ class _Flow:
         self.host = _Host(self.turns)
         self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is a branch of an async handler
         self.note_call: Callable[[], None] = lambda: None
+        self.call_as_handler: Callable[[Callable[[], Coroutine[Any, Any, Any]]], Awaitable[_Outcome]] = (
+            lambda code: _awaited_outcome(code()))
         self.wrap_request: Callable[[Any], Any] = lambda it: it
         self.refuse_caller: Callable[[], _Left] = lambda: run.refuse(
             "the handler uses its steps on another thread, or inside a step; use one step after the other,"
@@ -83,6 +89,8 @@ class _Flow:
     def close(self) -> None:
         """Breaks the reference cycles of a run that has ended, which spares the garbage collector most of its work."""
         self.steps.all.clear()
+        self.steps.effects.clear()
+        self.store_key_state, self.run.on_stopping = bool, None
         self.cancels.known.clear()
         self.on_claim.clear()
         self.turns.close()
@@ -131,6 +139,10 @@ class _Flow:
             raise self.run.refuse("the handler waits for something that is no Pending of this run;"
                                   " use start(), child(), timer() or next_signal() in each run")
 
+    def check_may_compensate(self) -> None:
+        if self.unhandled and self.history.is_replayed():  # other code may succeed
+            raise self.run.wrong_version(_text_of(self.unhandled))
+
     def block(self, call: Callable[..., Coroutine[Any, Any, T]], *args: Any) -> T:
         """Makes a call that may wait for a plain handler."""
         with self.call():
@@ -166,16 +178,39 @@ class _Flow:
             with contextlib.suppress(_Left):  # the trouble of one step must not abandon the others
                 await self.host.await_work(None)
 
-    async def await_started(self) -> _Outcome:
-        shield = int(self.cancels.is_sticking())  # after a sticky cancel, these are steps of the clean-up
-        self.cancels.shields += shield
-        try:
-            for step in self.steps.all:
-                if step.is_wanted and not step.is_seen and (end := await self._await_success(step)).error is not None:
+    async def await_started(self, effects: list[_Effect[Any]] | None = None) -> _Outcome:
+        """Gets the calls that have not lost, and returns the first failure."""
+        is_exact, is_cancelled = self.history.is_exact, self.cancels.is_sticking()
+        if effects is None:
+            effects = [it for it in (self.steps.effects if is_exact else self.steps.all)
+                       if it.is_shielded or not (is_exact and is_cancelled)]
+        with self.cancels.shielded(int(is_cancelled)):  # after a sticky cancel, these are calls of the clean-up
+            for it in effects:
+                if it.is_wanted and not it.is_seen and (end := await self._await_success(it)).error is not None:
                     return end
-            return _Outcome(None)
-        finally:
-            self.cancels.shields -= shield
+        return _Outcome(None)
+
+    # -- settling
+
+    def _settling(self, is_for_return: bool = False) -> _Settling:
+        return _Settling(self.host, lambda: self.check_replayed(None), is_for_return)
+
+    async def settle(self, is_for_return: bool = False) -> None:
+        if self.history.is_replayed():  # or else an earlier run has gone on from this settling
+            await self._settling(is_for_return).finish()
+
+    async def settle_before(self, call: str) -> None:
+        """Settles for a new call that will get the cancel, so that an async handler need not run again for that."""
+        if self.cancels.needs_settling() and call not in self.history:
+            await self.host.perform(self._settle_for_cancel(call))
+
+    async def _settle_for_cancel(self, call: str, may_wait: bool = True) -> None:
+        if self.history.is_replayed() and not self.knows_attempt:
+            self.history.check_knows_wait_ahead(call)
+        self.cross_border(call)
+        if not (may_wait or self._settling().is_over()):
+            raise self.run.leave(_STOPPED)
+        await self.settle()
 
     # -- the border between the replay and new work
 
@@ -191,24 +226,43 @@ class _Flow:
         self.begin_new(start)
         return True
 
+    def must_store(self, entry: str) -> bool:
+        """Returns whether no earlier run has stored the entry of a call, so that this run must."""
+        self.cancels.check_may_start()
+        self.cancels.replay(entry)
+        self.history.meet_call(entry)
+        if entry in self.history:
+            return False
+        self.begin_new(entry)
+        return True
+
     def begin_new(self, call: str) -> None:
+        if self.cancels.needs_settling():
+            _finish(self._settle_for_cancel(call, may_wait=not self.run.is_async))
+        self.cross_border(call)
+        self.cancels.deliver(call)
+
+    def cross_border(self, call: str) -> None:
         self.history.add_exact_mark()
         self.values.choices.bar_old_workers()
         self.check_replayed(call)
         self.history.wait_ahead.clear()
-        self.cancels.deliver(call)
 
     def check_replayed(self, call: str | None) -> None:
         """Stops the run unless it has met the whole history. Then stores what it has seen. call: None at the end"""
         if not self.history.is_replayed():
+            if self.history.is_exact and self.history.is_at_ending():
+                raise self.run.leave(_STOPPED)
             what = "has ended" if call is None else f"asks for '{_EntryKind.START.subject(call)}'"
             raise self.run.wrong_version(self.history.left_out(what))
         self.names.store_note()
+        self.store_key_state()
         self.history.add_tags()
         self.values.choices.store_rest()
         self.failures.store()
         self.steps.store_unseen_failures()
         self.signals.store_marks()
+        self.steps.lost.start_timers()
 
     # -- outcomes
 
@@ -222,6 +276,8 @@ class _Flow:
         return self.failures.catch(pending)
 
     def raise_failure(self, pending: Pending[Any]) -> None:
+        if isinstance(pending, _Effect):
+            pending.is_told = True
         if (error := self.failure_of(pending)) is None:
             return
         if isinstance(error, WrongVersion):
@@ -234,7 +290,16 @@ class _Flow:
             return await self.host.perform(self.run.aside(_outcome_of, pending._read, stored))
         return _outcome_of(pending._read, stored)
 
+    async def id_of_child(self, entry: str) -> str:
+        if not self.history.text(start := _EntryKind.START.entry(entry)):
+            await self.host.perform(self.history.flush())
+            await self.host.perform(self.history.refresh())
+        return self.history.text(start).partition(" ")[0]
+
     async def _await_success(self, pending: Pending[Any]) -> _Outcome:
+        if isinstance(pending, _Step) and pending.ignores_cancel and not self.cancels.shields:
+            with self.cancels.shielded():
+                return await self._await_success(pending)
         self.cancels.check_may_await(pending)
         await self.host.wait(_Wait(pending._entry(), [pending], self.cancels.shields))
         self.unhandled = None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Callable, Coroutine, Generic, Protocol
 
+from ..._codec._classes import _UNSET
 from ..._core._errors import WrongVersion, _flat_name
 from ..._core._values import T
 from ..._core._waiting import _Outcome
@@ -55,6 +56,18 @@ class Pending(Generic[T]):
 
     def _convert(self, data: bytes) -> Any:
         return self._flow.values.read(f"'{self._entry()}'", data, self._hint)
+
+
+class _Effect(Pending[T]):
+    """A step or a child. The class has the defaults, because most calls keep them."""
+
+    undo: Callable[[Any], object] | None = None
+    call_id: Any = _UNSET  # which the calls of its undo inherit
+    is_shielded = False  # whether it was started inside uncancellable()
+    is_wanted = True  # whether the task needs its result; not for a loser, such as one of first()
+    is_seen = False  # whether a wait has ended with its outcome
+    is_told = False  # whether the handler has got that outcome; all() raises only one failure
+    is_undone = False
 
 
 def _entries_of(awaited: list[Pending[Any]]) -> list[str]:

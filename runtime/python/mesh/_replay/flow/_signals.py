@@ -44,6 +44,7 @@ class _Signal(Pending[Any]):
         self._reply = reply
         self._signals = signals
         self._number = 0
+        signals.history.knows_wait_ahead |= self._entry() in signals.history.wait_ahead
 
     def _convert(self, data: bytes) -> Any:
         signals, mark = self._signals, _EntryKind.TAKEN.entry(self._entry())

@@ -5,25 +5,29 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import functools
+import hashlib
 import itertools
 import json
 import queue
 import threading
+import uuid
 from typing import Any, Callable
 
 from ..._codec._additions import _changes_value, _split_additions
-from ..._core._errors import Cancelled, PermanentFailure, RetryAfter, WrongVersion, _describe
+from ..._core._errors import Cancelled, PermanentFailure, RetryAfter, WrongVersion, _describe, _Left
 from ..._core._modes import _finish
 from ..._core._values import _millis
 from ..._core._waiting import _outcome_of
 from ..._http._transport import OutcomeUnknown
-from ..._stored._entries import _EntryKind
+from ..._stored._entries import _announcement, _EntryKind
 from ..._stored._failures import _thaw
 from ..._stored._library_objects import _read_http_bodies
 from ..history._history import _Entry, _History
 from ..history._rules import _HandlerRules
 from ..history._stacks import _Stacks
 from ..host._run import _Run
+from ._lost import _LostTries
+from ._pending import _Effect
 from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
 
 
@@ -37,6 +41,10 @@ class _Steps:
         self.history = history
         self.stacks = _Stacks(history)
         self.all: list[_Step] = []
+        self.effects: list[_Effect[Any]] = []  # the steps, and in an exact kind the owned children, in their order
+        self.lost = _LostTries(history)
+        self.thrown: BaseException | None = None  # the exception with which the run ends
+        self.blocking: _Step | None = None  # works on the handler's thread, in a wait that a cancel ends
         self.running: dict[_Step, None] = {}
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
         self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
@@ -47,11 +55,21 @@ class _Steps:
         self._ending = threading.Lock()  # gives results the same order here and in the mesh
         self._queued: dict[_Step, None] = {}
         self._failed: list[_Step] = []  # whose failure is in no entry
-        self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException]] = queue.SimpleQueue()
+        self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException] | None] = queue.SimpleQueue()
+        if rules.settles:
+            run.on_stopping, run.cancels_once = self._wake_for_cancel, True
+
+    def _wake_for_cancel(self) -> None:
+        if step := self.blocking:
+            step.interrupt()
+        self._done.put(None)
+        if on_end := self.on_end:
+            on_end()
 
     def add(self, step: _Step) -> None:
         history = self.history
         self.all.append(step)
+        self.effects.append(step)
         if not history.first_fresh:  # no earlier run has left anything to meet
             self._queued[step] = None
             return
@@ -64,16 +82,35 @@ class _Steps:
             step.unseen += 1
             step.dropped += not history.entries[step.unseen_entry()].value
             history.meet(step.unseen_entry())
+        if self.rules.settles:
+            self.lost.meet(step)
         self._restore(step)
 
     def _restore(self, step: _Step) -> None:
         """Gives a step the failure that the history has for it, or else lets it wait for its start."""
-        if step.unseen and (unseen := self._unseen_failure(step)):
+        if supplied := self.supplied_failure(step):
+            step.failure = supplied
+        elif step.unseen and (unseen := self._unseen_failure(step)):
             error, position = self.thaw(step.name, unseen.value), unseen.position
             if step.is_at_most_once and isinstance(error, OutcomeUnknown):  # that entry dates from the step's start
                 position = max(position, self.history.first_fresh)
             step.failure = _Failure(position, error, unseen.value)
         self._enqueue(step)
+
+    def supplied_failure(self, effect: _Effect[Any]) -> _Failure | None:
+        if not (message := self.history.text(entry := _EntryKind.SUPPLIED.entry(effect._name))):
+            return None
+        frozen = effect._flow.values.freeze(PermanentFailure(message), f"the failure of '{effect._name}'")
+        return _Failure(self.history.position(entry), _thaw(frozen), frozen)
+
+    def key_of(self, step: _Step) -> str:
+        """Returns the idempotency key of a step; empty below feature level 4."""
+        announced, seed = self.history.text(_EntryKind.ANNOUNCED.entry(step.name)), self.run.claimed.get("seed")
+        if announced or not seed:
+            return announced.partition(" ")[0]
+        key = bytearray(hashlib.sha256(f"{seed} {step.name}".encode()).digest()[:16])
+        key[6], key[8] = key[6] & 0x0F | 0x80, key[8] & 0x3F | 0x80  # version 8 and the variant of RFC 9562
+        return str(uuid.UUID(bytes=bytes(key)))
 
     def thaw(self, name: str, frozen: bytes) -> Exception:
         try:
@@ -93,6 +130,30 @@ class _Steps:
 
     def is_settled(self, step: _Step) -> bool:
         return step.name in self.history or _EntryKind.FAILED.entry(step.name) in self.history
+
+    def is_open(self, effect: _Effect[Any]) -> bool:
+        """Returns whether a call has no outcome of any sort."""
+        history, name = self.history, effect._name
+        return not (name in history or _EntryKind.FAILED.entry(name) in history
+                    or (effect.failure if isinstance(effect, _Step) else history.text(_EntryKind.ENDED.entry(name))))
+
+    def must_finish(self, step: _Step) -> bool:
+        return step.is_shielded and not step.is_given_up and self.is_open(step)
+
+    def is_unknown(self, effect: _Effect[Any]) -> bool:
+        """Returns whether a child was terminated, or nobody knows the outcome of a step that starts at most once."""
+        history, name = self.history, effect._name
+        if not isinstance(effect, _Step):
+            return _EntryKind.UNKNOWN.entry(name) in history
+        if effect.is_at_most_once and (failed := history.entries.get(_EntryKind.FAILED.entry(name))):
+            return isinstance(self.thaw(name, failed.value), OutcomeUnknown)
+        return effect.is_at_most_once and isinstance(effect.failure and effect.failure.error, OutcomeUnknown)
+
+    def get_stuck(self, why: str, error: BaseException | None = None) -> _Left:
+        """Fails the task for good and without an ending. Returns what to raise."""
+        self.thrown = error
+        self.drop_unseen_failures(lambda failure: False)
+        return self.run.refuse(why)
 
     def _unseen_failure(self, step: _Step) -> _Entry | None:
         entry = self.history.entries.get(step.unseen_entry())
@@ -150,8 +211,26 @@ class _Steps:
     def abandon(self, step: _Step) -> None:
         """Gives a step up, and cancels its work on the event loop."""
         self.give_up(step)
+        if step.is_at_most_once and self.rules.settles:  # a cancel would leave its outcome unknown
+            return
         if step in self._on_loop and self.run.cancel_work(self._on_loop[step]):
             self._abandoned.add(step)
+
+    def interrupt(self) -> None:
+        for step in self.running:
+            step.interrupt()
+
+    def stop_unfinished(self, position: int) -> None:
+        """Lets each step without an outcome fail with the cancel, after a settling."""
+        for step in self.all:
+            if self.is_open(step) and not (step in self.running or step.ignores_cancel):
+                self.give_up(step)
+                step.is_stopped = True
+                step.failure = _Failure(position, Cancelled(f"step '{step.name}' was stopped"), b"")
+
+    def put_back(self, step: _Step) -> None:
+        """Keeps a step that was taken from beginning."""
+        self._record(step, _GivenUp())
 
     def is_idle(self) -> bool:
         return not (self.running or self._queued)
@@ -159,15 +238,26 @@ class _Steps:
     def has_ends(self) -> bool:
         return not self._done.empty()
 
-    def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
+    def has_due(self, may_start: Callable[[_Step], bool]) -> bool:
         for step in [it for it in self.paused if it.retry_timer() in self.history] if self.paused else ():
             del self.paused[step]
             self._enqueue(step)
+        return any(map(may_start, self._queued))
+
+    def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
+        if not self.has_due(may_start):
+            return []
         due = list(itertools.islice(filter(may_start, self._queued), self.MAX_PARALLEL - len(self.running)))
         for step in due:
             del self._queued[step]
             self.running[step] = None
         return due
+
+    def announce(self, due: list[_Step]) -> None:
+        for step in due:
+            entry = _EntryKind.ANNOUNCED.entry(step.name)
+            if (step.undo or step.is_at_most_once) and entry not in self.history:
+                self.history.store(entry, _announcement(self.key_of(step), bool(step.undo), step.is_at_most_once))
 
     def mark_starts(self, due: list[_Step]) -> None:
         for step in due:
@@ -241,6 +331,7 @@ class _Steps:
         context = current.rest[1] if current.rest else (step.context or contextvars.copy_context()).copy()
         context.run(_current_try.set, current)
         task = self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded, end_unbegun)
+        step.note_async_work(task)
 
     def _write(self, step: _Step, result: Any) -> bytes:
         try:
@@ -286,7 +377,8 @@ class _Steps:
 
     def record_ends(self) -> None:
         while not self._done.empty():
-            self._record(*self._done.get())
+            if end := self._done.get():
+                self._record(*end)
 
     def needs_drain(self) -> bool:
         """Returns whether a step works whose end a retry of the task should find."""
@@ -298,10 +390,13 @@ class _Steps:
         self._on_loop.pop(step, None)
         is_abandoned = step in self._abandoned
         self._abandoned.discard(step)
+        is_interrupted, step.is_interrupted, step.async_work = step.is_interrupted, False, None
+        if isinstance(outcome, _GivenUp) and step.is_at_most_once and self.rules.settles:
+            outcome = Cancelled(f"step '{step.name}' was stopped before it began")
         history, used = self.history, step.retried - step.forgiven
         if isinstance(outcome, bytes):
             history.entries.setdefault(step.name, _Entry(next(history.positions), outcome))
-        elif isinstance(outcome, asyncio.CancelledError if is_abandoned else _GivenUp):
+        elif is_interrupted or isinstance(outcome, asyncio.CancelledError if is_abandoned else _GivenUp):
             self._restore(step)
         elif not isinstance(outcome, Exception):
             raise self.run.leave({"error": _describe(outcome)})

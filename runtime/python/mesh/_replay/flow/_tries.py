@@ -25,7 +25,7 @@ from ..._http._transport import OutcomeUnknown
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _LooseAnnotation
 from ..host._run import _Run
-from ._pending import Pending, _Waits
+from ._pending import _Effect, _Waits
 from ._variables import _StepVariables
 
 _BUILT_IN_VALUES = frozenset((str, int, float, bool, bytes, list, dict, type(None)))  # spares the search for an await
@@ -46,7 +46,7 @@ class _GivenUp(asyncio.CancelledError):
     __module__ = _flat_name(__name__)
 
 
-class _Step(Pending[Any]):
+class _Step(_Effect[Any]):
     """A call of step() or start(). The class has the defaults, because most steps keep them."""
 
     context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
@@ -57,12 +57,15 @@ class _Step(Pending[Any]):
     is_final = False  # whether its last failure counts as permanent
     is_at_most_once = False
     names_no_retries = False  # whether the 0 retries are its own
-    is_shielded = False  # whether it was started inside uncancellable()
+    ignores_cancel = False  # whether it is now(), uuid() or random() in an exact run
     may_end_late = False  # whether its result still reaches the clean-up after a stop
-    is_wanted = True  # whether the task waits for it; not after it has lost in first()
     is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
     is_drained = False  # whether a failed attempt waits for it, although it is not wanted
-    is_seen = False
+    is_interrupted = False  # whether its present try was told to stop
+    is_stopped = False  # whether it has failed with the cancel after a settling
+    async_work: asyncio.Task[Any] | None = None  # of its present try
+    timed_out: tuple[tuple[_Try, float], ...] = ()  # such tries, each with the time by the run's clock
+    lost = 0  # the number of its timers LOST
     may_use_loop = False  # whether its async work needs no thread that waits for it
     is_async = False  # whether its work is an async function
     loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
@@ -125,6 +128,18 @@ class _Step(Pending[Any]):
         """Returns whether this is the step() of a plain handler, which does nothing else meanwhile."""
         return self.context is None
 
+    def interrupt(self) -> None:
+        """Tells the present try to stop, unless it must finish. Plain work has to ask for that. Thread-safe."""
+        if not (self.is_shielded or self.is_at_most_once or self.ignores_cancel):
+            self.is_interrupted = True
+            if work := self.async_work:
+                self._flow.run.cancel_soon(work)
+
+    def note_async_work(self, work: asyncio.Task[Any]) -> None:
+        self.async_work = work
+        if self.is_interrupted:
+            self.interrupt()
+
     def has_permanent_failure(self) -> bool:
         error = self.failure and self.failure.error
         return isinstance(error, PermanentFailure) or (
@@ -132,6 +147,9 @@ class _Step(Pending[Any]):
 
     def retry_timer(self, later: int = 0) -> str:
         return _EntryKind.RETRY.numbered(self.name, self.retried + later)
+
+    def lost_timer(self, later: int = 0) -> str:
+        return _EntryKind.LOST.numbered(self.name, self.lost + later)
 
     def unseen_entry(self, later: int = 0) -> str:
         return _EntryKind.UNSEEN.numbered(self.name, self.unseen + later)
@@ -164,6 +182,7 @@ class _Try:
         self.number = 1 + step.retried + step.dropped
         step.began_at = step._flow.run.clock()
         self.is_over = False
+        self.is_working = False  # also after its time-out
         self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
         self.has_timed_out = False  # whether async work was cancelled for that reason
         self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
@@ -187,6 +206,7 @@ class _Try:
         """Ends the try, and returns its failure."""
         with self.lock:
             self.is_over = self.has_timed_out = True
+        self.step.timed_out += ((self, self.step._flow.run.clock()),)
         return self._timeout_error()
 
     def _timeout_error(self) -> Exception:
@@ -208,6 +228,7 @@ class _Try:
 
     def _call(self) -> Any:
         step, before = self.step, _current_try.set(self)
+        self.is_working = True
         try:
             self._open_interceptors()
             returned = self._variables.watch(self._work) if self._variables else self._work()
@@ -218,7 +239,7 @@ class _Try:
             elif step.may_use_loop and inspect.isawaitable(returned):
                 self.rest = returned, contextvars.copy_context()
                 return None
-            result = _value_of(returned, step._flow.run, not step.is_shielded)
+            result = _value_of(returned, step._flow.run, not step.is_shielded, step.note_async_work)
             self.close_interceptors(None)
             return result
         except BaseException as error:
@@ -227,7 +248,7 @@ class _Try:
         finally:
             _current_try.reset(before)
             with self.lock:
-                self.is_over = not self.rest
+                self.is_over, self.is_working = not self.rest, False
 
     def _work(self) -> Any:
         return self.step.loose.call(self.step.work) if self.step.loose else self.step.work()
@@ -242,10 +263,13 @@ class _Try:
         run = self.step._flow.run
         if run.is_over():
             raise _Left()
+        if self.step.is_interrupted:
+            raise _GivenUp()
         if self.has_timed_out or run.clock() >= self._latest_begin:
             raise self._timeout_error()
 
     async def call_on_loop(self) -> Any:
+        self.is_working = True
         try:
             if not self.rest:
                 self._open_interceptors()
@@ -257,7 +281,7 @@ class _Try:
             raise
         finally:
             with self.lock:
-                self.is_over = True
+                self.is_over, self.is_working = True, False
 
     def _open_interceptors(self) -> None:
         """Raises unless the work may still begin, because an interceptor may block for long."""
@@ -298,14 +322,15 @@ class _Try:
 _current_try: contextvars.ContextVar[_Try | None] = contextvars.ContextVar("mesh_try", default=None)
 
 
-def _value_of(returned: Any, run: _Run, is_cancellable: bool = True) -> Any:
+def _value_of(returned: Any, run: _Run, is_cancellable: bool = True,
+              on_start: Callable[[asyncio.Task[Any]], object] = bool) -> Any:
     """Returns what a handler or the work of a step has returned, or the value of that future or coroutine."""
     if type(returned) in _BUILT_IN_VALUES:
         return returned
     if isinstance(returned, concurrent.futures.Future):
-        return _value_of(returned.result(), run, is_cancellable)
+        return _value_of(returned.result(), run, is_cancellable, on_start)
     if inspect.isawaitable(returned):
-        return _value_of(run.await_on_loop(returned, is_cancellable), run, is_cancellable)
+        return _value_of(run.await_on_loop(returned, is_cancellable, on_start), run, is_cancellable, on_start)
     return returned
 
 

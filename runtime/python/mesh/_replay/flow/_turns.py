@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Awaitable, Callable, ContextManager
 
+from ..._core._errors import _Left
 from ..._core._values import Json, Seconds, T
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _kind_of, _turn_entry
@@ -12,7 +13,7 @@ from ..._stored._old_releases import _Feature
 from ..history._history import _Entry, _History
 from ..host._run import _BEGUN
 from ._cancellation import _Cancellation
-from ._pending import Pending, _entries_of
+from ._pending import Pending, _Effect, _entries_of
 from ._signals import _Signal, _Signals
 from ._steps import _Steps
 from ._tries import _Failure, _Step
@@ -54,6 +55,7 @@ class _Host:
             while turns.position_of(wait.sources[0]) is None if is_simple else not turns.choose():
                 await turns.advance(self, poll)
                 poll = min(2 * poll, self.LONGEST_POLL)
+                is_simple = turns.is_simple(wait)
             if is_simple:
                 turns.finish_simple(wait)
             else:
@@ -86,8 +88,14 @@ class _Host:
         """Breaks the host's reference cycles after the end of the run."""
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
-        await self.turns.steps.history.flush()
-        self.turns.steps.start(due, awaited == due)
+        turns, steps = self.turns, self.turns.steps
+        if awaited == due and len(steps.running) == 1 and not (turns.open[0].shields or steps.history.is_cleanup):
+            steps.blocking = due[0]
+        try:
+            if due := await turns.confirm(due):
+                steps.start(due, awaited == due)
+        finally:
+            steps.blocking = None
 
     async def await_work(self, poll: float | None) -> None:
         await self.turns.steps.await_work(poll)
@@ -102,7 +110,7 @@ class _Turns:
     MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
 
     def __init__(self, steps: _Steps, signals: _Signals, cancels: _Cancellation,
-                 begin_new: Callable[[str], None]) -> None:
+                 cross_border: Callable[[str], None], settle: Callable[[str], Awaitable[None]]) -> None:
         self.open: list[_Wait] = []  # oldest first
         self.steps = steps
         self.outlast: Callable[[Json], Awaitable[None]] | None = None  # parks the run at an end that is a wait
@@ -110,32 +118,44 @@ class _Turns:
         self._run = steps.run
         self._signals = signals
         self._cancels = cancels
-        self._begin_new = begin_new
+        self._cross_border = cross_border
+        self._settle = settle  # for a call that the cancel is due to
+        self._unsettled: _Wait | None = None  # has the next turn, but needs a settling first
+        self._has_settled = False  # since the last turn
         self._contested = 0  # the turns at which several waits were open
         self._crossed: set[_Wait] = set()  # the waits that have crossed the border since the last turn
         self._noted = ("", 0)  # the call and the turn of the latest note
 
     def close(self) -> None:
         self._crossed.clear()
-        del self._begin_new, self.outlast
+        del self._cross_border, self._settle, self.outlast
 
     # -- positions
 
     def position_of(self, pending: Pending[Any]) -> int | None:
         """Returns the position of an outcome in the history; None if there is none yet."""
-        entries, name = self._history.entries, pending._entry()
-        if failed := entries.get(_EntryKind.FAILED.prefix + name):
-            return failed.position
-        found: _Entry | _Failure | None = entries.get(name)
-        if self._history.is_cleanup and self._cancels.is_due():
-            cancel = entries[_EntryKind.CANCEL.entry()]
-            if found and not isinstance(pending, _Step) and found.position > cancel.position:
-                found = None  # the cancel came first, and has caused the ends of the children
-        elif isinstance(pending, _Step):
-            found = found or pending.failure
-        elif not found and self._history.text(_EntryKind.ENDED.entry(name)):
-            found = entries[_EntryKind.ENDED.entry(name)]
-        return found.position if found else None
+        history, name = self._history, pending._entry()
+        found: _Entry | _Failure | None = history.entries.get(_EntryKind.FAILED.prefix + name)
+        if not found:
+            found = history.entries.get(name)
+            if isinstance(pending, _Step):
+                found = found or pending.failure
+            elif not found and history.text(_EntryKind.ENDED.entry(name)):
+                found = history.entries[_EntryKind.ENDED.entry(name)]
+            if found and history.is_cleanup and self._cancels.is_due() and not self._beats_cancel(pending, found):
+                return None
+        return found.position if found and found.position < history.horizon else None
+
+    def _beats_cancel(self, pending: Pending[Any], outcome: _Entry | _Failure) -> bool:
+        """Returns whether a run sees an outcome while the cancel is due."""
+        history, has_result = self._history, pending._entry() in self._history
+        is_earlier = outcome.position < history.position(_EntryKind.CANCEL.entry())
+        if not history.is_exact:  # the cancel has caused the ends of the children
+            return has_result and (is_earlier or isinstance(pending, _Step))
+        if isinstance(pending, _Effect) and (has_result or (
+                self.steps.is_unknown(pending) and _EntryKind.SUPPLIED.entry(pending._name) not in history)):
+            return True
+        return pending.is_stopped if isinstance(pending, _Step) else is_earlier
 
     def earliest(self, sources: list[Pending[Any]]) -> tuple[int, int] | None:
         """Returns the lowest position of an outcome, with the index of its source."""
@@ -179,6 +199,13 @@ class _Turns:
 
     def choose(self) -> _Wait | None:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""
+        wait, self._unsettled = self._next(), None
+        if wait and self._history.is_cleanup and not (self._has_settled or self._is_decided(wait)):
+            if (self._position(wait) is None or wait.is_race) and self._cancels.needs_settling():
+                wait, self._unsettled = None, wait
+        return wait
+
+    def _next(self) -> _Wait | None:
         if len(self.open) == 1 and not self._history.is_cleanup:
             return None if self._position(self.open[0]) is None else self.open[0]
         stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
@@ -204,13 +231,16 @@ class _Turns:
             has_crossed = False
         self.open.remove(wait)
         self._crossed.clear()
+        self._has_settled = False
         if is_barred:
             self._cancels.check_may_start()
         if not self._is_decided(wait):
             self._cancels.replay(wait.call)
             self._meet(wait)
             if position is None or (wait.is_race and not has_crossed):
-                self._begin_new(wait.call)
+                self._cross_border(wait.call)
+                if position is None or not self._history.is_exact:
+                    self._cancels.deliver(wait.call)
 
     def is_simple(self, wait: _Wait) -> bool:
         """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
@@ -261,8 +291,16 @@ class _Turns:
         """Returns when something may have changed, or ends the run for a wait."""
         steps, oldest = self.steps, self.open[0]
         awaited = [it for wait in self.open for it in self._meet(wait)]
+        if self._unsettled:
+            await self._settle(self._unsettled.call)
+            self._has_settled = True
+            return
         self._cancels.shields = oldest.shields
-        self._begin_new(oldest.call)
+        self._cross_border(oldest.call)
+        if not self._history.is_exact:
+            self._cancels.deliver(oldest.call)
+        elif await self._read_cancel():
+            return
         self._crossed = set(self.open)
         own: dict[_Step, None] = {}
         events: list[str] = []
@@ -272,26 +310,74 @@ class _Turns:
                 steps.want(source)
             else:
                 events.append(source._entry())
-        due = steps.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
+        due = await self.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
         if not steps.running:
-            return await self._wait_for(events + [it.retry_timer() for it in (*own, *steps.paused)])
-        if not steps.rules.notes_before_marks:
-            steps.mark_starts(due)
+            return await self.wait_for(events + [it.retry_timer() for it in (*own, *steps.paused)])
         if due or (oldest.call, self._contested) != self._noted:
-            self._noted, self._history.awaited = (oldest.call, self._contested), _bounded(_entries_of(awaited))
-            self._note()
-        if steps.rules.notes_before_marks:
-            steps.mark_starts(due)
+            self.announce(due, _entries_of(awaited))
+            self._noted = oldest.call, self._contested
         for step in due:
             if step.is_shielded:
                 self._history.mark_uncancellable(step._entry())
         if due:
             await host.start(due, awaited)
-        await host.await_work(poll if events or steps.paused else None)
+        if steps.running:
+            await host.await_work(poll if events or steps.paused else None)
         self._run.check_goes_on()
+        await self._read_cancel()
 
-    async def _wait_for(self, events: list[str]) -> None:
+    async def _read_cancel(self) -> bool:
+        """Reads on if the mesh has told of a cancel, and returns whether that cancel is new."""
+        if not self._history.lacks_cancel():
+            return False
+        await self._history.refresh()
+        return self._history.is_cleanup
+
+    async def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
+        """Returns the steps to start now. A stopping worker leaves those of an exact run to the next worker."""
+        steps = self.steps
+        if not (steps.rules.settles and self._run.is_worker_stopping()):
+            return steps.take_due(may_start)
+        if not steps.running and steps.has_due(may_start):
+            raise await self.hand_over()
+        return []
+
+    async def hand_over(self) -> _Left:
+        """Stores all that a run without working steps has, and gives its task back. Returns what to raise."""
+        history, awaited = self._history, [it._entry() for wait in self.open for it in self._meet(wait)]
+        self._cross_border(history.last_call)
+        self.steps.lost.leave_behind(self.steps.all)
+        history.awaited = _bounded(awaited)
+        history.note([])
+        await history.flush()
+        self._run.is_lost = True
+        return self._run.left()
+
+    def announce(self, due: list[_Step], awaited: list[str]) -> None:
+        """Requests all that has to be stored before some steps work."""
+        steps, self._history.awaited, self._noted = self.steps, _bounded(awaited), ("", 0)
+        if steps.rules.settles:
+            steps.announce(due)
+            self._note(must_wait=any(it.is_shielded for it in due))
+            steps.mark_starts(due)
+        else:
+            steps.mark_starts(due)
+            self._note(must_wait=False)
+
+    async def confirm(self, due: list[_Step]) -> list[_Step]:
+        """Waits until the mesh has all requests. Returns the steps that may still begin after its answer."""
+        await self._history.flush()
+        if await self._read_cancel():
+            for step in due:
+                if not (step.is_shielded or any(it.shields and step in it.sources for it in self.open)):
+                    self.steps.put_back(step)
+            return [it for it in due if it in self.steps.running]
+        return due
+
+    async def wait_for(self, events: list[str]) -> None:
         """Ends the run, unless it is kept alive."""
+        if self.steps.rules.settles:
+            self.steps.lost.leave_behind(self.steps.all)
         history, end = self._history, {"waitFor": _bounded(events)}
         if history.unsent.uploads:  # their failure must take the place of the wait
             return await history.unsent.upload()
@@ -300,11 +386,11 @@ class _Turns:
         await self.outlast(end)
         self._noted, history.awaited = ("", 0), []  # the mesh has noted the wait
 
-    def _note(self) -> None:
+    def _note(self, must_wait: bool) -> None:
         """Notes where the handler stands. The very first steps do not wait for that, which saves a commit."""
         run, history = self._run, self._history
         has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
-        if run.has_run_step or history.entries or has_long_payload:
+        if run.has_run_step or history.entries or has_long_payload or must_wait:
             if not (run.has_run_step or run.is_begun_stored or history.is_exact):
                 history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
             history.note(self.steps.working())

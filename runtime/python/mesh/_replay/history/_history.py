@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import itertools
+import math
 from typing import NamedTuple
 
 from ..._codec._additions import _ADDITIONS_STEP
@@ -47,12 +48,14 @@ class _History:
         self.unreplayed: collections.OrderedDict[str, None] = collections.OrderedDict()
         self.open_steps: dict[str, None] = {}  # the same for the steps that an earlier run was in
         self.wait_ahead: set[str] = set()
-        self._begun_steps: set[str] = set()  # all that the note has listed as working
+        self.knows_wait_ahead = False  # whether the handler has started or asked for one of those entries
+        self.horizon = math.inf  # the position of a stored ending, until the run comes to that ending
+        self.begun_steps: set[str] = set()  # all that the note has listed as working
         # The signals that an earlier run has taken at another point, with the position of the last mark.
         self._moved: dict[str, int] = {}
         self._late: dict[str, int] = {}  # the reached position at the last late timer, by the timer's prefix
         self.awaited: list[str] = []  # by the latest wait, unless the history shows a later call
-        self.is_cleanup = False  # whether this task cleans up after a cancelled one
+        self.is_cleanup = False  # whether it has the entry CANCEL, which an exact run may also read on its way
         self.last_call = ""
         self.state: bytes | None = None
         self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
@@ -72,6 +75,9 @@ class _History:
     def text(self, name: str) -> str:
         return self.entries[name].value.decode(errors="replace") if name in self.entries else ""
 
+    def has_result(self, call: str) -> bool:
+        return call in self.entries and _EntryKind.FAILED.entry(call) not in self.entries
+
     def has_trace(self, call: str) -> bool:
         """Returns whether a step, a timer or a child has begun in an earlier run."""
         if not self.first_fresh:
@@ -79,7 +85,7 @@ class _History:
         start = _EntryKind.START.entry
         traces = (call, start(call), _EntryKind.FAILED.entry(call), _EntryKind.UNSEEN.numbered(call, 1),
                   start(_EntryKind.RETRY.numbered(call, 1)))
-        return call in self._begun_steps or any(0 <= self.position(it) < self.first_fresh for it in traces)
+        return call in self.begun_steps or any(0 <= self.position(it) < self.first_fresh for it in traces)
 
     def is_open_step(self, call: str) -> bool:
         """Returns whether a call has neither an outcome nor the start of a timer or a child."""
@@ -106,12 +112,13 @@ class _History:
         self.first_fresh, self.is_loaded = next(self.positions), True
         if not self.entries:
             return
-        self.is_cleanup = _EntryKind.CANCEL.entry() in self.entries
         self.unreplayed.update((name, None) for name in self.entries if _kind_of(name).is_replayed)
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
         note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
         self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
-        self._begun_steps = set(note.working)
+        self.begun_steps = set(note.working)
+        if ending := self.entries.get(_EntryKind.UNWIND.entry()):
+            self.horizon = ending.position
 
     async def read_changes(self, claim: _CachedClaim | None) -> None:
         """Reads on with the steps of the run's claim. Without a cached claim, these begin at the first entry."""
@@ -135,9 +142,14 @@ class _History:
             if not page.get("moreSteps"):
                 return
 
+    def lacks_cancel(self) -> bool:
+        """Returns whether the mesh has told of a cancel that the run has yet to read."""
+        return self.run.is_stopping and not self.is_cleanup
+
     def _take_steps(self, steps: list[Json]) -> None:
         for step in steps:
             self._take_entry(*self.read.append(step))
+        self.is_cleanup = _EntryKind.CANCEL.entry() in self.entries
 
     def _take_entry(self, name: str, value: bytes) -> None:
         if name not in self.entries or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
@@ -159,6 +171,9 @@ class _History:
         self.is_exact, self.run.begun = True, _EXACT_MARK
         return True
 
+    def has_exact_mark(self) -> bool:
+        return self.is_exact and not self._lacks_exact_mark
+
     def add_exact_mark(self) -> None:
         if self._lacks_exact_mark:
             self._lacks_exact_mark = False
@@ -176,6 +191,20 @@ class _History:
         """Returns whether no earlier run has gone on from here."""
         return self.is_replayed() and not self.wait_ahead
 
+    def is_at_ending(self) -> bool:
+        """Returns whether the run has met all entries before a stored ending."""
+        return next(iter(self.unreplayed), "") == _EntryKind.UNWIND.entry()
+
+    def meet_ending(self) -> None:
+        self.meet_call(_EntryKind.UNWIND.entry())
+        self.horizon = math.inf
+
+    def check_knows_wait_ahead(self, call: str) -> None:
+        """Keeps a cancel from a call in front of the stored wait, where the handler may lack its compensation."""
+        if self.wait_ahead and not self.knows_wait_ahead:
+            raise self.run.wrong_version(f"the handler would get its cancel at '{_EntryKind.START.subject(call)}', but"
+                                         f" an earlier run has gone on to '{min(self.wait_ahead)}'; {_OLD_WAY}")
+
     def left_out(self, what: str) -> str:
         """Says that the handler does something although the history is not replayed."""
         if missing := _EntryKind.START.subject(next(iter(self.unreplayed or self.open_steps), "")):
@@ -186,8 +215,9 @@ class _History:
     def meet(self, name: str) -> None:
         """Notes that the handler has come across the entries of a step, a timer or a child."""
         if self.unreplayed:
-            for entry in (name, _EntryKind.START.entry(name), _EntryKind.FAILED.entry(name)):
-                self.unreplayed.pop(entry, None)
+            for kind in (_EntryKind.STEP, _EntryKind.START, _EntryKind.FAILED, _EntryKind.ANNOUNCED):
+                self.unreplayed.pop(kind.prefix + name, None)
+        self.knows_wait_ahead |= name in self.wait_ahead
         self.open_steps.pop(name, None)
 
     def meet_call(self, name: str) -> None:
@@ -246,7 +276,7 @@ class _History:
 
     def mark_uncancellable(self, call: str) -> None:
         """Marks a step or a child that begins inside uncancellable(), for later repairs."""
-        if self.run.has(_Feature.MARKS):
+        if self.run.has(_Feature.MARKS) and not self.is_exact:
             self.unsent.add(_storing(_EntryKind.UNCANCELLABLE.entry(), call.encode()))
 
     def _add(self, request: _Request, value: bytes) -> None:

@@ -52,8 +52,8 @@ class _HandlerRules(NamedTuple):
         return self.is_exact
 
     @property
-    def notes_before_marks(self) -> bool:
-        """Whether the note of starting steps comes before their marks for at_most_once, as in the other libraries."""
+    def settles(self) -> bool:
+        """Whether the run announces its steps, gets a cancel while its task is open, and waits for all its work."""
         return self.is_exact
 
     @property

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import threading
 import time
+from typing import Callable
 
 from ..._core._errors import MeshError, _log
 from ..._core._modes import _Async
@@ -21,6 +22,7 @@ class _Report:
         self.id = task_id
         self.text = _encode_report({"id": task_id, **body})
         self.is_taken = False
+        self.is_stopping = False  # whether the answer tells of a cancel
         self.is_recorded: bool | None = None
         self.bell = _bell_for(may_suspend)  # rings for an answer, or for this report's turn to send
 
@@ -45,7 +47,7 @@ class _Reports:
         self._senders = 0
         self._paused_until = 0.0
 
-    async def try_with_others(self, field: str, task_id: str, body: Json) -> bool:
+    async def try_with_others(self, field: str, task_id: str, body: Json, on_stopping: Callable[[], object] = bool) -> bool:
         """Returns whether the mesh has recorded a report. If not, the report may still have taken effect."""
         report = _Report(field, task_id, body, self._may_suspend)
         if len(report.text) > self.MAX_REPORT_BYTES or time.monotonic() < self._paused_until:
@@ -65,6 +67,8 @@ class _Reports:
         except BaseException:
             self._withdraw(report)
             raise
+        if report.is_stopping:
+            on_stopping()
         return report.is_recorded
 
     def _withdraw(self, own: _Report) -> None:
@@ -94,6 +98,8 @@ class _Reports:
         refused = {it.id for it in batch}
         try:
             answer = await self._client._try(_Call("POST", "/v1/work/reports", body, refusals=("conflict",)))
+            for report in batch if isinstance(answer.value, dict) else ():
+                report.is_stopping = report.id in answer.value.get("stopping", ())
             if answer.status < 300:
                 refused.clear()
             elif "refused" in answer.value:

@@ -82,6 +82,9 @@ class _Run:
         self.has_returned = False
         self.is_parked = False  # whether it has reported a wait, and has no later claim
         self.is_released = False  # whether the mesh has confirmed that the run no longer holds the task
+        self.is_stopping = False  # whether the mesh has told of a cancel, which the history then shows
+        self.on_stopping: Callable[[], None] | None = None
+        self.is_worker_stopping: Callable[[], bool] = bool
         self.on_late_call: Callable[[], None] | None = None  # is told of each call that comes after the end
         self.on_call: Callable[[str, object], None] | None = None  # gets each step's partial and each child's payload
         self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
@@ -137,11 +140,24 @@ class _Run:
         """Returns whether the run is lost, or has ended and waits for no more steps."""
         return self._is_lost or self._is_cancelling
 
+    def note_stopping(self) -> None:
+        was_stopping, self.is_stopping = self.is_stopping, True
+        if not was_stopping and (on_stopping := self.on_stopping):
+            on_stopping()
+
+    def _heed(self, answer: Any) -> Any:
+        if isinstance(answer, dict) and answer.get("stopping"):
+            self.note_stopping()
+        return answer
+
     def cancel_async_work(self) -> None:
         self._is_cancelling = True
         for task, is_cancellable in self._on_loop.copy().items():
             if is_cancellable:
-                _call_on(task.get_loop(), self._cancel, task)
+                self.cancel_soon(task)
+
+    def cancel_soon(self, task: asyncio.Task[Any]) -> None:
+        _call_on(task.get_loop(), self._cancel, task)
 
     def _cancel(self, task: asyncio.Task[Any]) -> None:
         if self._on_loop.get(task):
@@ -171,8 +187,8 @@ class _Run:
     def renew(self, note: str | None = None) -> None:
         asked_at, token = time.monotonic(), self.token
         try:
-            body = {"token": token, "progress": note}
-            self.client._repeat(_Call("POST", _path(self.id, "progress"), body, timeout=5).briefly(), patience=0)
+            call = _Call("POST", _path(self.id, "progress"), {"token": token, "progress": note}, timeout=5)
+            self._heed(self.client._repeat(call.briefly(), patience=0).value)
         except MeshError as error:
             if error.status not in (404, 409, 410):
                 self.renewal_error = error
@@ -192,7 +208,7 @@ class _Run:
         if body and await self._report_with_others("running", body):
             return {}
         try:
-            return (await self._request(_Call(method, _path(self.id, "steps") + query, body))).value
+            return self._heed((await self._request(_Call(method, _path(self.id, "steps") + query, body))).value)
         except MeshError as error:
             if error.status in (400, 413):
                 raise
@@ -226,7 +242,7 @@ class _Run:
     async def _report_with_others(self, field: str, body: Json) -> bool:
         reports = (self.loop_line if self.may_suspend() else self.line).reports
         return bool(reports and self.has(_Feature.SHARED_REPORTS) and not self.is_forked()
-                    and await reports.try_with_others(field, self.id, body))
+                    and await reports.try_with_others(field, self.id, body, self.note_stopping))
 
     def has(self, feature: _Feature) -> bool:
         """Returns whether the mesh has a feature."""
@@ -379,7 +395,8 @@ class _Run:
     def later(self, seconds: float, action: Callable[[], None]) -> None:
         _shared.later(seconds, action)  # without a thread, the handler's next call does the same
 
-    def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True) -> Any:
+    def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True,
+                      on_start: Callable[[asyncio.Task[Any]], object] = bool) -> Any:
         """Blocks until async work that plain code has returned has ended on the event loop."""
         loop = self.loop or _shared.loop()
         inbox: queue.SimpleQueue[_Outcome] = queue.SimpleQueue()
@@ -390,6 +407,7 @@ class _Run:
             self._on_loop[task] = is_cancellable
             if self._is_cancelling and is_cancellable:
                 loop.call_soon(task.cancel)
+            on_start(task)
 
         def end(task: asyncio.Task[_Outcome]) -> None:
             del self._on_loop[task]

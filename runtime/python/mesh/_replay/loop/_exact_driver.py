@@ -24,17 +24,20 @@ class _ExactDriver:
 
     TURNS_IN_A_ROW = 100  # after so many, a replay lets the worker's loop serve other runs
 
+    _host: _ExactHost
+
     def __init__(self, flow: _Flow) -> None:
         self.flow = flow
         self.unawaited: dict[AsyncPending[Any], None] = {}
         self._run = flow.run
-        self._host = _ExactHost(flow)
         self._main: _LoopTask | None = None
         self._end: _Outcome | None = None  # of the handler itself
         self._has_cancelled_rest = False
 
     async def call(self, handler: Callable[[], Any]) -> _Outcome:
-        """Gives the handler its turns until it has ended."""
+        """Gives the handler its turns until it has ended. The undos of an ending get a call of their own."""
+        self._host, self._has_cancelled_rest = _ExactHost(self.flow), False
+        self.unawaited.clear()
         flow, host = self.flow, self._host
         flow.host, flow.is_handler, flow.note_call = host, host.is_handler, self._note_call
         flow.refuse_caller = lambda: self.refuse(_NO_BRANCH)

@@ -11,7 +11,7 @@ from ..._core._errors import _Left
 from ..._core._values import Seconds, T, _millis
 from ..._core._waiting import _awaited_outcome, _LoopBell, _Outcome, _outcome_of, _settle
 from ..flow._flow import _Flow
-from ..flow._pending import Pending
+from ..flow._pending import Pending, _Effect
 from ..flow._tries import _Step
 from ..flow._turns import _Host, _Wait
 from ._event_loop import _RULE_5
@@ -34,7 +34,6 @@ class _ExactHost(_Host):
         self.own_task = cast("asyncio.Task[Any]", asyncio.current_task())  # that of the run, on the worker's loop
         self._flow = flow
         self._run = flow.run
-        self._run.cancels_once = True  # the run may end in the same round of the worker's loop as its first cancel
         self._request: tuple[Awaitable[Any], asyncio.Future[_Outcome]] | None = None
         self._is_time_out = False  # whether a timer of the loop has begun this turn
         self._bell: _LoopBell | None = None
@@ -61,10 +60,12 @@ class _ExactHost(_Host):
 
     def abandon(self, sources: list[Pending[Any]]) -> None:
         """Follows asyncio, which has cancelled a wait."""
-        for step in () if self.loop.is_ending else sources:
-            if isinstance(step, _Step) and not any(step in it.sources for it in self.calls):
-                step.is_drained = not self._is_time_out
-                self._flow.steps.abandon(step)
+        for source in () if self.loop.is_ending else sources:
+            if isinstance(source, _Effect) and not any(source in it.sources for it in self.calls):
+                source.is_wanted = False
+                if isinstance(source, _Step):
+                    source.is_drained = source.is_at_most_once or not self._is_time_out
+                    self._flow.steps.abandon(source)
 
     async def perform(self, request: Awaitable[T]) -> T:
         """Stops all branches during the request. So they keep their order in a run that needs no such request."""
@@ -94,7 +95,8 @@ class _ExactHost(_Host):
     # -- for _Turns
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
-        await self._flow.history.flush()
+        if not (due := await self.turns.confirm(due)):
+            return
         if self._run.HAS_PARALLEL_STEPS:
             self._flow.steps.start(due, False)
         else:
@@ -144,6 +146,8 @@ class _ExactHost(_Host):
             turns.check_no_rivals()
         while not (wait := turns.choose()):
             await turns.advance(self, poll)
+            if self._flow.history.is_cleanup:  # the cancel may be new
+                self.timers.route_cancel(self.calls)
             poll = min(2 * poll, self.LONGEST_POLL)
         outcome = _outcome_of(turns.finish, wait)
         self._run.check_goes_on()

@@ -54,7 +54,7 @@ class _DurableTimers:
                 self._start(timer)
         self._loop.new_timers.clear()
         if flow.history.is_cleanup:
-            self._route_cancel(calls)
+            self.route_cancel(calls)
 
     def _start(self, timer: _LoopTimer) -> None:
         flow = self._flow
@@ -66,7 +66,7 @@ class _DurableTimers:
         if is_late:
             self._late.add(wait)
 
-    def _route_cancel(self, calls: Collection[_Wait]) -> None:
+    def route_cancel(self, calls: Collection[_Wait]) -> None:
         """Lets a cancel go to a call. Without one, it goes to the newest timer, such as a sleep inside a time-out."""
         sleeper = None
         if not (calls or self.has_shielded()):

@@ -1,0 +1,59 @@
+"""The calls that a handler makes on a child that it has started."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..._codec._kinds import Signal
+from ..._codec._packing import _Place
+from ..._core._errors import _flat_name
+from ..._core._values import T
+from ..._stored._entries import _EntryKind
+from ..flow._flow import _Flow
+from ..flow._pending import _Effect
+from ._undos import _require_exact_kind
+
+
+class Child(_Effect[T]):
+    """A child as its parent sees it. Only an exact kind may signal or cancel it."""
+
+    __module__ = _flat_name(__name__)
+    _flow: _Flow
+
+    def signal(self, name: Signal[Any] | str, value: Any = None) -> None:
+        """Queues a signal for the child, once and in order. The signal leaves with the next step or wait."""
+        self._flow.block(self._signal, name, value)
+
+    def cancel(self) -> None:
+        """Cancels the child, also a detached one. get() then tells how the child has really ended."""
+        with self._flow.call():
+            self._stop()
+
+    async def _signal(self, signal: Signal[Any] | str, value: Any) -> None:
+        flow = self._flow
+        self._require_exact_run("signal")
+        name, hint = (signal.name, signal.value) if isinstance(signal, Signal) else (flow.names.checked(signal), Any)
+        entry = flow.names.next(_EntryKind.SEND, self._name + ":" + name)
+        await flow.settle_before(entry)
+        if flow.must_store(entry):
+            place = _Place(f"the signal '{name}' for '{self._name}'", hint)
+            data = await flow.host.perform(flow.run.upload_aside(place.name, flow.values.write(value, place)))
+            flow.history.store(entry, data)
+
+    async def _cancel(self) -> None:
+        await self._flow.settle_before(_EntryKind.STOP.entry(self._name))
+        self._stop()
+
+    def _stop(self) -> None:
+        flow, entry = self._flow, _EntryKind.STOP.entry(self._name)
+        self._require_exact_run("cancel")
+        if entry not in flow.names.used and flow.must_store(entry):
+            flow.history.store(entry)
+        flow.names.used.add(entry)
+        self.is_wanted = False
+
+    def _require_exact_run(self, call: str) -> None:
+        _require_exact_kind(self._flow, f"the {call} of '{self._name}'")
+        if not self._flow.history.is_exact:
+            raise self._flow.run.refuse(f"the handler uses the {call} of '{self._name}', but its task has not begun as"
+                                        " an exact one; let such tasks use the client in a step")

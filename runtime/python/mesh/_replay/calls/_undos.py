@@ -1,0 +1,137 @@
+"""Runs the undos of steps and children. See "Undos" in docs/histories.md."""
+
+from __future__ import annotations
+
+import contextvars
+import inspect
+from typing import Any, Callable, Generic
+
+from ..._codec._classes import _UNSET
+from ..._core._errors import WrongVersion, _describe, _flat_name, _Left, _text_of
+from ..._core._values import T
+from ..._stored._entries import _announces_undo, _EntryKind
+from ..flow._flow import _Flow
+from ..flow._names import _CallId
+from ..flow._pending import _Effect
+from ..flow._tries import _awaited_value_of, _Step
+from ..history._history import _OLD_WAY
+
+_being_undone: contextvars.ContextVar[_Effect[Any] | None] = contextvars.ContextVar("mesh_undone", default=None)
+
+
+class Undone(Generic[T]):
+    """The step or the child that an undo takes back.
+
+        task.step("charge", charge, order, undo=lambda was: task.step("refund", refund, was.key))
+
+    A step without a result may have had its effect or not, so its undo must tolerate a key that nobody has seen.
+    """
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, key: str, has_result: bool = False, result: T | None = None) -> None:
+        self.key = key  # the idempotency key of a step, or the id of a child; empty below feature level 4
+        self.has_result = has_result
+        self.result = result
+
+
+_Undo = Callable[[Undone[Any]], object]
+
+
+def _require_exact_kind(flow: _Flow, what: str) -> None:
+    if not flow.rules.has_exact_kind:
+        raise flow.run.refuse(f"the handler uses {what}, which needs an exact kind; give its Kind exact=True")
+
+
+def _refuse_inside_undo(flow: _Flow, what: str) -> None:
+    if undone := _being_undone.get():
+        raise flow.run.refuse(f"the undo of '{undone._name}' uses {what}; leave that out, because an undo is final")
+
+
+def _id_or_inherited(call_id: _CallId) -> _CallId:
+    return undone.call_id if call_id is _UNSET and (undone := _being_undone.get()) else call_id
+
+
+def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
+    """Ends the run unless a call may have this undo, or may lack one."""
+    if undo is None:
+        if _announces_undo(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))):
+            raise flow.run.wrong_version(f"'{entry}' has no undo, but an earlier run has begun it with one; {_OLD_WAY}")
+        return
+    _require_exact_kind(flow, f"an undo for '{entry}'")
+    _refuse_inside_undo(flow, f"an undo for '{entry}'")
+    if not callable(undo) or (inspect.iscoroutinefunction(undo) and not flow.run.is_async):
+        raise flow.run.refuse(f"'{entry}' has the undo {undo!r:.120}; give it a function like lambda was:"
+                              " task.step(...), which may be async only in an async handler")
+
+
+def _is_kept(flow: _Flow, effect: _Effect[Any]) -> bool:
+    """Returns whether a handler that has returned has got the result of a call."""
+    return flow.history.has_result(effect._name) and (effect.is_wanted or effect.is_told)
+
+
+def _due_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
+    """Returns the calls whose undos are to run, latest first."""
+    def position(effect: _Effect[Any]) -> int:
+        entries = (kind.entry(effect._name) for kind in (_EntryKind.ANNOUNCED, _EntryKind.FAILED, _EntryKind.STEP))
+        return next((history.position(it) for it in entries if it in history), -1) if history.is_exact else 0
+
+    history = flow.history
+    due = [it for it in flow.steps.effects if it.undo and not (it.is_undone or (is_for_return and _is_kept(flow, it)))
+           and (position(it) >= 0 if isinstance(it, _Step) else history.has_result(it._name))]
+    return sorted(due, key=position)[::-1]
+
+
+async def _run_undos(flow: _Flow, due: list[_Effect[Any]]) -> None:
+    """Call it as a part of the handler. An exception of an undo ends the run."""
+    for effect in due:
+        effect.is_undone = True  # another branch may unwind, too
+    with flow.cancels.shielded(), flow.host.holding_cancels():
+        for effect in due:
+            _being_undone.set(effect)
+            try:
+                await _run_undo(flow, effect)
+            except (_Left, GeneratorExit):
+                raise
+            except BaseException as error:
+                flow.run.check_goes_on()
+                if isinstance(error, WrongVersion):
+                    raise flow.run.wrong_version(_text_of(error)) from error
+                raise flow.steps.get_stuck(f"the undo of '{effect._name}' has failed with {_describe(error)}; mend the"
+                                           " cause and retry this task, or terminate it", error) from error
+            finally:
+                _being_undone.set(None)
+
+
+async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
+    history, first = flow.history, len(flow.steps.effects)
+    key = flow.steps.key_of(effect) if isinstance(effect, _Step) else await flow.id_of_child(effect._name)
+    has_result = history.has_result(effect._name)
+    was = Undone(key, has_result, (await flow.result_of(effect)).get() if has_result else None)
+    returned = effect.undo and effect.undo(was)
+    if flow.run.is_async:
+        await _awaited_value_of(returned)
+    elif inspect.isawaitable(returned):
+        raise TypeError("the undo of a plain handler has returned something to await")
+    (await flow.await_started([it for it in flow.steps.effects[first:] if it.is_shielded])).get()
+    if history.is_exact:
+        history.meet(entry := _EntryKind.UNDONE.entry(effect._name))
+        if entry not in history:
+            flow.cross_border(entry)
+            history.store(entry)
+
+
+async def _unwind(flow: _Flow) -> None:
+    """Stops and undoes all that the handler has started so far."""
+    _require_exact_kind(flow, "unwind()")
+    _refuse_inside_undo(flow, "unwind()")
+    flow.check_may_compensate()
+    entry = flow.names.next(_EntryKind.UNWIND) if flow.history.is_exact else ""
+    with flow.cancels.shielded(), flow.host.holding_cancels():
+        if entry and flow.must_store(entry):
+            flow.history.store(entry)
+        await flow.host.perform(flow.settle() if entry else flow.drain())
+        flow.steps.stop_unfinished(flow.history.position(entry))
+        for effect in flow.steps.effects:
+            effect.is_wanted = False
+        await _run_undos(flow, _due_undos(flow))

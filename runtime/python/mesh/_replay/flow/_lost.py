@@ -1,0 +1,54 @@
+"""The tries that may still work, although no run will learn their outcomes. See "Lost tries" in docs/histories.md."""
+
+from __future__ import annotations
+
+from ..._stored._entries import _EntryKind
+from ..history._history import _History
+from ._tries import _Step
+
+
+class _LostTries:
+    """Gives the try of a dead worker, and one that has timed out, some time to end before anything is undone."""
+
+    PATIENCE = 30  # seconds
+
+    def __init__(self, history: _History) -> None:
+        self._history = history
+        self._untimed: dict[_Step, None] = {}  # the steps with a lost try that has no timer yet
+
+    def meet(self, step: _Step) -> None:
+        history = self._history
+        while _EntryKind.START.entry(step.lost_timer(1)) in history:
+            step.lost += 1
+            history.meet(step.lost_timer())
+        if step.name in history.begun_steps and step.name not in history:
+            self._untimed[step] = None
+
+    def lacks_timer(self, step: _Step) -> bool:
+        return step in self._untimed and step.name not in self._history
+
+    def start_timers(self, of_all: bool = False) -> None:
+        """of_all: also for the steps without an undo"""
+        for step in [it for it in self._untimed if of_all or it.undo] if self._untimed else ():
+            if self.lacks_timer(step):
+                step.lost += 1
+                self._history.start(step.lost_timer(), {"timerMillis": 1000 * self.PATIENCE})
+            del self._untimed[step]
+
+    def open_timers(self, step: _Step) -> list[str]:
+        timers = [] if step.name in self._history else [step.lost_timer(it) for it in range(1 - step.lost, 1)]
+        return [it for it in timers if it not in self._history]
+
+    def works_here(self, step: _Step) -> bool:
+        """Returns whether a try that has timed out in this run is still worth a wait."""
+        return any(it.is_working and self._history.run.clock() < at + self.PATIENCE for it, at in step.timed_out)
+
+    def leave_behind(self, steps: list[_Step]) -> None:
+        """Tells later runs of the timed-out tries that outlive this one."""
+        for step in steps:
+            if step.timed_out and step.undo and self.works_here(step):
+                self._untimed[step], step.timed_out = None, ()
+                self.start_timers()
+
+    def may_act(self, step: _Step) -> bool:
+        return step.name not in self._history and (step.lost > 0 or any(it.is_working for it, _ in step.timed_out))
