@@ -85,6 +85,7 @@ class Interpreter:
         self.seen: list[str] = []
         self.latest = ""  # the last outcome that is no version
         self.winner = ""  # from the last caught failure
+        self.was: Any = None  # of the latest undo
         self.started: dict[str, mesh.Pending[Any]] = {}
         self.requests: dict[str, mesh.Request] = {}  # by the statement that has taken them
 
@@ -133,6 +134,8 @@ class Interpreter:
     def start(self, op: Json) -> mesh.Pending[Any]:
         name, options = name_and_id(op["id"])
         span, flag = 60 * op.get("minutes", 0), op.get("flag")
+        if "other" in op:
+            options["undo"] = self.undo_of(op)
         if op["op"] == "STEP":
             if op.get("retries") != -1:
                 options.update(retries=op.get("retries", 0), backoff=(span, span))
@@ -146,6 +149,13 @@ class Interpreter:
         if op["op"] == "VOTE":
             return self.task.start_vote(name, op["id"], ["ada", "bob", "eve"], needed=2, within=span, **options)
         return self.task.timer(name, span, **options) if op["op"] == "TIMER" else self.task.next_request(op["name"])
+
+    def undo_of(self, op: Json) -> Callable[[Any], Any]:
+        async def undo(was: Any) -> None:
+            self.was = was
+            await self.block(op["other"])
+
+        return (lambda was: internals._finish(undo(was))) if self.style == "plain" else undo
 
     async def async_step(self, op: Json) -> Any:
         self.begin(op)
@@ -264,6 +274,18 @@ class Interpreter:
     async def do_give_up(self, op: Json) -> None:
         self.task.give_up(self.started[op["name"]])
 
+    async def do_cancel(self, op: Json) -> None:
+        await self.value(self.started[op["name"]].cancel)
+
+    async def do_send(self, op: Json) -> None:
+        await self.value(lambda: self.started[op["name"]].signal("go", op["id"]))
+
+    async def do_unwind(self, op: Json) -> None:
+        await self.value(self.task.unwind)
+
+    async def do_was(self, op: Json) -> None:
+        self.world.trace.append(f"was {self.was.key} {text_of(self.was.result or 'none')}")
+
     async def do_child_id(self, op: Json) -> None:
         name, options = name_and_id(op["name"])
         await self.call(lambda: self.task.child_id(name, **options))
@@ -322,6 +344,8 @@ def line_of(request: Json) -> str:
     if task := request.get("task"):
         return f"child {name} {task['kind']} {task['payload']} {'detached' if request['detached'] else 'attached'}"
     value = "?" if re.match(r"mesh\.(now|uuid|random)", name) else request["value"]
+    if name == "unwind:":
+        value = value.split()[0]
     if is_failure(name, value):
         error = internals._thaw(value.encode())
         value = text_of_failure(error)
@@ -369,7 +393,7 @@ class Run(internals._Run):
         claimed = {"id": "t", "kind": "program", "token": 1, "attempt": 1, "payload": json.dumps(given["part"]),
                    "notes": given.get("notes", "level" in given),
                    "steps": [entry_of(it) for it in given.get("history", [])],
-                   **{it: given[it] for it in ("level", "seed") if it in given}}
+                   **{it: given[it] for it in ("level", "seed", "failures", "ownRetries") if it in given}}
         if any(it.startswith("key:") for it in given.get("history", [])):
             claimed["serialKey"] = "k"
         super().__init__(client, claimed, internals._LeaseKeeper(client, 1, False), 0)
@@ -381,6 +405,8 @@ class Run(internals._Run):
             entries = history + self.given.get("arrives", [])
             return {"steps": [entry_of(it) for it in entries[int(query.rpartition("from=")[2]):]]}
         for request in body["steps"]:
+            if request["name"] == "note:warnings" and self.given.get("warns"):
+                continue
             is_exact = "mesh.exact=true" in history + self.trace
             if request["name"] not in UNTRACED and (is_exact or request["name"] != "note:calls"):
                 self.trace.append(line_of(request))
