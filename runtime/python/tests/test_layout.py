@@ -27,8 +27,8 @@ MODULES, KIT = ({name: it for name, it in TREES.items() if name.startswith(prefi
 ORDER = [f"{it.attrib['dir']}/{file.removesuffix('.py')}"
          for it in ElementTree.parse(ROOT / "single-file.xml").iter("filelist")
          for file in it.attrib["files"].split()][1:]
-KIT_ORDER = [f"mesh/testing/{it}" for it in ("_record", "_keys", "_ledger", "_replays", "_scheduler", "_door",
-                                             "_unread", "_exports", "_clocks", "_new_process", "_kit",
+KIT_ORDER = [f"mesh/testing/{it}" for it in ("_record", "_keys", "_ledger", "_endings", "_replays", "_scheduler",
+                                             "_door", "_unread", "_exports", "_clocks", "_new_process", "_kit",
                                              "pytest_plugin", "__init__")]
 # The modules by which release 0.5 names classes in stored failures and pickles.
 HOMES = {"_async_task": "AsyncRequest AsyncTask", "_awaiting": "AsyncPending", "_client": "AsyncClient Client",

@@ -13,7 +13,7 @@ from .._core._values import Json
 from .._http._large import _load_large
 from .._replay._handlers import _Handler
 from .._replay.host._run import _Run
-from .._stored._entries import _EntryKind, _kind_of
+from .._stored._entries import _EXACT_STEP, _EntryKind, _kind_of
 from ._dry_run import _DryRun
 from ._traces import _Exempt, _Trace
 
@@ -32,8 +32,16 @@ def _finding(task_id: str, difference: str) -> str:
 def _trace_of(run: _DryRun, handler: _Handler) -> _Trace:
     trace = _Trace()
     run.on_call, run.LOGS_FAILURES = trace.note, False
-    trace.end = run.execute(handler)
+    trace.end = _with_stored_state(run.execute(handler), run.claimed["steps"])
     return trace
+
+
+def _with_stored_state(end: Json, history: list[Json]) -> Json:
+    """Adds the key's state that an exact run has stored on its way, so that two ends show the states they leave."""
+    is_exact = any(it["name"] == _EXACT_STEP for it in history)
+    stored = [{**it, "name": _EntryKind.NEXT_KEY_STATE.entry()} for it in history
+              if is_exact and _kind_of(it["name"]) in (_EntryKind.KEY_STATE, _EntryKind.NEXT_KEY_STATE)]
+    return {**end, "steps": [*stored, *end.get("steps", ())]}
 
 
 class _DryReplay:
@@ -68,6 +76,9 @@ class _DryReplay:
         steps = [] if "error" in end else self._history_after(end)
         if not any(_is_own_call(it["name"]) for it in steps):  # such a handler may do its work without steps
             return ""
+        if _has_cancel(steps) and not _has_cancel(self._first_claim.get("steps", [])):
+            return ""  # the replay may rightly get the cancel sooner
+        self.trace.end = _with_stored_state(end, steps)
         latest, first = ({**it, "steps": steps, "moreSteps": False} for it in (self._claim, self._first_claim))
         if not (found := self._difference(latest)):
             self.replayed = latest
@@ -102,6 +113,10 @@ class _DryReplay:
             steps += page.get("steps", [])
         steps = [it for it in steps if it["name"] != _EntryKind.NOTE.entry()]  # the run has gone on from that wait
         return steps + [_entry_of(it) for it in end["steps"] if not _kind_of(it["name"]).is_replacing]
+
+
+def _has_cancel(history: list[Json]) -> bool:
+    return any(it["name"] == _EntryKind.CANCEL.entry() for it in history)
 
 
 def _entry_of(request: Json) -> Json:

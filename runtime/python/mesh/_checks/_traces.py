@@ -81,8 +81,8 @@ def _end_in_words(end: Json) -> str:
         return f"failed ({end['error']})"
     if "waitFor" in end:
         return f"waited for {sorted(end['waitFor'])}"
-    states = "".join(f" and left the state {_value_in_words(it, 'value')}" for it in end.get("steps", ())
-                     if it["name"] == _EntryKind.NEXT_KEY_STATE.entry())
+    states = "".join([f" and left the state {_value_in_words(it, 'value')}" for it in end.get("steps", ())
+                      if it["name"] == _EntryKind.NEXT_KEY_STATE.entry()][-1:])
     if "continueAsNew" in end:
         return f"continued with {_value_in_words(end['continueAsNew'], 'payload')}{states}"
     return f"returned {_value_in_words(end, 'result')}{states}"

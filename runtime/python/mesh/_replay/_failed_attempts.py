@@ -4,7 +4,16 @@ from __future__ import annotations
 
 from typing import Callable
 
-from .._core._errors import PermanentFailure, WrongVersion, _describe, _Left, _members_of, _text_of, _with_causes
+from .._core._errors import (
+    PermanentFailure,
+    WrongVersion,
+    _describe,
+    _is_cancel,
+    _Left,
+    _members_of,
+    _text_of,
+    _with_causes,
+)
 from .._core._values import Json
 from .._http._transport import OutcomeUnknown
 from .._stored._entries import _EntryKind, _kind_of, _starts_pause
@@ -123,7 +132,7 @@ class _AttemptFailure:
             return {"error": _text_of(error), "wrongVersion": True}
         if isinstance(error, PermanentFailure):
             return {"error": _text_of(error), "permanent": True}
-        if any(it.is_final or it.is_stopped for it in failed):
+        if any(it.is_final for it in failed) or (self.history.is_exact and _is_cancel(error)):
             return {"error": _describe(error), "permanent": True}
         return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
 

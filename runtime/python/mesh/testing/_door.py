@@ -13,7 +13,8 @@ from .._core._errors import MeshError
 from .._core._values import Json, _bytes_of, _field
 from .._http._transport import _Answer, _Call
 from .._stored._entries import _EntryKind, _signal_entry
-from ._ledger import _conflict, _Ledger
+from ._endings import _EndingLedger
+from ._ledger import _conflict
 from ._record import _check_modelled, _check_name, _duration, _Record, _require, _unmodelled
 from ._scheduler import _Scheduler
 
@@ -23,7 +24,7 @@ _STATUSES = ("queued", "awarded", "running", "completed", "failed", "cancelled",
 class _Door:
     """Each route gets the query, the body, and the names in its path."""
 
-    def __init__(self, ledger: _Ledger, scheduler: _Scheduler) -> None:
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler) -> None:
         self._ledger = ledger
         self._scheduler = scheduler
         self._values: dict[str, bytes] = {}
@@ -33,6 +34,7 @@ class _Door:
             "GET /v1/tasks/*": (self._get, "wait"),
             "DELETE /v1/tasks/*": (self._cancel, "ifOpen"),
             "POST /v1/tasks/*/retry": (self._retry, ""),
+            "POST /v1/tasks/*/repairs": (self._repair, ""),
             "POST /v1/tasks/*/skip": (self._skip, ""),
             "POST /v1/tasks/*/signals/*": (self._signal, "id wait"),
             "POST /v1/tasks/*/signals/*/start": (self._signal_or_start, "id withHeaders"),
@@ -82,6 +84,10 @@ class _Door:
             view["warnings"] = warnings.decode().splitlines()
         if status != "completed" and (stack := task.history.get(_EntryKind.STACK.entry())):
             view["stack"] = stack.decode()
+        if task.stops_as and not task.end:
+            view["stopping"] = True
+        if task.is_stuck():
+            view["stuck"] = True
         if task.superseded_by:
             view["supersededBy"] = task.superseded_by
         if status == "completed":
@@ -99,9 +105,18 @@ class _Door:
         return self._get(query, None, task.id)
 
     def _get(self, query: Json, body: None, task_id: str) -> Json:
+        if task_id not in self._ledger.tasks and (own := self._stopping_behind(task_id)):
+            self._wait(query, own)
+            status = "completed" if own.end and not own.is_stuck() else self._view(own)["status"]
+            return {**self._view(own), "id": task_id, "status": status}
         task = self._ledger.find(task_id)
         self._wait(query, task)
         return self._view(task)
+
+    def _stopping_behind(self, task_id: str) -> _Record | None:
+        """Returns the cancelled exact task that ID:cleanup is a view of."""
+        task = self._ledger.tasks.get(task_id.removesuffix(":cleanup"))
+        return task if task and task.stops_as else None
 
     def _list(self, query: Json, body: None) -> list[Json]:
         _require(query.get("status") in (None, *_STATUSES), "status", query.get("status"), f"one of {_STATUSES}")
@@ -121,19 +136,32 @@ class _Door:
         return self._view(task)
 
     def _retry(self, query: Json, body: None, task_id: str) -> Json:
-        self._ledger.retry(task := self._ledger.find(task_id))
+        self._ledger.retry(task := self._stopping_behind(task_id) or self._ledger.find(task_id))
         return self._view(task)
+
+    def _repair(self, query: Json, body: Json, task_id: str) -> Json:
+        _check_modelled("repair", ["preview" if body.get("preview") else body["action"]], "terminate supply")
+        task = self._ledger.find(task_id)
+        if body["action"] == "supply":
+            _require(body.get("entry"), "the entry", None, "the name of a call")
+            self._ledger.supply(task, body["entry"], _bytes_of(body, "result"), body.get("failure", ""))
+            return {}
+        skips = self._ledger.terminate(task)
+        self._scheduler.abort_lost_run()
+        return {"skips": skips}
 
     def _skip(self, query: Json, body: None, task_id: str) -> Json:
         task = self._ledger.find(task_id)
         if task.end != "failed" or not task.key:
             raise _conflict(f"task '{task_id}' blocks no key; skip the failed head of a key")
+        if task.is_stuck():
+            raise _conflict(f"task '{task_id}' is stuck; retry or terminate it")
         self._ledger.release_key(task)
         return self._view(task)
 
     def _signal(self, query: Json, value: bytes, task_id: str, name: str) -> _Answer:
         _check_name("the name of a signal", name)
-        task, sender = self._ledger.find(task_id), (name, query.get("id", ""))
+        task, sender = self._stopping_behind(task_id) or self._ledger.find(task_id), (name, query.get("id", ""))
         if task.cleanup and sender not in task.signals and (not task.cleanup.end or sender in task.cleanup.signals):
             task = task.cleanup
         known = task.signals.get(sender) if "id" in query else task.history.get(_signal_entry(name, 1))

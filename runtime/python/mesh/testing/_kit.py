@@ -27,8 +27,8 @@ from .._stored._entries import _EntryKind
 from .._stored._old_releases import _Compat
 from ._clocks import _later_clock, _shift
 from ._door import _Door
+from ._endings import _EndingLedger
 from ._exports import ReplayResult, _replay_export
-from ._ledger import _Ledger
 from ._new_process import _Recording, _replay_in_new_process
 from ._record import _unmodelled
 from ._scheduler import _Scheduler
@@ -66,7 +66,7 @@ class WorkflowKit:
         self._has_checked = False
         self._exempt: set[tuple[str, str]] = set()
         self._recordings: dict[str, _Recording] = {}  # of the latest run of each task
-        self._ledger = _Ledger(_Compat.of_environment().is_0_4)
+        self._ledger = _EndingLedger(_Compat.of_environment().is_0_4)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
         door = _Door(self._ledger, self._scheduler)
         self.client: Client = _KitClient(door)

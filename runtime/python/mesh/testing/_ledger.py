@@ -61,6 +61,7 @@ class _Ledger:
             return task
         self._rivals[place] = self._open(task)
         if task.mode == "debounce" and rival and not rival.end and rival.attempt == 0:
+            task.has_replaced_others = True
             self._supersede(rival, task)
         return task
 
@@ -148,9 +149,10 @@ class _Ledger:
     def claim(self, task: _Record) -> None:
         self.open[task] = self.open.pop(task)
         task.token, task.awaited, task.gives_up_at = next(self._numbers), [], math.inf
-        task.attempt, task.cleans_after = task.attempt + 1, []
+        task.attempt, task.cleans_after, task.has_new_cancel = task.attempt + 1, [], False
         for note in (_EntryKind.NEXT_KEY_STATE, _EntryKind.STATE_COUNTS, _EntryKind.LAST_FAILURE):
-            task.history.pop(note.entry(), None)
+            if not (note is _EntryKind.NEXT_KEY_STATE and task.is_exact()):
+                task.history.pop(note.entry(), None)
         if task.key:
             task.history.setdefault(_EntryKind.KEY_STATE.entry(), self.keys.states.get(task.key, b""))
 
@@ -159,7 +161,7 @@ class _Ledger:
             name, value = request["name"], _bytes_of(request, "value")
             kind = _kind_of(name)
             if _EntryKind.START.entry(name) in task.history or kind in (
-                    _EntryKind.WORKING, _EntryKind.LAST_ATTEMPT, _EntryKind.UNCANCELLABLE):
+                    _EntryKind.WORKING, _EntryKind.LAST_ATTEMPT, _EntryKind.UNCANCELLABLE, _EntryKind.SETTLED):
                 continue
             if "task" in request:
                 self._start_child(task, request)
@@ -227,14 +229,12 @@ class _Ledger:
         self.release_key(task)
         if not task.key or state is None:
             return False
-        if self.keys.state_counts(task):
+        if task.is_exact() or self.keys.state_counts(task):
             self.keys.states[task.key] = state
             return True
-        warning = (f"\nthe state that the handler has set for the key '{task.key}' is not stored, because the cancelled"
-                   " task had passed its key on, or its parent hears only of the cancel; compare that state with the"
-                   " effects of the task")
-        note = _EntryKind.WARNINGS.entry()
-        task.store(note, (task.history.get(note, b"") + warning.encode()).strip())
+        task.warn(f"the state that the handler has set for the key '{task.key}' is not stored, because the cancelled"
+                  " task had passed its key on, or its parent hears only of the cancel; compare that state with the"
+                  " effects of the task")
         return False
 
     def fail(self, task: _Record, error: str, is_permanent: bool = False, may_retry: bool = True) -> None:
@@ -244,7 +244,7 @@ class _Ledger:
             task.not_before = self.now + min(first * 2 ** task.failures, longest)
             task.token, task.failures = 0, task.failures + 1
             return
-        if is_permanent or task.is_attached:
+        if (is_permanent or task.is_attached) and not task.has_stakes():
             self.release_key(task)
         self._end(task, "failed")
 
@@ -252,10 +252,11 @@ class _Ledger:
         task.end, task.result, task.token = status, result, 0
         self.open.pop(task, None)
         self._followers.pop(task, None)
-        # The parent of a stopped child with a key hears of it after its clean-up, which may do all of its work.
-        if task.stopped and task.key:
+        if task.is_stuck():
+            return
+        if task.stopped and task.stopped.ends_after_cleanup():
             self._tell_end(task.stopped, result if has_outrun_cancel else None)
-        elif not (task.key and task.cleanup):
+        elif not (task.cleanup and task.ends_after_cleanup()):
             self._tell_end(task, result if status == "completed" else None)
         for follower in list(self._followers):
             if follower.awaited == [task.id] and not follower.end:
@@ -285,7 +286,10 @@ class _Ledger:
             raise _unmodelled("the retry of a child with a key")
         if task.key and task not in self.keys.queues[task.key]:
             raise _conflict(f"task '{task.id}' has passed its key on; submit a new task")
-        task.end, task.error, task.failures = "", "", 0
+        self._reopen(task)
+
+    def _reopen(self, task: _Record) -> None:
+        task.end, task.error, task.failures, task.is_settled = "", "", 0, False
         task.append(_EntryKind.RETRIED.entry())
         self._tell_parent(task, _EntryKind.ENDED.entry(task.entry), b"")
         self._open(task)

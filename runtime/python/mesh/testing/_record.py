@@ -13,7 +13,16 @@ from typing import Any, Iterable
 from .._core._errors import MeshError
 from .._core._values import Json, _bytes_of, _field, _millis
 from .._http._headers import _checked_headers
-from .._stored._entries import _EntryKind, _is_of_call, _kind_of, _signal_entry, _signal_in, _starts_pause, _WaitNote
+from .._stored._entries import (
+    _EXACT_STEP,
+    _EntryKind,
+    _is_of_call,
+    _kind_of,
+    _signal_entry,
+    _signal_in,
+    _starts_pause,
+    _WaitNote,
+)
 
 _FIELDS = ("id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait"
            " fairTenant tags taskHeaders traceparent tracestate")
@@ -174,6 +183,34 @@ class _Record:
         self.cleans_after: list[_Record] = []
         self.gives_up_at = math.inf  # ends the wait for those clean-ups, or for a key
         self.votes: dict[str, bool] = {}
+        self.has_replaced_others = False  # as the winner of a debounce
+        self.stops_as = ""  # the status with which an exact task ends after its cancel
+        self.has_new_cancel = False  # whether that cancel has come after the latest claim
+        self.is_settled = False  # whether its last run has left nothing to stop or to undo
+
+    def is_exact(self) -> bool:
+        return _EXACT_STEP in self.history and not self.stopped
+
+    def is_stuck(self) -> bool:
+        return self.end == "failed" and self.has_stakes()
+
+    def has_stakes(self) -> bool:
+        stakes = (_EntryKind.ANNOUNCED, _EntryKind.CANCEL, _EntryKind.UNWIND, _EntryKind.NEXT_KEY_STATE)
+        return self.is_exact() and not self.is_settled and (
+            any(_kind_of(it) in stakes for it in self.history) or any(it.is_attached for it in self.children))
+
+    def ends_after_cleanup(self) -> bool:
+        """Returns whether the parent hears of a cancel only after the clean-up, which may do all of the work."""
+        return bool(self.key or (self.parent and self.parent.is_exact()))
+
+    def warn(self, warning: str) -> None:
+        note = _EntryKind.WARNINGS.entry()
+        self.store(note, (self.history.get(note, b"") + b"\n" + warning.encode()).strip())
+
+    def attempts(self) -> Json:
+        """Returns the fields of a claim by which a run knows its last attempt."""
+        own = {"ownRetries": self.retries} if self.retries or "backoff" in self.fields else {}
+        return {"failures": self.failures, **own}
 
     def tag(self, name: str, value: str) -> None:
         _check_name("the name of a tag", name)
@@ -219,6 +256,8 @@ class _Record:
     def wait_for(self, entries: list[str]) -> None:
         self.awaited, self.has_begun = entries, True
         awaited = [_EntryKind.RETRY.parts(it)[0] if _kind_of(it) is _EntryKind.RETRY else it for it in entries]
+        if self.stops_as and not self.has_new_cancel and _EntryKind.CANCELLED.entry() not in self.history:
+            awaited = list(self._wait_note().awaited)
         self.store(_EntryKind.NOTE.entry(), _WaitNote(awaited=awaited).encode())
 
     def is_waiting(self) -> bool:
@@ -281,7 +320,7 @@ class _Record:
         self.seed = uuid.uuid4().hex
         self.keyed_results.clear()
         for entry, value in old.items():
-            if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry()):
+            if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry(), _EXACT_STEP, _EntryKind.CANCEL.entry()):
                 self.history[entry] = value
             elif entry in last_taken:
                 taking.remove(_signal_in(entry))

@@ -35,6 +35,7 @@ class _Replays:
         # A step that starts at most once has such a mark, which is a part of the move.
         marks = [it["name"] for it in requests
                  if _kind_of(it["name"]) is _EntryKind.UNSEEN and _step_ended_by(it["name"]) in noted.working]
+        marks += map(_EntryKind.ANNOUNCED.entry, noted.working)
         for request in requests:
             name = request["name"]
             kind = _kind_of(name)
@@ -57,13 +58,15 @@ class _Replays:
             self.is_due = bool(self._last_step) and not self._working and "error" not in (end or {})
             self._expected, self._expected_after = move if self.is_due else "", self._last_step
         if self.is_due:
+            if self._task.is_exact():  # no try is lost
+                self._task.store(_EntryKind.NOTE.entry())
             dropped = (_EntryKind.NOTE.entry(), _EntryKind.NEXT_KEY_STATE.entry(), *marks)
             return [it for it in kept if it["name"] not in dropped]
         self._working.update(steps)
         return kept
 
     def _compare(self, move: str) -> None:
-        if self._expected and move != self._expected:
+        if self._expected and move != self._expected and not self._task.has_new_cancel:
             raise AssertionError(
                 f"task '{self._task.id}' would not survive a crash after step '{self._expected_after}': its handler"
                 f" {self._expected:.300}, but when it ran again from its top, it {move:.300}. Let a step return each"

@@ -83,6 +83,8 @@ class _Scheduler:
     def abort_lost_run(self) -> None:
         if self.run and self.running and not self.running.token:
             self.run.is_lost = True
+        elif self.run and self.running and self.running.stops_as:
+            self.run.note_stopping()
 
     def _turn(self, end: float) -> bool:
         """Runs a task, or moves the clock no further than `end`. Returns False if it can do neither."""
@@ -148,7 +150,7 @@ class _Scheduler:
                 if replays:
                     replays.begin()
                 end = self._execute({**task.summary(), "token": task.token, "notes": True, "level": 4,
-                                     "seed": task.seed, "steps": task.page()})
+                                     "seed": task.seed, **task.attempts(), "steps": task.page()})
                 if end and self.run and self._takes(task, self.run.token, end.get("steps", []), end):
                     self._ledger.end_run(task, end)
                 if self.fault:
@@ -162,7 +164,7 @@ class _Scheduler:
     def report(self, task: _Record, body: Json) -> Json:
         if not self._takes(task, body["token"], body["steps"], None):
             raise _conflict("the run is over")
-        return {}
+        return {"stopping": True} if task.stops_as else {}
 
     def holds(self, task: _Record, token: int) -> bool:
         return task.token == token and not self.fault and not (self._replays and self._replays.is_due)

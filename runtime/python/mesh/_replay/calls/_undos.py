@@ -134,4 +134,6 @@ async def _unwind(flow: _Flow) -> None:
         flow.steps.stop_unfinished(flow.history.position(entry))
         for effect in flow.steps.effects:
             effect.is_wanted = False
+        for wait in flow.turns.open:
+            wait.is_unwound = not wait.shields and any(it in flow.steps.effects for it in wait.sources)
         await _run_undos(flow, _due_undos(flow))

@@ -11,7 +11,8 @@ def _has_version(flow: _Flow, mark: str) -> bool:
         flow.cancels.replay(mark)
         history.meet_call(mark)
         if mark not in history and history.is_at_end():
-            flow.begin_new(mark)
+            with flow.cancels.shielded(int(history.is_exact)):
+                flow.begin_new(mark)
             history.store(mark)
         flow.versions[mark] = mark in history
     return flow.versions[mark]

@@ -7,7 +7,7 @@ from typing import Any, Iterator
 
 from ..._core._blocks import _block
 from ..._core._errors import Cancelled
-from ..._stored._entries import _EntryKind, _kind_of
+from ..._stored._entries import _EntryKind
 from ..history._history import _History
 from ._pending import Pending
 from ._signals import _Signal
@@ -112,7 +112,7 @@ class _Cancellation:
         position = self._history.position
         entry, cancel = pending._entry(), position(_EntryKind.CANCEL.entry())
         if self._history.is_exact and 0 <= position(entry) < position(_EntryKind.CANCELLED.entry()) and (
-                _kind_of(entry) in (_EntryKind.STEP, _EntryKind.CHILD)):
+                pending in self._steps.effects):
             return True
         outcomes = (entry, _EntryKind.FAILED.entry(entry), _EntryKind.ENDED.entry(entry))
         return pending in self.known or (

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Awaitable, Callable, ContextManager
 
-from ..._core._errors import _Left
+from ..._core._errors import Cancelled, _Left
 from ..._core._values import Json, Seconds, T
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _kind_of, _turn_entry
@@ -31,6 +31,7 @@ class _Wait:
         self.needs_all = needs_all
         self.is_race = call.startswith(_EntryKind.FIRST.prefix)  # the history keeps its winner
         self.is_time_limit = False  # it stands for a time-out of asyncio, and so never gets the cancel
+        self.is_unwound = False  # whether another branch has undone one of its sources
         # A wait for all goes from the last source to the first. The last most likely ends last, which saves wake-ups.
         self.missing = list(sources)
         self.unmet: list[tuple[str, int]] = []  # the outcomes that are there, with their positions
@@ -181,8 +182,10 @@ class _Turns:
         return wait.is_race and wait.call in self._history
 
     def _is_barred(self, wait: _Wait) -> bool:
-        """Returns whether a cancel that another wait has got forbids this one."""
+        """Returns whether a cancel that another wait has got, or an unwind(), forbids this one."""
         cancels = self._cancels
+        if wait.is_unwound:
+            return True
         return cancels.is_sticking() and not (wait.shields or wait.is_time_limit) and (
             wait.is_race or not all(map(cancels.may_await, wait.sources)))
 
@@ -200,13 +203,13 @@ class _Turns:
     def choose(self) -> _Wait | None:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""
         wait, self._unsettled = self._next(), None
-        if wait and self._history.is_cleanup and not (self._has_settled or self._is_decided(wait)):
+        if wait and self._history.is_cleanup and not (self._has_settled or wait.is_unwound or self._is_decided(wait)):
             if (self._position(wait) is None or wait.is_race) and self._cancels.needs_settling():
                 wait, self._unsettled = None, wait
         return wait
 
     def _next(self) -> _Wait | None:
-        if len(self.open) == 1 and not self._history.is_cleanup:
+        if len(self.open) == 1 and not (self._history.is_cleanup or self.open[0].is_unwound):
             return None if self._position(self.open[0]) is None else self.open[0]
         stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
         candidates = [it for it in self.open if it.call == stored] if stored else self.open
@@ -232,6 +235,8 @@ class _Turns:
         self.open.remove(wait)
         self._crossed.clear()
         self._has_settled = False
+        if wait.is_unwound:
+            raise Cancelled(f"another branch has unwound '{wait.call}'")
         if is_barred:
             self._cancels.check_may_start()
         if not self._is_decided(wait):

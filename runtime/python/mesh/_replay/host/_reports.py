@@ -47,7 +47,8 @@ class _Reports:
         self._senders = 0
         self._paused_until = 0.0
 
-    async def try_with_others(self, field: str, task_id: str, body: Json, on_stopping: Callable[[], object] = bool) -> bool:
+    async def try_with_others(self, field: str, task_id: str, body: Json,
+                              on_stopping: Callable[[], object] = bool) -> bool:
         """Returns whether the mesh has recorded a report. If not, the report may still have taken effect."""
         report = _Report(field, task_id, body, self._may_suspend)
         if len(report.text) > self.MAX_REPORT_BYTES or time.monotonic() < self._paused_until:
