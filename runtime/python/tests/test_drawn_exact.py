@@ -190,7 +190,10 @@ class Case(unittest.TestCase):
         history = program.peer.history
         if program.peer.worker:
             program.peer.worker.home.kept.close()
-        self.assertEqual((None, [], None), (end.get("error"), program.faults, history.get("note:warnings")))
+        lost = tuple(f"a try of step '{it.split(':')[1]}' was lost" for it in history if it.startswith("lost:"))
+        self.assertTrue(not lost or "cancel:" in history)
+        warnings = [it for it in history.get("note:warnings", "").splitlines() if not it.startswith(lost)]
+        self.assertEqual((None, [], []), (end.get("error"), program.faults, warnings))
         last = json.loads(end["result"]) if end["result"] else max(program.acted_on, key=len)
         for seen in program.acted_on:
             self.assertEqual(last[:len(seen)], seen)
@@ -205,7 +208,8 @@ class Case(unittest.TestCase):
         if "cancel:" not in history:
             self.assertNotIn("undo", [what for what, _ in program.tries])
             changes = sum(it.count("state") for it in program.branches.values() if "key:" in history)
-            self.assertEqual(changes, sum(int(it["value"]) for it in end["steps"] if it["name"] == "note:key"))
+            states = [history.get("note:key", 0), *(it["value"] for it in end["steps"] if it["name"] == "note:key")]
+            self.assertEqual(changes, int(states[-1]))
 
 
 class NewTasks(Case):

@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 
 ROOT = Path(__file__).resolve().parents[1]
 TESTS = ["test_histories.Suite.test_each_exact_run_has_its_trace_and_its_end", "test_drawn_exact.NewTasks",
-         "test_exact_loop"]
+         "test_exact_loop", "test_drawn_sagas"]
 
 
 class Guess:

@@ -50,6 +50,8 @@ class _Ending:
         if reason == _Reason.RETURN and end is _STOPPED:
             raise run.wrong_version(self._history.left_out("does not return"))
         end = await self._finish(reason) or end
+        if again := end.get("continueAsNew"):
+            again["taken"] = flow.signals.last_taken()  # an undo may have taken more
         if "result" in end or "resultBase64" in end:
             return end
         raise run.leave(end)

@@ -7,7 +7,7 @@ from typing import Any
 from ..._codec._packing import _Place
 from ..._core._errors import _Left
 from ..._core._values import _field
-from ..._stored._entries import _EntryKind, _signal_entry
+from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
 from ._undos import _due_undos, _refuse_inside_undo
 
@@ -32,5 +32,4 @@ async def _continue_as_new(flow: _Flow, payload: Any) -> _Left:
     if history.is_cleanup and not history.is_exact:
         raise flow.cancels.cancel()
     data = await flow.host.perform(flow.run.upload_aside("the new payload", data))
-    taken = [_signal_entry(*it) for it in flow.signals.taken.items()]
-    return flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})
+    return flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": flow.signals.last_taken()}})

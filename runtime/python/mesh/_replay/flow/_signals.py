@@ -29,6 +29,9 @@ class _Signals:
                 raise history.run.wrong_version(history.left_out(f"asks for '{signal}'"))
             self.marks[mark] = b""
 
+    def last_taken(self) -> list[str]:
+        return [_signal_entry(*it) for it in self.taken.items()]
+
     def store_marks(self) -> None:
         for mark, value in self.marks.items():
             self.history.store(mark, value)

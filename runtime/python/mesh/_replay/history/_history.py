@@ -144,7 +144,7 @@ class _History:
 
     def lacks_cancel(self) -> bool:
         """Returns whether the mesh has told of a cancel that the run has yet to read."""
-        return self.run.is_stopping and not self.is_cleanup
+        return self.run.is_stopping and not (self.is_cleanup or _EntryKind.UNWIND.entry() in self.entries)
 
     def _take_steps(self, steps: list[Json]) -> None:
         for step in steps:
