@@ -52,7 +52,8 @@ class Mesh:
         with self.lock:
             luck = self.random.random() if token == self.token else -1
             for it in requests if luck >= self.crashes / 2 else ():
-                if it["name"] in ("note:", "note:calls", "note:warnings", "note:checkpoints"):
+                if it["name"] in ("note:", "note:calls", "note:warnings", "note:checkpoints") or (
+                        it["name"] == "note:key" and "mesh.exact" in self.history):
                     self.history[it["name"]] = it["value"]
                 elif "value" not in it:
                     self.history.setdefault("start:" + it["name"], "id k attached")

@@ -208,8 +208,8 @@ class Case(unittest.TestCase):
         if "cancel:" not in history:
             self.assertNotIn("undo", [what for what, _ in program.tries])
             changes = sum(it.count("state") for it in program.branches.values() if "key:" in history)
-            states = [history.get("note:key", 0), *(it["value"] for it in end["steps"] if it["name"] == "note:key")]
-            self.assertEqual(changes, int(states[-1]))
+            self.assertEqual(changes, int(history.get("note:key", 0)) if "mesh.exact" in history else sum(
+                int(it["value"]) for it in end["steps"] if it["name"] == "note:key"))
 
 
 class NewTasks(Case):

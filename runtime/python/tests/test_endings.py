@@ -80,7 +80,8 @@ class InKit(Case):
 
     def test_a_debounce_winner_runs_although_its_parent_is_cancelled(self) -> None:
         index = self.kind("index", lambda task: task.step("index", self.effects.append, "index"))
-        edit = self.kind("edit", lambda task: task.child("index", index, key="page", debounce=12).get())
+        later = {"key": "page", "debounce": True, "not_before": 12}
+        edit = self.kind("edit", lambda task: task.child("index", index, **later).get())
         _, second = (self.kit.client.start(edit) for _ in range(2))
         self.assertEqual(("cancelled", ["index"]), (self.status(second, cancels=True), self.effects))
 

@@ -96,7 +96,8 @@ class Ids(Case):
             return task.child_id("a", id=1)
 
         self.assertEqual(self.result(handler), self.task.id + ":a~1")
-        self.assertEqual("mesh.exact a~1 timer:a~1 first:a a~2 timer:a~2 first:a~2".split(), self.entries())
+        self.assertEqual("mesh.exact a~1 timer:a~1 first:a a~2 timer:a~2 first:a~2 unwind: ended:child:a~1"
+                         " ended:child:a~2".split(), self.entries())
 
 
 class OtherRules(Case):

@@ -133,7 +133,7 @@ class Branches(Case):
                 order.append(name)
 
             order: list[str] = []
-            task.child("ship", "k")
+            task.child("ship", "k", detached=True)
             await asyncio.gather(note("id", task.child_id("ship")), note("progress", task.progress("half")),
                                  note("other", asyncio.sleep(0)))
             self.effects.append(" ".join(order))
