@@ -209,6 +209,53 @@ class Stories:
         self.client.signal(head, "go")
         self.assertEqual(("receipt", "paid"), (self.client.result(parent + ":cleanup", 30), self.state()))
 
+    def test_a_parent_gets_the_result_of_a_plain_child_that_has_outrun_its_cancel(self) -> None:
+        def send(task: mesh.Task, _: Any) -> str:
+            with task.uncancellable():
+                park(task)
+            return "receipt"
+
+        def handler(task: mesh.Task, _: Any) -> Any:
+            started = task.child("c", child)
+            task.publish("parked")
+            return outcome(started.get)
+
+        child = self.handle(send)
+        self.parked(parent := self.client.submit(self.handle(handler)))
+        self.parked(parent + ":c")
+        self.client.cancel(parent)
+        self.until(lambda: self.client.get(parent + ":c")["status"] == "cancelled")
+        self.client.signal(parent + ":c", "go")
+        self.assertEqual("receipt", self.client.result(parent + ":cleanup", 30))
+
+    def test_a_failure_for_good_runs_only_uncancellable_steps_and_warns_of_their_state(self) -> None:
+        effects: list[str] = []
+
+        def refund() -> None:
+            effects.append("refund")
+            if len(effects) == 1:
+                raise OSError("busy")
+
+        def plain(task: mesh.Task, _: Any) -> None:
+            task.start("ship", effects.append, "ship")
+            with task.uncancellable():
+                task.start("refund", refund, retries=1)
+                task.set_key_state("refunded")
+            raise mesh.PermanentFailure("sold out")
+
+        async def awaiting(task: mesh.AsyncTask, _: Any) -> None:
+            with task.uncancellable():
+                task.start("refund", refund, retries=1)
+                task.set_key_state("refunded")
+            raise mesh.PermanentFailure("sold out")
+
+        for handler in (plain, awaiting):
+            effects.clear()
+            task_id = self.client.submit(self.handle(handler), key=self.key)
+            self.assertRaisesRegex(mesh.NotCompleted, "sold out", self.client.result, task_id, 30)
+            self.assertEqual(["refund", "refund"], effects)
+            self.assertRegex(str(self.client.get(task_id)["warnings"]), "is not stored.* exact")
+
     def test_a_child_with_the_key_of_its_parent_runs_after_it_unless_it_is_awaited(self) -> None:
         child = self.handle(lambda task, _: task.set_key_state(task.key_state() + ", child"))
 

@@ -161,6 +161,33 @@ story("a parent gets the result of a keyed child that has outrun its cancel", as
   assert.equal((await world.client.key(world.key)).state, "paid");
 });
 
+story("a parent gets the result of a plain child that has outrun its cancel", async (world) => {
+  const child = world.handle((_, task) => task.uncancellable(() => park(task)).then(() => "receipt"));
+  const task = await world.client.start(world.handle((_, task) => task.child("pay", child, null).catch((it: Error) => it.name)), null);
+  const paying = world.client.task(`${task.id}:pay`);
+  await world.parked(paying.id);
+  await task.cancel();
+  await world.until(async () => (await paying.get()).status === "cancelled");
+  await paying.signal("go", null);
+  assert.equal(await world.client.task(`${task.id}:cleanup`).result(), "receipt");
+});
+
+story("a failure for good runs only uncancellable steps, and warns of their state", async (world) => {
+  const effects: string[] = [];
+  const order = world.handle(async (_, task) => {
+    void task.step("ship", () => effects.push("ship"));
+    await task.uncancellable(() => {
+      void task.step("refund", () => assert.ok(effects.push("refund") > 1), { retries: 1 });
+      task.setKeyState("refunded");
+    });
+    throw new PermanentFailure("sold out");
+  });
+  const task = await world.client.start(order, null, { key: world.key });
+  await assert.rejects(task.result(), /sold out/);
+  assert.deepEqual(effects, ["refund", "refund"]);
+  assert.match(String((await task.get()).warnings), /is not stored.* exact/);
+});
+
 // -- deadlocks
 
 story("a child with its parent's key runs after the parent, unless the parent waits for it", async (world) => {

@@ -145,6 +145,7 @@ class _Execution:
                     return _field("result", await self.run.upload_aside("the result", result))
                 except BaseException as error:
                     self.flow.steps.stacks.reveal_frames(error)
+                    await self._failure.finish_shielded_steps(error)
                     if self.flow.interceptors.runs or self.run.end:
                         await self.flow.drain()  # the steps may use what an interceptor has opened
                     raise
@@ -164,6 +165,8 @@ class _Execution:
                         and timed_out.lapsed == history.last_call and history.unsent.withdraw(timed_out.lapsed))
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._failure.add_notes(self._kind._policy)
+        if end.get("permanent") and not self.flow.rules.is_exact:
+            self._key_state.warn_of_failure()
         if "error" in end:
             self.flow.steps.stacks.show(self.flow.steps.thrown)
             if history.is_exact:

@@ -21,6 +21,7 @@ from .._stored._failures import _freeze
 from .._stored._old_releases import _Feature
 from .flow._flow import _Flow
 from .flow._tries import _Step
+from .flow._turns import _Wait
 from .host._run import _storing
 
 
@@ -59,6 +60,26 @@ class _AttemptFailure:
             else:
                 self._warn_of_repeats(failed)
         return end
+
+    async def finish_shielded_steps(self, error: BaseException) -> None:
+        """Runs the steps that were started inside uncancellable(), and no others, before a failure for good."""
+        flow, steps = self.flow, self.flow.steps
+        if flow.rules.is_exact or self.run.end or self.run.is_lost or self.run.is_forked():
+            return
+        owed = [it for it in steps.all if it.is_shielded and it.is_wanted and not (it.is_seen or steps.is_settled(it))]
+        if not (owed and self.history.is_replayed()
+                and self._failed(error, self._steps_behind(_with_causes(error)), self._undoable).get("permanent")):
+            return
+        await flow.drain()
+        self.run.check_goes_on()
+        for step in set(steps.all).difference(owed):
+            steps.give_up(step)
+        flow.cancels.shields = 1
+        for step in owed:
+            await flow.host.wait(_Wait(step.name, [step], flow.cancels.shields))
+            if not steps.is_settled(step):
+                flow.values.warn(f"step '{step.name}' inside uncancellable has failed, too; fix the cause, and retry"
+                                 " this task")
 
     def foresee(self, error: BaseException) -> Json:
         """Returns the report to which an exception will lead, and changes nothing."""

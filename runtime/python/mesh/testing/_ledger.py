@@ -217,7 +217,9 @@ class _Ledger:
             self.fail(task, end["error"], bool(end.get("permanent")),
                       may_retry=not (is_last or end.get("wrongVersion")))
         else:
-            has_outrun_cancel = self._commit(task, token) and _EntryKind.CANCELLED.entry() not in task.history
+            is_stateless = _EntryKind.NEXT_KEY_STATE.entry() not in task.history and not self.acts_as_0_4
+            counts = self._commit(task, token) or is_stateless
+            has_outrun_cancel = counts and _EntryKind.CANCELLED.entry() not in task.history
             self._end(task, "completed", _bytes_of(end, "result"), has_outrun_cancel)
             if not self.acts_as_0_4:
                 self._pass_signals_on(task)
@@ -256,6 +258,8 @@ class _Ledger:
             return
         if task.stopped and task.stopped.ends_after_cleanup():
             self._tell_end(task.stopped, result if has_outrun_cancel else None)
+        elif task.stopped and has_outrun_cancel and task.stopped.parent and task.stopped.parent.attempt == 0:
+            self._tell_end(task.stopped, result)
         elif not (task.cleanup and task.ends_after_cleanup()):
             self._tell_end(task, result if status == "completed" else None)
         for follower in list(self._followers):
@@ -267,8 +271,8 @@ class _Ledger:
             self._tell_parent(task, task.entry, result)
             if task.key and task.parent and task.entry in task.parent.history:
                 task.parent.keyed_results.add(task.entry)
-                if task.parent.attempt == 0:
-                    task.parent.put_results_before_cancel()
+            if task.parent and task.parent.attempt == 0:
+                task.parent.put_results_before_cancel()
             return
         if task.end == "failed" and (cause := task.history.get(_EntryKind.LAST_FAILURE.entry())):
             self._tell_parent(task, _EntryKind.CAUSE.entry(task.entry), cause.partition(b" ")[2])

@@ -308,9 +308,9 @@ class _Record:
         return [it for it in self.senders.values() if it not in spent]
 
     def put_results_before_cancel(self) -> None:
-        """Keeps a keyed child that has completed from passing for cancelled, because it has changed a state."""
+        """Keeps a child that has completed from passing for cancelled."""
         for name in list(itertools.dropwhile(lambda it: it != _EntryKind.CANCEL.entry(), self.history)):
-            if name not in self.keyed_results:
+            if _kind_of(name) is not _EntryKind.CHILD:
                 self.append(name, self.history[name])
 
     def start_afresh(self, payload: bytes, last_taken: list[str]) -> None:

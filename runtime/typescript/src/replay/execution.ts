@@ -203,7 +203,11 @@ class HandlerRun implements Keepable {
     try {
       result = await this.encoded(await this.callHandler());
     } catch (error) {
-      if (!this.isCancel(error)) throw error;
+      if (!this.isCancel(error)) {
+        const owed = this.report.stepsOwedAfter(error);
+        if (owed.length > 0) await turns.finishOnly(owed);
+        throw error;
+      }
     }
     if ([...flow.steps.all].some((it) => it.isWanted && !it.isSeen)) await turns.run(turns.awaitStarted(false));
     await untilRejectionsAreKnown(host);

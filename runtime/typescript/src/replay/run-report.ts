@@ -38,7 +38,8 @@ export class RunReport {
     const steps = sources.filter((it) => it instanceof Step);
     this.failedStep = steps[0]?.name;
     if (host.rules.showsOriginalErrors) this.original = steps.find((it) => it.failure?.error === error)?.failure?.original;
-    const end = this.endAfter(error, chain, steps);
+    const end = this.endAfter(error, chain, steps, (names) => this.undo(names));
+    if (end.permanent && host.rules.guesses) await this.flow.keyState.warnOfFailure();
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
     if (isRetried && host.rules.guesses && !host.isAs04) this.warnOfZeroRetries(steps);
@@ -56,31 +57,51 @@ export class RunReport {
     return end;
   }
 
+  /** Returns the steps inside `uncancellable` that must still run, because an error fails the task for good. */
+  stepsOwedAfter(error: unknown): Step[] {
+    const { failedSources, history, host, steps } = this.flow;
+    if (!host.rules.guesses || host.isOver || !history.isReplayed) return [];
+    const owed = [...steps.all].filter((it) => it.plan.isShielded && it.isWanted && !it.isSeen && !history.has(it.entry));
+    if (owed.length === 0) return [];
+    const chain = withCauses(error);
+    const failed = chain.map((it) => failedSources.get(it)).filter((it) => it instanceof Step);
+    return this.endAfter(error, chain, failed, (names) => this.undoable(names)).permanent ? owed : [];
+  }
+
   private warnOfZeroRetries(failed: readonly Step[]): void {
     const step = failed.find((it) => it.plan.hasOwnZero);
     if (!step || this.flow.kind.retries === 0) return;
     this.flow.values.warnings.add(`step '${step.name}' has 0 retries, but each retry of its task runs it again; give it 'finalFailure' or 'atMostOnce'`);
   }
 
-  private endAfter(error: unknown, chain: unknown[], steps: readonly Step[]): End {
+  private endAfter(error: unknown, chain: unknown[], steps: readonly Step[], undo: (names: string[]) => unknown): End {
     const { history, mismatch, stored } = this.flow;
     const again = [...stored].filter(([, it]) => chain.includes(it)).map(([name]) => name);
     // Other code has caught this failure, and gone on.
     if (again.length > 0 && !history.isReplayed) return { error: history.leftOut("fails"), wrongVersion: true };
     if (error instanceof WrongVersion || (mismatch && chain.includes(mismatch))) return { error: messageOf(error), wrongVersion: true };
     if (error instanceof PermanentFailure) return { error: messageOf(error), permanent: true };
-    return { error: describe(error), permanent: steps.some((it) => it.plan.isFinal) || (again.length > 0 && !this.undo(again)) };
+    return { error: describe(error), permanent: steps.some((it) => it.plan.isFinal) || (again.length > 0 && !undo(again)) };
   }
 
-  /** Removes stored failures that end the attempt, if the handler has done nothing since but pause. */
-  private undo(names: string[]): boolean {
+  /** Returns the first of some failed steps and the entries since, if the handler has done nothing but pause. */
+  private undoable(names: string[]): { step: string; since: string[] } | undefined {
     const { history, marks } = this.flow;
     const positionOf = (name: string): number => history.position(`failed:${name}`);
     const step = names.reduce((oldest, it) => (positionOf(it) < positionOf(oldest) ? it : oldest));
     const since = [...history.entries.keys()].filter(
       (it) => history.position(it) >= positionOf(step) && BY_HANDLER.test(it) && !/^start:(sleep|timer):/.test(it),
     );
-    if (!this.flow.host.takesNotes || marks.size > 0 || !since.every((it) => /^failed:[^:]*$/.test(it))) return false;
+    if (!this.flow.host.takesNotes || marks.size > 0 || !since.every((it) => /^failed:[^:]*$/.test(it))) return undefined;
+    return { step, since };
+  }
+
+  /** Removes stored failures that end the attempt, where that is possible. */
+  private undo(names: string[]): boolean {
+    const { history } = this.flow;
+    const undoable = this.undoable(names);
+    if (!undoable) return false;
+    const { step, since } = undoable;
     for (const name of since) history.entries.delete(name);
     history.requests.add(storing("note:undo", step));
     history.awaited = [step];

@@ -233,7 +233,8 @@ export class Ledger {
     } else if (end.error !== undefined) {
       this.fail(task, end);
     } else {
-      const hasOutrunCancel = this.#commit(task) && !task.history.has("cancelled:");
+      const isStateless = !task.history.has("note:key") && !this.isAs04(task);
+      const hasOutrunCancel = (this.#commit(task) || isStateless) && !task.history.has("cancelled:");
       this.#end(task, "completed", dataOf(end, "result"), hasOutrunCancel);
       if (!this.isAs04(task)) passSignalsOn(this, task);
     }
@@ -274,7 +275,7 @@ export class Ledger {
     [task.end, task.result, task.token] = [status, result, 0];
     this.open.delete(task);
     this.#followers.delete(task);
-    if (stopped?.key && hasOutrunCancel) tellResult(stopped, result);
+    if (stopped && hasOutrunCancel && (stopped.key || stopped.parent?.attempt === 0)) tellResult(stopped, result);
     else if (stopped?.key) tellEnd(stopped);
     else if (status === "completed") tellResult(task, result);
     else if (!task.key || !task.cleanup) tellEnd(task);
@@ -401,8 +402,8 @@ function tellParent({ id, parent, entry }: TaskRecord, prefix: string, value: Da
 function tellResult(task: TaskRecord, result: Data): void {
   const { key, parent, entry } = task;
   tellParent(task, "", result);
-  if (!key || !parent?.history.has(entry)) return;
-  parent.keyedResults.add(entry);
+  if (!parent?.history.has(entry)) return;
+  if (key) parent.keyedResults.add(entry);
   if (parent.attempt === 0) parent.putResultsBeforeCancel();
 }
 

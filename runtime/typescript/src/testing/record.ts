@@ -295,11 +295,11 @@ export class TaskRecord {
     if (isFirst) this.firstSignals.add(sender);
   }
 
-  /** Moves the results of keyed children before the cancel. Such a child has changed a state, so it must not pass for cancelled. */
+  /** Moves the results of children before the cancel, so that these children do not pass for cancelled. */
   putResultsBeforeCancel(): void {
     const entries = [...this.history];
     const cancel = entries.findIndex(([name]) => name === "cancel:");
-    for (const [name, value] of cancel < 0 ? [] : entries.slice(cancel)) if (!this.keyedResults.has(name)) this.append(name, value);
+    for (const [name, value] of cancel < 0 ? [] : entries.slice(cancel)) if (!name.startsWith("child:")) this.append(name, value);
   }
 
   startAfresh(payload: Data, lastTaken: readonly string[]): void {

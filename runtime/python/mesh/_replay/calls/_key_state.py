@@ -56,6 +56,11 @@ class _KeyState:
             if self._next != (history.entries[entry].value if entry in history else history.key_state()):
                 history.store(entry, self._next)
 
+    def warn_of_failure(self) -> None:
+        if self._despite_cancel not in (None, self._history.key_state()):
+            self._values.warn("the state that the handler has set inside uncancellable is not stored, because the task"
+                              " has failed; compare the state of its key with its effects, and make the kind exact")
+
     def add_requests(self) -> None:
         """Adds the state that goes with a result, unless it stays as it is."""
         history = self._history
@@ -68,7 +73,8 @@ class _KeyState:
             return
         if is_after_cancel and self._cancels.has_started_since and not self._is_set_after_cancel:
             self._values.warn("the state that the handler has set inside uncancellable is not stored, because its"
-                              " clean-up may have undone that work; set the state again after the cancel")
+                              " clean-up may have undone that work; set the state again after the cancel,"
+                              " or make the kind exact")
             return
         history.unsent.add(_storing(_EntryKind.NEXT_KEY_STATE.entry(), state))
         if is_after_cancel:

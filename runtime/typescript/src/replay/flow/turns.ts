@@ -6,7 +6,7 @@ import { storing } from "../history/unsent-requests.js";
 import { type Host, ignore, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
-import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
+import { AllWait, EndWait, MAX_AWAITED, type Wait } from "./waits.js";
 
 /** A cancelled task keeps no larger payload for a late report of its first step. */
 const MAX_KEPT_PAYLOAD = 1024;
@@ -125,6 +125,18 @@ export class Turns {
       if (!step.isWanted || step.isSeen) continue;
       cancels.isShielded = isShielded || cancels.isSticking; // after a cancel, these are steps of the clean-up
       await this.wait(new AllWait(this.flow, step.entry, [step], () => undefined));
+    }
+  }
+
+  /** Runs these steps of a failed handler to their ends, and starts no others. */
+  async finishOnly(owed: readonly Step[]): Promise<void> {
+    const { cancels, history, steps, values } = this.flow;
+    await steps.drain();
+    for (const step of steps.all) if (!owed.includes(step)) steps.giveUp(step);
+    for (const step of owed) {
+      cancels.isShielded = true;
+      await this.run(this.wait(new EndWait(this.flow, step)));
+      if (!history.has(step.entry)) values.warnings.add(`step '${step.name}' inside uncancellable has failed, too; fix the cause, and retry this task`);
     }
   }
 

@@ -67,6 +67,17 @@ export class AllWait<T> implements Wait<T> {
   }
 }
 
+/** Waits for the end of a step, whose failure the handler does not get. */
+export class EndWait extends AllWait<void> {
+  constructor(flow: Flow, step: Step) {
+    super(flow, step.entry, [step], () => undefined);
+  }
+
+  override finish(): void {
+    this.missing();
+  }
+}
+
 /** Its result is the index of the winner. */
 export class FirstWait implements Wait<number> {
   constructor(private readonly flow: Flow, readonly call: string, readonly sources: readonly Source[]) {}

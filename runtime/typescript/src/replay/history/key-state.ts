@@ -86,11 +86,20 @@ export class KeyState {
     if (isAfterCancel && !written.isAfterCancel && cancels.hasStartedSince) {
       return this.values.warnings.add(
         "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work;" +
-          " set the state again after the cancel",
+          " set the state again after the cancel, or make the kind exact",
       );
     }
     this.next = state;
     this.isEarly = !written.isAfterCancel;
+  }
+
+  async warnOfFailure(): Promise<void> {
+    const state = await this.writtenDespiteCancel?.data;
+    if (state === undefined || Buffer.compare(bytesOf(state), bytesOf(this.history.value("key:"))) === 0) return;
+    this.values.warnings.add(
+      "the state that the handler has set inside uncancellable is not stored, because the task has failed;" +
+        " compare the state of its key with its effects, and make the kind exact",
+    );
   }
 
   private async withUnknownFields({ data, trace, isAfterRemoval }: Written): Promise<Data> {

@@ -196,6 +196,12 @@ public enum Behaviour {
   WORKER_VIEWS(LEVEL_4),
   /** A history can be exact, and its calls have ids. Before, exact kinds run as strict ones. */
   EXACT_KINDS(LEVEL_4),
+  /**
+   * A clean-up gets the result of each child that has done its work. Before, only of keyed ones.
+   */
+  RESULTS_OF_ALL_CHILDREN(LEVEL_4),
+  /** Warnings name the harm that an exact kind prevents. Before, a late child gets no warning. */
+  WARNINGS_OF_ENDINGS(LEVEL_4),
   /** A claimed task has a seed for the idempotency keys of its steps. Before, it has none. */
   SEEDS(LEVEL_4),
   /** An entry can say how long its step took. Before, that is refused. */

@@ -57,8 +57,8 @@ public enum EntryKind {
   /** {@code start:X} is the start of a timer or a child, see {@link Started}. */
   START("start:", HANDLER, REPLAYED, CALL, SHOWN, ABOUT_AN_ENTRY),
   /**
-   * {@code announced:X} says that X may have begun. It has the idempotency key, and the words {@code
-   * undo} or {@code once}.
+   * {@code announced:X} says that X may have begun. It has the idempotency key, and the words
+   * {@code undo} or {@code once}.
    */
   ANNOUNCED("announced:", HANDLER, REPLAYED, ABOUT_AN_ENTRY),
   /** Says that the ending has begun, and why: {@code cancel}, {@code return} or {@code failure}. */
@@ -192,7 +192,7 @@ public enum EntryKind {
   SUPERSEDED("superseded:", LEDGER, SHOWN, SELF_CONTAINED),
   /** The keys of the deadlock that this task must end. */
   DEADLOCK("deadlock:", LEDGER, OF_LAST_RUN),
-  /** Says that a clean-up has run its handler to the end, and stored the state of its key. */
+  /** Says that a clean-up has run its handler to the end, so that its state and result count. */
   OUTRAN("outran:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
   /** In the proxy of a child with a key, the id of that child. */
   PROXY_OF("call:", LEDGER, SHOWN, SELF_CONTAINED),
@@ -424,6 +424,10 @@ public enum EntryKind {
    */
   static boolean isShown(String name) {
     EntryKind started = START.kindOfSubject(name);
-    return of(name).has(SHOWN) && started != SLEEP && started != TIMER && started != RUN && started != LOST;
+    return of(name).has(SHOWN)
+        && started != SLEEP
+        && started != TIMER
+        && started != RUN
+        && started != LOST;
   }
 }

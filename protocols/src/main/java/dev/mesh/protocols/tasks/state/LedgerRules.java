@@ -362,6 +362,7 @@ final class LedgerRules {
     TaskRow last = how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task, how);
     if (how == Status.COMPLETED) {
       last = state.nextStates.marked(state.workflows.warnedOfRefusals(last));
+      last = state.lateChildren.completed(last, end);
     }
     last = state.followers.marked(last);
     close(task, last, state.workflows.ended(last, end), end);

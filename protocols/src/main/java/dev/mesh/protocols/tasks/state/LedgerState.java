@@ -51,6 +51,7 @@ import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Holds;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
 import dev.mesh.protocols.tasks.workflows.Keys;
+import dev.mesh.protocols.tasks.workflows.LateChildren;
 import dev.mesh.protocols.tasks.workflows.NextStates;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
 import dev.mesh.protocols.tasks.workflows.Release02;
@@ -133,6 +134,7 @@ public final class LedgerState {
   final Holds holds;
   final KeyRows keyRows;
   final Keys keys;
+  final LateChildren lateChildren;
   final NextStates nextStates;
   final Deadlocks deadlocks;
   final ChildProxies proxies;
@@ -224,6 +226,7 @@ public final class LedgerState {
     watchers = rules.watchers;
     followers = rules.followers;
     keys = rules.keys;
+    lateChildren = rules.lateChildren;
     nextStates = rules.nextStates;
     deadlocks = rules.deadlocks;
     kept = rules.kept;

@@ -28,8 +28,6 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.Seat;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -100,19 +98,6 @@ public final class ChildProxies {
    */
   static boolean isResult(HistoryEntry entry) {
     return entry.peer().equals(KIND);
-  }
-
-  /**
-   * Returns the history of a clean-up that has not begun, with the results of its keyed children
-   * before the cancel. Such a child has changed a state, so its parent must not take it for
-   * cancelled.
-   */
-  static History withResultsBeforeCancel(History history) {
-    List<HistoryEntry> entries = new ArrayList<>(history.entries());
-    int cancel =
-        (int) entries.stream().takeWhile(it -> !EntryKind.CANCEL.matches(it.name())).count();
-    entries.subList(cancel, entries.size()).sort(Comparator.comparing(it -> !isResult(it)));
-    return new History(entries, history.awaits(), history.until());
   }
 
   // ---- the parent's ledger
@@ -220,6 +205,9 @@ public final class ChildProxies {
     String warning =
         "the retry has started a new child, which repeats all steps of task '%s', also those that start at most once"
             .formatted(childOf(proxy.record()).orElseThrow());
+    if (entry.has(Behaviour.WARNINGS_OF_ENDINGS)) {
+      warning += "; only an exact kind protects such steps";
+    }
     return followsChild
         ? fresh.with(Notes.withWarning(fresh.record().history(), warning, entry.wall()))
         : fresh;

@@ -181,7 +181,8 @@ public final class Cleanups {
         rules.keys.handOver(
             stopped.id(),
             startingAt(
-                task.with(ChildProxies.withResultsBeforeCancel(History.of(history))), notBefore));
+                task.with(rules.lateChildren.withResultsBeforeCancel(History.of(history))),
+                notBefore));
     tasks.accept(cleanup);
     shared.acquire(cleanup, shared);
     return id;

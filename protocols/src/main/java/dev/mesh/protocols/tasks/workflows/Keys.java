@@ -288,7 +288,9 @@ public final class Keys {
       keyRows.write(key, row, owing.headedBy(lastRun).in(KeyQueue.Phase.STOPPING));
     } else {
       if (end.status() == Status.COMPLETED) {
-        if (rules.nextStates.hasOutrunCancel(task)) { // the caller must not undo that work
+        // The caller must not undo that work.
+        if (rules.nextStates.hasOutrunCancel(task)
+            || rules.lateChildren.hasOutrunWithoutState(task, end)) {
           owing = owing.owing(owing.owed().map(it -> ChildProxies.withEnd(it, end)));
         }
         rules.nextStates.store(task);

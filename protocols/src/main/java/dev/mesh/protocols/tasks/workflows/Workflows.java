@@ -352,8 +352,12 @@ public final class Workflows {
 
   private TaskRow informed(TaskRow parent, UnaryOperator<History> change, TaskRecord child) {
     TaskRow next = parent.informed(change, entry.stamp());
-    return parent.record().award().isEmpty() && child.history().has(EntryKind.PROXY_OF)
-        ? next.with(ChildProxies.withResultsBeforeCancel(next.record().history()))
+    boolean mayBeResult =
+        child.history().has(EntryKind.PROXY_OF)
+            || (entry.has(Behaviour.RESULTS_OF_ALL_CHILDREN)
+                && child.end().filter(it -> !Cleanups.isStop(it)).isPresent());
+    return parent.record().award().isEmpty() && mayBeResult
+        ? next.with(rules.lateChildren.withResultsBeforeCancel(next.record().history()))
         : next;
   }
 

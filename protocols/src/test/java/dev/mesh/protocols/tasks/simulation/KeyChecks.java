@@ -279,7 +279,8 @@ final class KeyChecks {
       key.stopped = task.award != null && task.award.isStopping ? task : key.stopped;
       key.head = task.hasBegunWithSteps() && task.cleansUpAfter == null ? task : null;
     } else if (end.status() == Status.COMPLETED) {
-      task.award.nextKeyState.ifPresent(next -> storeState(task, key, next));
+      task.award.nextKeyState.ifPresentOrElse(
+          next -> storeState(task, key, next), () -> completedWithoutState(task));
       passOn(task, key);
     } else if (end.isPermanent() || isAttached) {
       world.coverage.add(
@@ -304,6 +305,15 @@ final class KeyChecks {
           it.isBehindCancelledTask = true;
         }
       }
+    }
+  }
+
+  private void completedWithoutState(ModelTask head) {
+    if (head.hasInheritedKey
+        && !head.generation.stored.containsKey("cancelled:")
+        && world.ledgerOf(head.id).isAtLevel4()
+        && world.ledgerOf(head.id).hasRulesOf05(head)) {
+      head.cleansUpAfter.endOfCleanup = head.end;
     }
   }
 

@@ -5,6 +5,7 @@ import static dev.mesh.testkit.workflow.Interpreter.NOT_COMPLETED;
 import static dev.mesh.testkit.workflow.Interpreter.TIMED_OUT;
 import static dev.mesh.testkit.workflow.Oracle.require;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.End;
 import dev.mesh.testkit.workflow.Story.Entered;
@@ -339,8 +340,8 @@ final class PlainProcess {
 
   private Optional<Outcome> outcomeOfChild(Op child, When now) {
     List<Run> runs = story.runsOf(child.id()).stream().filter(it -> !it.isCleanup).toList();
-    for (Run it : runs) {
-      if (it.hasEnded(End.COMPLETED)) {
+    for (Run it : story.runsOf(child.id())) {
+      if (it.hasEnded(End.COMPLETED) && (!it.isCleanup || hasOutrunCancel(it))) {
         When end = it.confirmed.orElseThrow();
         return Optional.of(new Outcome(it.result.replace("\"", ""), end.millis()))
             .filter(any -> end.isBefore(now));
@@ -360,6 +361,18 @@ final class PlainProcess {
                 || runs.get(runs.size() - 1).hasEnded(End.FAILED, End.FAILED_FOR_GOOD));
     return Optional.of(new Outcome(NOT_COMPLETED, 0, true))
         .filter(any -> hasFailed || story.cancel.isPresent());
+  }
+
+  /** Returns whether a child's clean-up has returned in time for the clean-up of its parent. */
+  private boolean hasOutrunCancel(Run cleanup) {
+    return Behaviour.RESULTS_OF_ALL_CHILDREN.isAt(plan.level())
+        && !promises.followsRelease04()
+        && !cleanup.result.isEmpty()
+        && cleanup.all(Saw.class).noneMatch(it -> it.outcome().equals(CANCELLED))
+        && story.runsOf(run.part).stream()
+            .filter(it -> it.isCleanup)
+            .flatMap(it -> it.events.stream())
+            .allMatch(it -> cleanup.confirmed.orElseThrow().isBefore(it.at()));
   }
 
   /** Returns what a handler has thrown, or else the failure of a step that it has only started. */

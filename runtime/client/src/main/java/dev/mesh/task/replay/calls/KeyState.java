@@ -181,7 +181,7 @@ public final class KeyState {
               EntryKind.STATE_COUNTS.entry(), Bytes.utf8(isSetAfterCancel ? "" : "early")));
     }
     warnings.add(
-        "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work; set the state again after the cancel");
+        "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work; set the state again after the cancel, or make the kind exact");
     return List.of();
   }
 
@@ -189,7 +189,7 @@ public final class KeyState {
   public void warnOfFailure(RunWarnings warnings) {
     if (despiteCancel.filter(it -> !it.equals(stored())).isPresent()) {
       warnings.add(
-          "the state that the handler has set inside uncancellable is not stored, because the task has failed; compare the state of its key with its effects");
+          "the state that the handler has set inside uncancellable is not stored, because the task has failed; compare the state of its key with its effects, and make the kind exact");
     }
   }
 }
