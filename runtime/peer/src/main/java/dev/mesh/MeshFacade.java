@@ -34,7 +34,8 @@ final class MeshFacade {
               Decisions.class,
               MeshGossip.class,
               Replicated.class),
-          MeshFacade::isCalledOnItsLoop);
+          MeshFacade::isCalledOnItsLoop,
+          it -> it instanceof MeshLock || it instanceof Election);
 
   private MeshFacade() {}
 

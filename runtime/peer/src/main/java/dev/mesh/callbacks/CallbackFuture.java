@@ -28,6 +28,11 @@ final class CallbackFuture<T> extends CompletableFuture<T> {
   /** Set from the call's answer until its delivery begins; two lanes may compete for it. */
   private final AtomicReference<Answer<T>> undelivered = new AtomicReference<>();
 
+  private volatile boolean wasInterrupted;
+
+  /** Whether a caller or a dependent stage has the value, or will get it. */
+  private volatile boolean isHandedOut;
+
   /**
    * @param discard gets a value that the application no longer wants
    */
@@ -107,7 +112,7 @@ final class CallbackFuture<T> extends CompletableFuture<T> {
   public T join() {
     beginWait();
     try {
-      return super.join();
+      return handOut(super.join());
     } finally {
       waitingThreads.decrementAndGet();
     }
@@ -117,7 +122,10 @@ final class CallbackFuture<T> extends CompletableFuture<T> {
   public T get() throws InterruptedException, ExecutionException {
     beginWait();
     try {
-      return super.get();
+      return handOut(super.get());
+    } catch (InterruptedException e) {
+      wasInterrupted = true;
+      throw e;
     } finally {
       waitingThreads.decrementAndGet();
     }
@@ -128,9 +136,42 @@ final class CallbackFuture<T> extends CompletableFuture<T> {
       throws InterruptedException, ExecutionException, TimeoutException {
     beginWait();
     try {
-      return super.get(timeout, unit);
+      return handOut(super.get(timeout, unit));
+    } catch (InterruptedException e) {
+      wasInterrupted = true;
+      throw e;
     } finally {
       waitingThreads.decrementAndGet();
+    }
+  }
+
+  @Override
+  public T getNow(T absent) {
+    return isDone() ? join() : absent;
+  }
+
+  @Override
+  public <U> CompletableFuture<U> newIncompleteFuture() {
+    isHandedOut = true;
+    return new CompletableFuture<>();
+  }
+
+  private T handOut(T value) {
+    isHandedOut = true;
+    return value;
+  }
+
+  /** Returns whether the future has ended, and has no value that the application still lacks. */
+  boolean isTaken() {
+    return isCompletedExceptionally() || (isDone() && isHandedOut);
+  }
+
+  /**
+   * Cancels the call or discards its value, if an interrupt has kept the caller from that value.
+   */
+  void callerEnded(boolean isByInterrupt) {
+    if ((isByInterrupt || wasInterrupted) && !cancel(false) && wasInterrupted && !isTaken()) {
+      discard.accept(join());
     }
   }
 

@@ -19,13 +19,20 @@ import java.util.function.Supplier;
 public final class Facade {
   private final Callbacks callbacks;
   private final Predicate<Object> isDirect;
+  private final Predicate<Object> grantsLocks;
   private final ClassValue<Optional<Class<?>>> serviceTypes;
 
   /**
    * @param services the interfaces to wrap; an object implements at most one of them
    * @param isDirect says whether this thread gets the unchanged stages of a service
+   * @param grantsLocks says whether the calls of a service belong in a {@link LockScope}
    */
-  public Facade(Callbacks callbacks, List<Class<?>> services, Predicate<Object> isDirect) {
+  public Facade(
+      Callbacks callbacks,
+      List<Class<?>> services,
+      Predicate<Object> isDirect,
+      Predicate<Object> grantsLocks) {
+    this.grantsLocks = grantsLocks;
     this.callbacks = callbacks;
     this.isDirect = isDirect;
     this.serviceTypes =
@@ -116,9 +123,14 @@ public final class Facade {
         return Facade.invoke(service, method, arguments);
       }
       // A lease can always be released.
-      return callbacks.hasRoom() || service instanceof AutoCloseable
-          ? relay((CompletionStage<?>) Facade.invoke(service, method, arguments))
-          : relay(callbacks.refusal());
+      CompletionStage<?> answer =
+          callbacks.hasRoom() || service instanceof AutoCloseable
+              ? relay((CompletionStage<?>) Facade.invoke(service, method, arguments))
+              : relay(callbacks.refusal());
+      if (grantsLocks.test(service)) {
+        LockScope.record((CallbackFuture<?>) answer);
+      }
+      return answer;
     }
   }
 }

@@ -30,7 +30,8 @@ class CallbacksTest {
   private static final int BACKLOG = 50;
 
   private final Callbacks callbacks = new Callbacks(THREADS, BACKLOG);
-  private final Facade facade = new Facade(callbacks, List.of(Resource.class), service -> false);
+  private final Facade facade =
+      new Facade(callbacks, List.of(Resource.class), service -> false, service -> false);
   private final CompletableFuture<Void> gate = new CompletableFuture<>();
   private final AtomicInteger blocked = new AtomicInteger();
 

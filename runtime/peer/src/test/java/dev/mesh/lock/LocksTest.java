@@ -15,6 +15,7 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
+import dev.mesh.workflow.Kind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Takes locks in a mesh of one peer: under the peer's own session, and under other sessions. */
 class LocksTest {
@@ -78,6 +81,41 @@ class LocksTest {
     Lease again = get(app.mesh().lock("report").acquire(LONG));
     assertTrue(again.token() > next.join());
     again.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"waiting", "chained", "granted"})
+  void anInterruptedStepLeavesNoLockTaken(String name) {
+    MeshLock lock = app.mesh().lock(name);
+    Lease first = get(lock.acquire(LONG));
+    Kind<String, String> kind = Kind.of(name, String.class, String.class);
+    app.mesh()
+        .workflows()
+        .handle(
+            kind,
+            (none, steps) ->
+                steps.step(
+                    "work",
+                    String.class,
+                    () -> {
+                      CompletableFuture<Lease> request = lock.acquire(LONG).toCompletableFuture();
+                      try (Lease lease =
+                          (name.equals("chained") ? request.copy() : request).get()) {
+                        return "token " + lease.token();
+                      } finally {
+                        if (name.equals(
+                            "granted")) { // between the interrupt and the end of the step
+                          first.close();
+                          await().until(request::isDone);
+                        }
+                      }
+                    }));
+    var task = app.mesh().workflows().start(kind.task(""));
+    await().until(() -> views(name).get(0).waiting().size() == 1);
+    task.cancel();
+    await().until(() -> views(name).stream().allMatch(it -> it.waiting().isEmpty()));
+    first.close();
+    await().until(() -> views(name).isEmpty());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.callbacks.LockScope;
 import dev.mesh.failures.Failures;
 import dev.mesh.lock.service.TakenLocks;
 import dev.mesh.persistence.Stages;
@@ -17,6 +18,7 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.cache.Turn;
 import dev.mesh.task.ledger.TaskContents;
+import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -149,10 +151,12 @@ final class Execution implements RunHost, Runnable {
   /** Attributes the locks and waits of this thread to the run. */
   private void enter() {
     locks.enter();
+    LockScope.begin();
     awaited.enter();
   }
 
   private void leave() {
+    LockScope.end(turn.isStopped());
     locks.leave();
     awaited.leave();
   }
@@ -398,7 +402,18 @@ final class Execution implements RunHost, Runnable {
 
   @Override
   public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
-    return spans.inStep(name, work, this::describe);
+    boolean isInterrupted = false;
+    LockScope.begin();
+    try {
+      return spans.inStep(name, work, this::describe);
+    } catch (Exception e) {
+      isInterrupted =
+          Thread.currentThread().isInterrupted()
+              || StoredFailures.withCauses(e).anyMatch(InterruptedException.class::isInstance);
+      throw e;
+    } finally {
+      LockScope.end(isInterrupted);
+    }
   }
 
   @Override
