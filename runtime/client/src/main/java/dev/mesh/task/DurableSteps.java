@@ -211,7 +211,8 @@ public interface DurableSteps {
 
   /**
    * Waits until one has ended, with a result or a failure, and returns that element of the list.
-   * The others go on; a step among them is interrupted if it still runs when the task ends.
+   * The others go on; a step among them is interrupted if it still runs when the task ends. An
+   * exact task then also cancels the children among them, awaits all losers, and runs their undos.
    *
    * @param pending 1 to 100
    */
@@ -221,7 +222,8 @@ public interface DurableSteps {
 
   /**
    * Keeps a step, such as a loser of {@link #first}, from starting or being retried until the
-   * handler waits for it again. A try that works now goes on, but the task does not wait for it.
+   * handler waits for it again. A try that works now goes on until the task ends. An exact kind may
+   * also give up a child, which {@linkplain Pending#cancel cancels} that child.
    */
   default void giveUp(Pending<?> step) {
     throw unsupported();

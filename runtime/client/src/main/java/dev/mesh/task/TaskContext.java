@@ -74,7 +74,8 @@ public interface TaskContext extends DurableSteps {
 
   /**
    * Returns whether the result is no longer wanted, because the task was cancelled, has expired, or
-   * went to another peer. The thread that called the handler is also interrupted then.
+   * went to another peer. The thread that called the handler is also interrupted then. After the
+   * cancel of an exact task, only its steps outside {@code uncancellable} are interrupted.
    */
   boolean cancelled();
 }

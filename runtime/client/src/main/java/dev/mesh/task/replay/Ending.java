@@ -99,7 +99,7 @@ final class Ending {
       parts.gate.run(() -> parts.flow.getStarted(0, it -> it.isShielded));
       unwind(CANCEL);
       return cancelled();
-    } else if (!parts.report.endsTask(thrown)) {
+    } else if (isRetried(thrown)) {
       return parts.report.ofFailure(thrown, false);
     }
     parts.gate.run(parts.flow::awaitShielded);
@@ -114,6 +114,17 @@ final class Ending {
     return storedReason().isPresent()
         ? parts.report.ofUnwound(thrown, error)
         : parts.report.ofEnding(thrown, RunReport.Verdict.SETTLED);
+  }
+
+  /**
+   * The result of a step that still works can keep a stored failure from being removed, so this
+   * waits for such steps.
+   */
+  private boolean isRetried(Throwable thrown) throws Exception {
+    if (parts.failures.comesAgain(thrown) && !parts.report.endsTask(thrown)) {
+      parts.gate.run(parts.steps::drain);
+    }
+    return !parts.report.endsTask(thrown);
   }
 
   /** Goes on with the ending of an earlier run. */

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.host.Parking;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunOutput;
@@ -43,6 +44,9 @@ final class ParkedWait {
       parts.end.checkGoesOn();
       parts.unsent.reopen(output.requests());
       parts.history.resume(parts.task.history());
+      if (parts.rules.isExact() && parts.history.has(EntryKind.CANCEL)) {
+        parts.notices.cancel();
+      }
       parts.rules.policy().ifPresent(it -> it.announce(parts.history, parts.unsent));
       parts.awaitRoom();
     }

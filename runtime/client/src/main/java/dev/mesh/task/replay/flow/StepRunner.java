@@ -340,7 +340,7 @@ public final class StepRunner {
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
       boolean counts = !step.isInterrupted || failure instanceof UnusableResult;
-      if (!counts && rules.get().isExact() && RunThreads.hasClosedSocket(failure)) {
+      if (!counts && RunThreads.hasClosedSocket(failure)) {
         lost.add(step); // the server goes on with the call
       }
       return new Done(step, Optional.empty(), Optional.of(failure).filter(any -> counts));

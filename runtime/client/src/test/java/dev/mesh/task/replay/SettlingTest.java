@@ -1,0 +1,319 @@
+package dev.mesh.task.replay;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.replay.host.HistoryPage;
+import dev.mesh.task.replay.host.RunHost;
+import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.task.replay.host.RunOutput;
+import dev.mesh.task.replay.host.StepRequest;
+import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Undo;
+import dev.mesh.workflow.Handler;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
+import dev.mesh.workflow.Steps;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The endings of exact runs whose steps work on real threads. */
+@Timeout(60)
+class SettlingTest {
+  private static final Kind<Void, String> ORDER =
+      Kind.of("order", Void.class, String.class).exact();
+
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final List<HistoryEntry> history = new CopyOnWriteArrayList<>();
+  private final List<List<String>> reports = new CopyOnWriteArrayList<>();
+  private final List<String> effects = new CopyOnWriteArrayList<>();
+  private final Semaphore begun = new Semaphore(0);
+  private final Semaphore answers = new Semaphore(0);
+  private volatile Runnable duringReport = () -> {};
+  private final HandlerRun run =
+      new HandlerRun(
+          new RunInput(
+              "t",
+              "order",
+              Bytes.EMPTY,
+              1,
+              1,
+              Optional.empty(),
+              TaskMetadata.NONE,
+              HistoryPage.EMPTY,
+              1_000),
+          new Host());
+
+  /** Lets nothing leave by itself. */
+  private final class Host implements RunHost {
+    @Override
+    public void store(List<StepRequest> requests) {
+      reports.add(entriesOf(requests));
+      duringReport.run();
+    }
+
+    @Override
+    public HistoryPage read(int from) {
+      return new HistoryPage(history.stream().skip(from).toList(), false);
+    }
+
+    @Override
+    public void execute(Runnable work) {
+      threads.execute(work);
+    }
+
+    @Override
+    public void later(long millis, Runnable action) {}
+
+    @Override
+    public int level() {
+      return Build.LATEST_LEVEL;
+    }
+
+    @Override
+    public String describe(Throwable failure) {
+      return failure.toString();
+    }
+
+    @Override
+    public void warn(String message) {}
+
+    @Override
+    public void progress(String note) {}
+
+    @Override
+    public void print(String text) {}
+  }
+
+  @AfterEach
+  void stopThreads() {
+    answers.release(10);
+    threads.shutdownNow();
+  }
+
+  private static List<String> entriesOf(List<StepRequest> requests) {
+    return requests.stream().map(StepRequest::entry).toList();
+  }
+
+  private Future<RunOutput> start(Handler<Void, String> handler) {
+    return threads.submit(() -> run.run(new KindHandler<>(ORDER, handler)));
+  }
+
+  private void cancel() {
+    history.add(new HistoryEntry("cancel:", 0, Bytes.utf8("t")));
+    run.noticeCancel();
+  }
+
+  private String did(String effect) {
+    effects.add(effect);
+    return effect;
+  }
+
+  /** Returns a step that has its effect when it gets an answer. */
+  private Step<String> slow(String name) {
+    return Step.of(
+        name,
+        String.class,
+        () -> {
+          begun.release();
+          answers.acquire();
+          return did(name);
+        });
+  }
+
+  private Undo<String> refund(Steps steps) {
+    return was -> steps.step("refund", () -> did("refund " + was.result().orElse("nothing")));
+  }
+
+  @Test
+  void aCancelInterruptsTheStepOnTheHandlersThread() throws Exception {
+    Future<RunOutput> end = start((it, steps) -> steps.step(slow("pay").undo(refund(steps))));
+    begun.acquire();
+    cancel();
+
+    assertTrue(entriesOf(end.get().requests()).contains("note:settled"));
+    assertEquals(List.of("refund nothing"), effects);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theResultOfAnInterruptedStepCounts(boolean hasTimeout) throws Exception {
+    Step<String> pay =
+        Step.of(
+            "pay",
+            String.class,
+            () -> {
+              try {
+                return slow("pay").work().call();
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return did("late");
+              }
+            });
+    Future<RunOutput> end =
+        start(
+            (it, steps) -> {
+              steps.start(
+                  (hasTimeout ? pay.timeout(Duration.ofHours(1)) : pay).undo(refund(steps)));
+              return steps.step(slow("ship"));
+            });
+    begun.acquire(2);
+    cancel();
+    end.get();
+
+    assertEquals(List.of("late", "refund late"), effects);
+  }
+
+  @Test
+  void aCancelSparesUncancellableStepsAndThoseThatStartAtMostOnce() throws Exception {
+    Step<String> ship =
+        Step.of(
+            "ship",
+            String.class,
+            () -> {
+              try {
+                return slow("ship").work().call();
+              } finally {
+                answers.release(2);
+              }
+            });
+    Future<RunOutput> end =
+        start(
+            (it, steps) -> {
+              steps.uncancellable(() -> steps.start(slow("audit")));
+              steps.start(slow("pay").atMostOnce());
+              return steps.step(ship);
+            });
+    begun.acquire(3);
+    cancel();
+    end.get();
+
+    assertEquals(List.of("audit", "pay"), effects.stream().sorted().toList());
+  }
+
+  @Test
+  void noStepBeginsIfTheAnswerToItsAnnouncementHasTheCancel() throws Exception {
+    duringReport = this::cancel;
+    answers.release();
+    RunOutput end = start((it, steps) -> steps.step(slow("pay").atMostOnce())).get();
+
+    assertEquals(List.of("unseen:pay:2", "cancelled:", "note:settled"), entriesOf(end.requests()));
+    assertEquals(List.of(), effects);
+  }
+
+  /** Returns a step that outlasts its time-out until it gets an answer. */
+  private Step<String> deaf() {
+    return Step.of(
+            "pay",
+            String.class,
+            () -> {
+              answers.acquireUninterruptibly();
+              return did("pay");
+            })
+        .timeout(Duration.ofMillis(300));
+  }
+
+  @Test
+  void anUndoWaitsForATryThatHasTimedOut() throws Exception {
+    Future<RunOutput> end =
+        start(
+            (it, steps) -> {
+              try {
+                return steps.step(deaf().finalFailure().undo(refund(steps)));
+              } finally {
+                begun.release();
+              }
+            });
+    begun.acquire();
+    while (run.thread().filter(it -> it.getState() != Thread.State.TIMED_WAITING).isPresent()) {
+      Thread.sleep(1);
+    }
+    answers.release();
+    end.get();
+
+    assertEquals(List.of("pay", "refund nothing"), effects);
+  }
+
+  @Test
+  void aTryThatOutlivesItsRunGetsATimer() throws Exception {
+    RunOutput end = start((it, steps) -> steps.step(deaf().undo(refund(steps)))).get();
+
+    assertTrue(entriesOf(end.requests()).contains("start:lost:pay:1"), end.toString());
+  }
+
+  @Test
+  void aStoppingWorkerStoresTheWorkingStepAndBeginsNoOther() throws Exception {
+    Future<RunOutput> end =
+        start((it, steps) -> steps.step(slow("pay")) + steps.step(slow("ship")));
+    begun.acquire();
+    run.handOver();
+    answers.release(2);
+
+    assertEquals(Outcome.STEP, end.get().outcome());
+    assertEquals(List.of(List.of("mesh.exact", "pay", "note:")), reports);
+    assertEquals(List.of("pay"), effects);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void threeStepsWithoutUndosTakeThreeReports(boolean fails) throws Exception {
+    start(
+            (it, steps) -> {
+              for (int i = 0; i < 3; i++) {
+                steps.withId(i).step("mail", () -> did("mail"));
+              }
+              if (fails) {
+                throw new PermanentFailure("sold out");
+              }
+              return "sent";
+            })
+        .get();
+
+    assertEquals(2, reports.size(), "the reports before the last one: " + reports);
+  }
+
+  @Test
+  void aLoserWithoutAnUndoCostsNoReport() throws Exception {
+    Step<String> quick =
+        Step.of(
+            "quick",
+            String.class,
+            () -> {
+              begun.acquire();
+              return "won";
+            });
+    RunOutput end =
+        start(
+                (it, steps) -> {
+                  steps.step("a", () -> did("a"));
+                  steps.uncancellable(() -> steps.step("b", () -> did("b")));
+                  return steps
+                      .first("race", List.of(steps.start(slow("loser")), steps.start(quick)))
+                      .get();
+                })
+            .get();
+
+    assertEquals(
+        List.of(List.of("mesh.exact", "a", "note:"), List.of("b", "note:")), reports.subList(0, 2));
+    assertTrue(entriesOf(end.requests()).contains("first:race"), "the settling has sent a report");
+    assertFalse(entriesOf(end.requests()).contains("unwind:"));
+  }
+}

@@ -1,0 +1,253 @@
+package dev.mesh.testkit.workflow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Handler;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.TaskHandle;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Sagas of exact kinds, each on a plain kit and on one that replays before every step. */
+@ParameterizedClass
+@ValueSource(booleans = {false, true})
+class UndosTest extends KitFixture {
+  private static final Kind<Void, String> PLAIN =
+      Kind.of("order", Void.class, String.class).retries(1);
+  private static final Kind<Void, String> EXACT = PLAIN.exact();
+  private static final Kind<Void, String> FLIGHT =
+      Kind.of("flight", Void.class, String.class).exact();
+  private static final Signal<String> GO = Signal.of("go", String.class);
+
+  UndosTest(boolean replays) {
+    kit = replays ? WorkflowKit.replayingEveryStep() : WorkflowKit.create();
+  }
+
+  private TaskHandle<String> start(Kind<Void, String> kind, Handler<Void, String> handler) {
+    kit.workflows().handle(kind, handler);
+    TaskHandle<String> task = kit.workflows().start(kind.task(null).id("t").key("k"));
+    kit.runFor(Duration.ZERO);
+    return task;
+  }
+
+  private Step<String> booking(Steps steps, String name, int failures) {
+    return failing(name, failures)
+        .undo(
+            was ->
+                steps.step(
+                    "un" + name, () -> effects.add("un" + was.result().orElse("seen " + name))));
+  }
+
+  private TaskStatus cancel() {
+    kit.cancel("t");
+    kit.runFor(HOUR);
+    return kit.view("t").status();
+  }
+
+  @Test
+  void theClockInACatchSkipsNoCompensation() {
+    start(
+        EXACT,
+        (it, steps) -> {
+          try {
+            steps.step(booking(steps, "room", 0));
+            return steps.signal(GO);
+          } catch (Cancelled e) {
+            steps.now();
+            steps.uncancellable(() -> effect(steps, "tell"));
+            throw e;
+          }
+        });
+
+    assertEquals(TaskStatus.CANCELLED, cancel());
+    assertEffects("room", "tell", "unroom");
+  }
+
+  @Test
+  void onlyTheLastAttemptUndoes() {
+    start(
+        EXACT,
+        (it, steps) ->
+            steps.step(booking(steps, "room", 0))
+                + steps.step(booking(steps, "pay", 9).retries(0)));
+
+    assertContains("pay is down", error("t"));
+    assertEffects("room", "pay", "pay", "unseen pay", "unroom");
+  }
+
+  @Test
+  void startedCompensationsRunAfterAFailure() {
+    start(
+        EXACT,
+        (it, steps) -> {
+          steps.uncancellable(() -> steps.start(failing("refund", 1)));
+          throw new PermanentFailure("sold out");
+        });
+
+    assertContains("sold out", error("t"));
+    assertEffects("refund", "refund");
+  }
+
+  @Test
+  void noStepIsRetriedAfterUnwind() {
+    start(
+            EXACT,
+            (it, steps) -> {
+              steps.start(booking(steps, "room", 1));
+              try {
+                return steps.step(failing("seat", 1).finalFailure());
+              } catch (IOException e) {
+                steps.unwind();
+                steps.sleep(HOUR);
+                return "not booked";
+              }
+            })
+        .result();
+
+    assertEffects("room", "seat", "unseen room");
+  }
+
+  @Test
+  void aChildUndoesItselfBeforeItsFailedParentDoes() {
+    kit.workflows()
+        .handle(FLIGHT, (it, steps) -> steps.step(booking(steps, "seat", 0)) + steps.signal(GO));
+    start(
+        EXACT,
+        (it, steps) -> {
+          steps.step(booking(steps, "pay", 0));
+          steps.first(
+              "in-time",
+              List.of(steps.start("flight", FLIGHT.task(null)), steps.timer("late", HOUR)));
+          throw new PermanentFailure("no flight");
+        });
+
+    assertContains("no flight", error("t"));
+    assertEffects("pay", "seat", "unseat", "unpay");
+  }
+
+  @Test
+  void aParentGetsTheResultOfAChildThatOutrunsTheCancel() {
+    kit.workflows()
+        .handle(
+            FLIGHT,
+            (it, steps) -> {
+              steps.uncancellable(() -> steps.sleep(Duration.ofMinutes(1)));
+              return "sent";
+            });
+    start(
+        EXACT, (it, steps) -> steps.step(booking(steps, "pay", 0)) + steps.run(FLIGHT.task(null)));
+
+    assertEquals(TaskStatus.COMPLETED, cancel());
+    assertEffects("pay");
+  }
+
+  @Test
+  void aHandleSignalsItsChildWhoseUndoGetsTheResult() {
+    kit.workflows().handle(FLIGHT, (it, steps) -> steps.signal(GO));
+    start(
+        EXACT,
+        (it, steps) -> {
+          steps
+              .withId(7)
+              .start(
+                  "flight",
+                  FLIGHT.task(null),
+                  was ->
+                      steps.step(
+                          "free", () -> effects.add(was.key() + " " + was.result().orElseThrow())))
+              .signal(GO.name(), "12A");
+          return steps.signal(GO);
+        });
+
+    assertEquals(TaskStatus.CANCELLED, cancel());
+    assertEffects("t:flight~7 12A");
+  }
+
+  @Test
+  void codeThatWouldGetTheCancelTooEarlyIsAWrongVersion() {
+    start(EXACT, (it, steps) -> effect(steps, "pay") + steps.signal(GO));
+    kit.workflows()
+        .handle(
+            EXACT,
+            (it, steps) -> effect(steps, "pay") + effect(steps, "receipt") + steps.signal(GO));
+    cancel();
+
+    assertContains("would get the cancel at 'receipt'", error("t"));
+  }
+
+  @Test
+  void aRetryResumesAFailedUndoWhichRestoresTheKey() {
+    start(
+        EXACT,
+        (it, steps) -> {
+          steps.step(
+              failing("pay", 0)
+                  .undo(
+                      was -> {
+                        steps.setKeyState(2);
+                        steps.step(failing("refund", 2));
+                        steps.setKeyState(null);
+                      }));
+          steps.setKeyState(1);
+          return steps.signal(GO);
+        });
+    assertEquals(TaskStatus.FAILED, cancel());
+    assertEquals(Optional.of(Bytes.utf8("2")), kit.key("k").state());
+
+    kit.retry("t");
+    kit.runFor(HOUR);
+
+    assertEquals(TaskStatus.CANCELLED, kit.view("t").status());
+    assertEquals(Optional.empty(), kit.key("k").state());
+    assertEffects("pay", "refund", "refund", "refund");
+  }
+
+  @Test
+  void anotherKindRefusesAnUndo() {
+    start(PLAIN, (it, steps) -> steps.step(booking(steps, "pay", 0)));
+
+    assertContains("declare its kind with exact()", error("t"));
+    assertEffects();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOlderTaskRunsItsUndos(boolean isCancelled) {
+    TaskHandle<String> task = start(PLAIN, (it, steps) -> effect(steps, "room") + steps.signal(GO));
+    kit.workflows()
+        .handle(
+            EXACT,
+            (it, steps) -> {
+              steps.step(booking(steps, "room", 0));
+              steps.signal(GO);
+              for (int i = 0; i < 2; i++) {
+                steps.withId(i).step(booking(steps, "seat", 0));
+              }
+              steps.sleep(HOUR);
+              return steps.step(failing("pay", 1).finalFailure());
+            });
+    task.signal(GO, "on");
+    kit.runFor(Duration.ZERO);
+
+    if (isCancelled) {
+      cancel();
+    } else {
+      assertContains("pay is down", error("t"));
+    }
+    effects.remove("pay");
+    assertEffects("room", "seat", "seat", "unseat", "unseat", "unroom");
+  }
+}
