@@ -275,7 +275,14 @@ public final class Flow {
     for (int i = awaitables.size() - 1; i >= 0; i--) {
       awaitAny(call, List.of(awaitables.get(i)), awaitables);
     }
-    awaitables.forEach(this::failureOf);
+    boolean hasFailed = false;
+    for (Awaitable awaitable : awaitables) {
+      // An earlier failure hides an unknown outcome from the handler, so a settling must still find
+      // it.
+      if (!(hasFailed && cancels.isExact() && started.isUnknown(awaitable))) {
+        hasFailed |= failureOf(awaitable).isPresent();
+      }
+    }
     List<Bytes> results = new ArrayList<>();
     for (Awaitable awaitable : awaitables) {
       results.add(resultOf(awaitable));
