@@ -320,7 +320,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     try {
       ResultJson end = ResultJson.of(token(), report);
       if (!isSmall(report.output(), report.requests())
-          || !reports.tryWithOthers(new Claiming.Result(id(), end))) {
+          || !reports.tryWithOthers(new Claiming.Result(id(), end), () -> {})) {
         post("result", end);
       }
     } catch (ClientException | InvalidTaskException e) {
@@ -374,7 +374,9 @@ final class RemoteRun implements RunHost, RunRoom.Host {
 
   private void post(String route, Record body) throws InterruptedException {
     ObjectNode json = Wire.write(body);
-    repeat(() -> client.post(path(route), json));
+    if (repeat(() -> client.post(path(route), json)).path("stopping").asBoolean()) {
+      noticeCancel();
+    }
   }
 
   /** Repeats a request while its failure is temporary and the session lives. */
@@ -418,7 +420,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     try {
       NewSteps steps = NewSteps.of(token(), traced(requests));
       if (!isSmall(Bytes.EMPTY, requests)
-          || !reports.tryWithOthers(new Claiming.Running(id(), steps))) {
+          || !reports.tryWithOthers(new Claiming.Running(id(), steps), this::noticeCancel)) {
         post("steps", steps);
       }
     } catch (ClientException | InvalidTaskException e) {

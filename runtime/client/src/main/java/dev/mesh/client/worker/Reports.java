@@ -1,5 +1,6 @@
 package dev.mesh.client.worker;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.MeshClient;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.wire.Wire;
@@ -34,6 +35,7 @@ final class Reports {
     final Record content;
     final CountDownLatch answered = new CountDownLatch(1);
     volatile boolean isRecorded;
+    volatile boolean isStopping;
 
     Report(Record content) {
       this.content = content;
@@ -57,8 +59,9 @@ final class Reports {
    * Returns whether the mesh has recorded a report. If not, the report may still have taken effect.
    *
    * @param content a {@link Claiming.Running} or a {@link Claiming.Result}
+   * @param ifStopping runs on this thread if the run goes on, and its task has a cancel
    */
-  boolean tryWithOthers(Record content) throws InterruptedException {
+  boolean tryWithOthers(Record content, Runnable ifStopping) throws InterruptedException {
     Report report = new Report(content);
     try {
       if (!add(report)) {
@@ -68,6 +71,9 @@ final class Reports {
         hurry(report);
       }
       report.answered.await(); // the request has a time-out
+      if (report.isStopping) {
+        ifStopping.run();
+      }
       return report.isRecorded;
     } catch (RejectedExecutionException closed) {
       return false;
@@ -108,12 +114,19 @@ final class Reports {
   private void sendAll() {
     for (List<Report> batch = take(); !batch.isEmpty(); batch = take()) {
       try {
-        client.postOnce(
-            "/v1/work/reports",
-            Wire.write(
-                new Claiming.Reports(
-                    only(Claiming.Running.class, batch), only(Claiming.Result.class, batch))));
-        batch.forEach(it -> it.isRecorded = true);
+        JsonNode answer =
+            client.postOnce(
+                "/v1/work/reports",
+                Wire.write(
+                    new Claiming.Reports(
+                        only(Claiming.Running.class, batch), only(Claiming.Result.class, batch))));
+        List<String> stopping =
+            answer.path("stopping").valueStream().map(JsonNode::asText).toList();
+        for (Report report : batch) {
+          report.isStopping =
+              report.content instanceof Claiming.Running it && stopping.contains(it.id());
+          report.isRecorded = true;
+        }
       } catch (RuntimeException e) {
         LOG.log(Level.DEBUG, "the runs report singly for a moment: {0}", e.getMessage());
         pause();

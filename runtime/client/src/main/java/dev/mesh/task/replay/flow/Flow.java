@@ -273,7 +273,7 @@ public final class Flow {
     }
     // The last one most likely ends last, so waiting for it first wakes the handler least often.
     for (int i = awaitables.size() - 1; i >= 0; i--) {
-      awaitAny(call, List.of(awaitables.get(i)), awaitables);
+      awaitAny(call, /* awaitables= */ List.of(awaitables.get(i)), /* ofCall= */ awaitables);
     }
     boolean hasFailed = false;
     for (Awaitable awaitable : awaitables) {

@@ -5,6 +5,7 @@ import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -94,7 +95,7 @@ public final class LostTries {
 
   /** Waits for the timed-out tries that still work in this run. */
   void awaitTimedOut(Predicate<StepWork> counts) throws InterruptedException {
-    for (TimedOut it : timedOut) {
+    for (TimedOut it : List.copyOf(timedOut)) {
       if (counts.test(it.step())) {
         if (!it.ended()
             .await(it.atNanos() + PATIENCE.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
