@@ -167,7 +167,7 @@ story("a parent gets the result of a plain child that has outrun its cancel", as
   const paying = world.client.task(`${task.id}:pay`);
   await world.parked(paying.id);
   await task.cancel();
-  await world.until(async () => (await paying.()).status === "cancelled");
+  await world.until(async () => (await paying.describe()).status === "cancelled");
   await paying.signal("go", null);
   assert.equal(await world.client.task(`${task.id}:cleanup`).result(), "receipt");
 });
@@ -185,7 +185,7 @@ story("a failure for good runs only uncancellable steps, and warns of their stat
   const task = await world.client.start(order, null, { key: world.key });
   await assert.rejects(task.result(), /sold out/);
   assert.deepEqual(effects, ["refund", "refund"]);
-  assert.match(String((await task.()).warnings), /is not stored.* exact/);
+  assert.match(String((await task.describe()).warnings), /is not stored.* exact/);
 });
 
 // -- deadlocks
