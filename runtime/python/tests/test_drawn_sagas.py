@@ -114,6 +114,10 @@ class Saga:
                             for it in "xyz"[:draw.randint(2, 3)])
         if task.payload:
             await self.get(task.signal("go"))
+        if ":" in task.id and draw.random() < 0.3:  # this child outruns any cancel
+            with task.uncancellable():
+                await self.branch("x", ["sleep", "pay"])
+            return self.kept
         try:
             await first()
         except FAILURES:
