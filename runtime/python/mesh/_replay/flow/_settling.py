@@ -73,7 +73,7 @@ class _Settling:
         steps.run.check_goes_on()
 
     def _check_outcomes(self) -> None:
-        awaited = {it for wait in self._turns.open for it in wait.sources}
+        awaited = {it for wait in self._turns.open if self._turns.can_end(wait) for it in wait.sources}
         for effect in self._steps.effects:
             if not (effect.is_told or effect in awaited) and self._steps.is_unknown(effect) and (
                     _EntryKind.SUPPLIED.entry(effect._name) not in self._history):

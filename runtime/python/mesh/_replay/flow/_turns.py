@@ -178,6 +178,10 @@ class _Turns:
         earliest = self.earliest(wait.sources)
         return earliest[0] if earliest else None
 
+    def can_end(self, wait: _Wait) -> bool:
+        with self._cancels.shielded(0):
+            return self._position(wait) is not None
+
     def _is_decided(self, wait: _Wait) -> bool:
         return wait.is_race and wait.call in self._history
 
