@@ -45,7 +45,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -59,6 +59,7 @@ final class WorkRoutes {
   private static final String STEPS = "/v1/tasks/{id}/steps";
   private static final String RESULT = "/v1/tasks/{id}/result";
 
+  private static final String STOPPING = "stopping";
   private static final int MAX_RESULTS = 100;
 
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
@@ -96,7 +97,7 @@ final class WorkRoutes {
     Claiming.Request request = Wire.parse("a claim", call.json(), Claiming.Request.class);
     Claim claim = claim(call.caller(), request);
     Load load = call.header(LoadHeader.NAME).map(WorkRoutes::load).orElse(Load.UNKNOWN);
-    return recordAll(call, results(request.results()), () -> claim(claim, load, call));
+    return recordAll(call, results(request.results()), any -> claim(claim, load, call));
   }
 
   private static Load load(String header) {
@@ -124,18 +125,24 @@ final class WorkRoutes {
                 .formatted(report.id()));
       }
     }
-    return recordAll(call, all, () -> reported(call, Optional.empty()));
+    return recordAll(call, all, json -> inliner.answer(call, 200, json));
   }
 
+  /** Records results. If none is refused, goes on with an object that names the stopping tasks. */
   private CompletionStage<Response> recordAll(
-      Call call, List<Result> results, Supplier<CompletionStage<Response>> then) {
+      Call call, List<Result> results, Function<ObjectNode, CompletionStage<Response>> then) {
     return Stages.each(results, result -> record(call, result))
-        .thenApply(refusals -> refusals.stream().flatMap(Optional::stream).toList())
         .thenCompose(
-            refusals ->
-                refusals.isEmpty()
-                    ? then.get()
-                    : CompletableFuture.completedStage(refuse(refusals)));
+            all -> {
+              ObjectNode json = JsonResponses.object();
+              all.stream()
+                  .filter(Recorded::isStopping)
+                  .forEach(it -> json.withArrayProperty(STOPPING).add(it.id()));
+              List<Refusal> refusals = all.stream().flatMap(it -> it.refusal().stream()).toList();
+              return refusals.isEmpty()
+                  ? then.apply(json)
+                  : CompletableFuture.completedStage(refuse(refusals, json));
+            });
   }
 
   private CompletionStage<Response> claim(Claim claim, Load load, Call call) {
@@ -197,7 +204,9 @@ final class WorkRoutes {
   /** A result that the mesh has not recorded. */
   private record Refusal(String id, Problem problem) {}
 
-  private CompletionStage<Optional<Refusal>> record(Call call, Result result) {
+  private record Recorded(String id, boolean isStopping, Optional<Refusal> refusal) {}
+
+  private CompletionStage<Recorded> record(Call call, Result result) {
     String action = result.output().outcome() == Outcome.STEP ? "POST " + STEPS : "POST " + RESULT;
     return CompletableFuture.completedStage(result)
         .thenCompose(it -> admitted(call, it))
@@ -205,20 +214,23 @@ final class WorkRoutes {
         .whenComplete(
             (task, failure) -> call.audit().part(action, Audit.Kind.WORK, result.id(), failure))
         .handle(
-            (task, failure) ->
-                Optional.ofNullable(failure)
-                    .map(it -> new Refusal(result.id(), JsonResponses.reported(it))));
+            (isStopping, failure) ->
+                new Recorded(
+                    result.id(),
+                    failure == null && isStopping,
+                    Optional.ofNullable(failure)
+                        .map(it -> new Refusal(result.id(), JsonResponses.reported(it)))));
   }
 
   /** Lists all refusals. The status is that of one that is worth a retry, if there is such. */
-  private static Response refuse(List<Refusal> refusals) {
+  private static Response refuse(List<Refusal> refusals, ObjectNode besides) {
     Problem main =
         refusals.stream()
             .map(Refusal::problem)
             .filter(problem -> problem.retryAfterSeconds().isPresent())
             .findFirst()
             .orElse(refusals.get(0).problem());
-    ObjectNode json = main.json();
+    ObjectNode json = main.json().setAll(besides);
     refusals.forEach(
         it -> json.withArrayProperty("refused").add(it.problem().json().put("id", it.id())));
     return JsonResponses.problem(main, json);
@@ -288,7 +300,12 @@ final class WorkRoutes {
 
   private CompletionStage<Response> storeSteps(Call call) {
     NewSteps steps = Wire.parse("a report of steps", call.json(), NewSteps.class);
-    return report(call, stepsOf(call.path("id"), steps)).thenCompose(it -> reported(call, it));
+    Result result = stepsOf(call.path("id"), steps);
+    ObjectNode json = JsonResponses.object();
+    return admitted(call, result)
+        .thenCompose(output -> claims().reportBriefly(result.id(), result.token(), output))
+        .thenCompose(
+            isStopping -> inliner.answer(call, 200, isStopping ? json.put(STOPPING, true) : json));
   }
 
   private Result stepsOf(String id, NewSteps steps) {

@@ -146,6 +146,10 @@ public final class WorkerAccount extends Contender {
     stored.add(report);
   }
 
+  public void stopping(String task, long token) {
+    stored.add(StepId.ofCancel(new AwardId(task, token)));
+  }
+
   public void revoke(String task, long token) {
     revoked.add(new AwardId(task, token));
   }

@@ -60,6 +60,15 @@ public final class Endings {
 
   /** Ends a task that may get entries in its history at the same time. */
   public void end(TaskRow row, long token, End end, boolean hasNewSteps, AfterCommit then) {
+    write(row, new Change.End(row.id(), token, end), end, hasNewSteps, then);
+  }
+
+  /** Ends an exact task whose run has stopped and undone its work. */
+  public void endSettled(TaskRow row, long token, End end, AfterCommit then) {
+    write(row, new Change.EndSettled(row.id(), token, end), end, true, then);
+  }
+
+  private void write(TaskRow row, Change change, End end, boolean hasNewSteps, AfterCommit then) {
     TaskRecord task = row.record();
     // A report of the run may be committed before a cancel, a deadline or a time-out.
     boolean mayReport = end.status() != Status.COMPLETED && task.award().isPresent();
@@ -71,7 +80,7 @@ public final class Endings {
             : 0;
     Draft draft =
         drafts.latestWithParent(row, end.output().length() + copied + drafts.workOfPassingOn(row));
-    draft.entry.add(new Change.End(task.id(), token, end));
+    draft.entry.add(change);
     long signalsBefore = signals;
     draft.then(
         verdict -> {

@@ -352,13 +352,20 @@ public final class CallHandler {
       chores.cancel(task.get(), by, verdict -> replies.find(caller, call, id));
     } else {
       waiters.add(id, caller, call, true, Long.MAX_VALUE);
-      chores.cancel(task.get(), by, verdict -> {});
+      chores.cancel(task.get(), by, verdict -> answerIfStopping(caller, call, id));
+    }
+  }
+
+  private void answerIfStopping(PeerId caller, Call call, String id) {
+    if (state.findBrief(id).filter(it -> it.record().isStopping()).isPresent()) {
+      waiters.remove(id, caller, call.number());
+      replies.find(caller, call, id);
     }
   }
 
   private void cancelFailed(PeerId caller, Call.Cancel call, TaskRow failed, String by) {
     String id = call.id();
-    if (!state.cleanups().canUndo(failed)) {
+    if (!state.cleanups().canUndo(failed) && !state.stops().reopensForCancel(failed)) {
       replies.find(caller, call, id);
       return;
     }
@@ -366,7 +373,7 @@ public final class CallHandler {
     draft.entry.add(by.isEmpty() ? new Change.CancelFailed(id) : new Change.CancelFailedBy(id, by));
     draft.then(
         verdict -> {
-          if (open(id).isPresent()) {
+          if (open(id).filter(it -> !it.record().isStopping()).isPresent()) {
             cancel(caller, call, id, by); // a retry came first
           } else {
             replies.find(caller, call, id);

@@ -128,7 +128,12 @@ final class KeyCalls {
   /** A task that has left its key is returned unchanged, so that the call may be repeated. */
   void skip(PeerId caller, KeyCall.Skip call) {
     Optional<TaskRow> task = state.findBrief(call.id());
-    if (task.filter(it -> it.isHead() && it.record().hasFailed()).isPresent()) {
+    if (task.filter(it -> it.isHead() && it.record().isStuck()).isPresent()) {
+      String message =
+          "task '%s' is stuck, so the state of its key may not match its effects; retry or terminate the task"
+              .formatted(call.id());
+      answers.refuse(caller, call, Answer.Reason.CONFLICT, message);
+    } else if (task.filter(it -> it.isHead() && it.record().hasFailed()).isPresent()) {
       Draft draft = drafts.latest(task.get(), drafts.workOfPassingOn(task.get()));
       draft.entry.add(new Change.Skip(call.id()));
       draft.then(verdict -> skip(caller, call));

@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import java.util.List;
@@ -21,6 +22,11 @@ final class NameChecks {
       return Optional.of(
           "'%s' sets the state of a key, but task '%s' has no key; submit it with 'serialKey'"
               .formatted(EntryKind.NEXT_KEY_STATE.entry(), result.id()));
+    } else if (!history.has(EntryKind.CANCEL)
+        && result.commands().contains(StepCommand.Store.SETTLED_CANCEL)) {
+      return Optional.of(
+          "'note:settled' says 'cancelled', but the history of task '%s' has no 'cancel:'; report a result or a failure"
+              .formatted(result.id()));
     } else if (result.outcome() == Outcome.CONTINUED) {
       return Continuation.fromBytes(result.output()).lastTaken().stream()
           .filter(it -> !history.has(it))

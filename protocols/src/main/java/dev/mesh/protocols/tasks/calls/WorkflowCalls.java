@@ -295,7 +295,11 @@ final class WorkflowCalls {
           if (result.outcome().isAnsweredWithTask() && !needsNoTask) {
             answerWithTask(caller, call, order.filter(any -> verdict == Verdict.DONE));
           } else if (verdict == Verdict.DONE) {
-            answers.send(caller, new Answer.Taken(call.number()));
+            boolean isStopping =
+                result.outcome() == Outcome.STEP && state.stops().mustTellRun(result.id());
+            answers.send(
+                caller,
+                isStopping ? new Answer.Stopping(call.number()) : new Answer.Taken(call.number()));
           } else {
             refuseRun(caller, call, result.id(), result.token());
           }

@@ -120,6 +120,8 @@ public final class Awards {
     if (task.isEmpty()) {
       worker.revoke(running.id(), running.token());
       return;
+    } else if (state.stops().mustTellRun(running.id())) {
+      worker.stopping(running.id(), running.token());
     }
     lastReports.put(
         running.id(),
@@ -143,6 +145,18 @@ public final class Awards {
 
   public void ended(TaskRecord task) {
     lastReports.remove(task.id());
+  }
+
+  /** Tells the worker of a task of its cancel or its deadline. Only an exact run goes on. */
+  void stopped(TaskRecord before) {
+    String id = before.id();
+    TaskRecord task = state.heldTask(id).map(TaskRow::record).orElse(null);
+    if (task == null || !task.isStopping()) {
+      revoke(before);
+    } else if (state.stops().mustTellRun(id)) {
+      Award award = task.award().orElseThrow();
+      workers.find(award.worker()).ifPresent(worker -> worker.stopping(id, award.token()));
+    }
   }
 
   /** Stops the run of a task at the worker that holds it, if any. */

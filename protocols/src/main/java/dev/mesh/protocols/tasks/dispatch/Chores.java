@@ -239,7 +239,7 @@ public final class Chores {
   private boolean isBeingCancelled(TaskRow task) {
     return task.isAbandoned()
         || state.children().isUnsettledOrphan(task)
-        || cancelledGroupOf(task).isPresent();
+        || (cancelledGroupOf(task).isPresent() && !task.record().isStopping());
   }
 
   private Optional<String> cancelledGroupOf(TaskRow task) {
@@ -319,14 +319,14 @@ public final class Chores {
     stop(task, End.cancelledBy(caller, clock.wall()), then);
   }
 
-  /** Ends a task without a result, and stops its handler. */
+  /** Ends a task without a result, or lets an exact one settle, and tells its handler. */
   private void stop(TaskRow task, End end, AfterCommit then) {
     endings.end(
         task,
         0,
         end,
         verdict -> {
-          awards.revoke(task.record());
+          awards.stopped(task.record());
           then.run(verdict);
         });
   }

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.dispatch;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.bids.Contender;
 import dev.mesh.protocols.tasks.bids.Markets;
@@ -148,6 +149,9 @@ public final class Results {
     if (outcome != Outcome.STEP) {
       worker.confirm(result.id(), result.token());
     } else if (verdict == Verdict.DONE) {
+      if (state.stops().mustTellRun(result.id())) {
+        worker.stopping(result.id(), result.token());
+      }
       worker.stored(StepId.of(result));
     } else {
       worker.revoke(result.id(), result.token());
@@ -245,7 +249,7 @@ public final class Results {
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
     History history = task.record().history();
     List<StepCommand> commands =
-        result.commands().stream()
+        ExactReports.withoutOutdatedState(history, result).stream()
             .filter(it -> EntryKind.of(it.name()).has(Trait.REPLACING) || !history.has(it.entry()))
             .toList();
     List<StepCommand> counted =
@@ -301,11 +305,16 @@ public final class Results {
         commands.stream().mapToInt(StepCommand::entryBytes).sum()
             - replaced.map(HistoryEntry::bytes).orElse(0)
             - marks * EntryKind.BEGUN.entry().length();
+    if (state.has(Behaviour.ENDINGS) && ExactReports.isEnding(history, commands)) {
+      // The undos get as much room as the work that they undo.
+      entries -= state.bounds().historyEntries();
+      bytes -= state.bounds().historyBytes();
+    }
     List<HistoryEntry> stored =
         commands.stream()
             .flatMap(
                 it ->
-                    it instanceof StepCommand.Store store && !store.isReply()
+                    it instanceof StepCommand.Store store && !store.passesValueOn()
                         ? Stream.of(new HistoryEntry(store.name(), 0, store.value()))
                         : Stream.of())
             .toList();
@@ -350,7 +359,12 @@ public final class Results {
   private void conclude(TaskRow task, Result result, AfterCommit then) {
     Outcome outcome = result.outcome();
     int failures = task.record().tries().failures();
-    if (outcome == Outcome.SUCCESS) {
+    Optional<End> settled =
+        ExactReports.settledEnd(task.record(), result, clock.wall())
+            .filter(any -> state.has(Behaviour.ENDINGS));
+    if (settled.isPresent()) {
+      endings.endSettled(task, result.token(), settled.get(), then);
+    } else if (outcome == Outcome.SUCCESS) {
       end(task, result, Status.COMPLETED, result.output(), then);
     } else if (outcome == Outcome.PERMANENT_FAILURE
         && Compensations.leavesNothingToUndo(task.record().history(), result.commands())) {

@@ -60,7 +60,7 @@ public final class CallName {
         : name + MARK + text.substring(0, MAX_ID - HASH_DIGITS - 1) + MARK + hashOf(id);
   }
 
-  static String hashOf(String text) {
+  public static String hashOf(String text) {
     return LargeValue.of(Bytes.utf8(text)).sha256().substring(0, HASH_DIGITS);
   }
 

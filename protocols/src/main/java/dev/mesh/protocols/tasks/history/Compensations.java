@@ -244,7 +244,9 @@ public final class Compensations {
    * @param commands those of the clean-up's last report
    */
   public static boolean leavesNothingToUndo(History history, List<StepCommand> commands) {
-    if (!history.has(EntryKind.CANCEL) || !history.has(EntryKind.UNCANCELLABLE)) {
+    if (history.isExact()
+        || !history.has(EntryKind.CANCEL)
+        || !history.has(EntryKind.UNCANCELLABLE)) {
       return false;
     }
     History last = history;

@@ -226,6 +226,8 @@ public enum EntryKind {
   CLEANUP("cleanup:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
   /** Says that an operator has ended the task at once. It names the undos that never run. */
   TERMINATED("terminated:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
+  /** In a clean-up, says that an exact parent waits for it. */
+  AWAITED("awaited:", LEDGER, EXACT),
   /** The id that this task had, before a later task or run took that id. */
   KEPT_FROM("was:", LEDGER, SHOWN, SHOWN_WHOLE, SELF_CONTAINED, OF_LAST_RUN),
   /** In a shortened history, the number of the oldest entries that are left out. */

@@ -1,7 +1,7 @@
 package dev.mesh.protocols.tasks.history;
 
-import java.util.regex.Matcher;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Builds and reads the names of the entries whose subjects have several parts. */

@@ -52,6 +52,13 @@ public final class Notes {
     return awaited.isEmpty() ? history : with(history, WaitNote.of(List.of(), awaited));
   }
 
+  /** Returns the history with a note that names no step as working, and the same wait. */
+  public static History withoutWorking(History history) {
+    return noteOf(history)
+        .map(it -> with(history, new WaitNote(List.of(), it.awaited(), it.lapsed())))
+        .orElse(history);
+  }
+
   /** Returns a history with one more warning, if that is new and there is room. */
   public static History withWarning(History history, String warning, long now) {
     String old = history.find(EntryKind.WARNINGS).map(it -> it.result().asUtf8()).orElse("");

@@ -292,6 +292,12 @@ public sealed interface Change {
   @Code(57)
   record CancelGroupBy(String name, String caller) implements Change {}
 
+  // ---- from level 4 on
+
+  /** Works like {@link End} for a run that says that nothing is left to stop or to undo. */
+  @Code(60)
+  record EndSettled(String id, long token, TaskRecord.End end) implements OfTask {}
+
   // ---- only in the logs and backups of release 0.2
 
   /** Stores a finished step. */

@@ -110,6 +110,16 @@ public sealed interface Letter {
   /** Says that no further letter refers to a large value, unless its pieces come again. */
   record Unpin(LargeValue value) implements Letter {}
 
+  /** Cancels a child for its exact parent. This letter and the next two need level 4. */
+  record Cancel(String task, String parent) implements Letter {}
+
+  /** Queues a signal of an exact parent for its child, once for each {@code signalId}. */
+  record Signal(String task, String parent, String name, String signalId, Bytes value)
+      implements Letter {}
+
+  /** Adds a warning to a task. */
+  record Warn(String task, String text) implements Letter {}
+
   /** Answers an {@link Ask}. */
   record Grant(long ticket, String task) implements Letter {}
 
@@ -153,11 +163,16 @@ public sealed interface Letter {
   int PROBE = 13;
   int OVERDUE = 14;
   int GIVE_UP = 15;
+  int CANCEL = 16;
+  int SIGNAL = 17;
+  int WARN = 18;
 
   /** Returns the large value that the letter's payload or result refers to. */
   default Optional<LargeValue> largeValue() {
     if (this instanceof Start it) {
       return LargeValue.referredBy(it.content().payload());
+    } else if (this instanceof Signal it) {
+      return LargeValue.referredBy(it.value());
     } else if (this instanceof Returned it && it.end().status() == TaskRecord.Status.COMPLETED) {
       return LargeValue.referredBy(it.end().output());
     }
@@ -170,6 +185,10 @@ public sealed interface Letter {
   default int bytes() {
     if (this instanceof Start it) {
       return MAX_BYTES + it.content().length();
+    } else if (this instanceof Signal it) {
+      return 2 * MAX_BYTES + it.value().length();
+    } else if (this instanceof Warn it) {
+      return MAX_BYTES + it.text().length();
     } else if (this instanceof Piece it) {
       return MAX_BYTES + it.piece().data().length();
     } else if (this instanceof Returned it) {
@@ -218,6 +237,17 @@ public sealed interface Letter {
       out.u8(OVERDUE).text(it.task()).text(it.caller());
     } else if (this instanceof GiveUp it) {
       out.u8(GIVE_UP).text(it.task()).texts(it.keys()).flag(it.isAwaitedByCleanup());
+    } else if (this instanceof Cancel it) {
+      out.u8(CANCEL).text(it.task()).text(it.parent());
+    } else if (this instanceof Signal it) {
+      out.u8(SIGNAL)
+          .text(it.task())
+          .text(it.parent())
+          .text(it.name())
+          .text(it.signalId())
+          .bytes(it.value());
+    } else if (this instanceof Warn it) {
+      out.u8(WARN).text(it.task()).text(it.text());
     } else if (this instanceof Grant it) {
       out.u8(GRANT).i64(it.ticket()).text(it.task());
     } else if (this instanceof Release it) {
@@ -251,6 +281,9 @@ public sealed interface Letter {
           new Probe(in.text(), in.list(it -> new Waiter(it.text(), it.text(), it.u8())), in.i32());
       case OVERDUE -> new Overdue(in.text(), in.text());
       case GIVE_UP -> new GiveUp(in.text(), List.copyOf(in.texts()), in.flag());
+      case CANCEL -> new Cancel(in.text(), in.text());
+      case SIGNAL -> new Signal(in.text(), in.text(), in.text(), in.text(), in.bytes());
+      case WARN -> new Warn(in.text(), in.text());
       case GRANT -> new Grant(in.i64(), in.text());
       case RELEASE -> new Release(in.i64(), in.i64());
       default -> throw new BinaryReader.MalformedException("a letter has the unknown kind " + code);

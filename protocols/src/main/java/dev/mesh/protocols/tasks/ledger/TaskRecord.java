@@ -33,8 +33,8 @@ import java.util.stream.Stream;
  *     results of their steps
  * @param end how the task has ended; empty while the task is open
  * @param storedSeed empty while the {@link #seed} follows from the submission, and below level 4
- * @param stop the cancel or the expiry of an exact task, which ends in that way once it has settled.
- *     Only a record with a stored seed has one
+ * @param stop the cancel or the expiry of an exact task, which ends in that way once it has
+ *     settled. Only a record with a stored seed has one
  */
 public record TaskRecord(
     String id,
@@ -46,7 +46,7 @@ public record TaskRecord(
     History history,
     Optional<End> end,
     Optional<Seed> storedSeed,
- Optional<End> stop) {
+    Optional<Stop> stop) {
 
   /** The approximate size of a record in memory, without the parts of variable length. */
   private static final int OVERHEAD = 300;
@@ -111,7 +111,8 @@ public record TaskRecord(
    *     help
    * @param isStuck see {@link TaskRecord#isStuck}. Such a failure is not permanent
    */
-  public record End(Status status, Bytes output, long startedAt, long at, boolean isPermanent, boolean isStuck) {
+  public record End(
+      Status status, Bytes output, long startedAt, long at, boolean isPermanent, boolean isStuck) {
     /** In the binary form, a permanent failure has this number in place of its status. */
     private static final int PERMANENT = 0x80;
 
@@ -155,6 +156,23 @@ public record TaskRecord(
     }
   }
 
+  /**
+   * The cancel or the expiry of an exact task.
+   *
+   * @param end the end that any other task would have got
+   * @param token the fencing token of the latest run before the stop; 0 if there was none
+   */
+  public record Stop(End end, long token) {
+    void writeTo(BinaryWriter out) {
+      end.writeTo(out);
+      out.i64(token);
+    }
+
+    static Stop readFrom(BinaryReader in) {
+      return new Stop(End.readFrom(in), in.i64());
+    }
+  }
+
   /** The ways in which a task ends. The order is part of the binary form. */
   public enum Status {
     COMPLETED,
@@ -173,7 +191,17 @@ public record TaskRecord(
       Tries tries,
       History history,
       Optional<End> end) {
-    this(id, content, order, submittedAt, award, tries, history, end, Optional.empty(), Optional.empty());
+    this(
+        id,
+        content,
+        order,
+        submittedAt,
+        award,
+        tries,
+        history,
+        end,
+        Optional.empty(),
+        Optional.empty());
   }
 
   public Seed seed() {
@@ -196,6 +224,14 @@ public record TaskRecord(
   /** Returns whether an exact task has failed before its work was settled and undone. */
   public boolean isStuck() {
     return end.isPresent() && end.get().isStuck();
+  }
+
+  /** Returns whether the task cleans up after another one. This needs the history. */
+  public boolean isCleanup() {
+    return history
+        .find(EntryKind.CANCEL)
+        .filter(it -> !it.result().asUtf8().equals(id))
+        .isPresent();
   }
 
   /** Returns whether a worker holds the task. */
@@ -332,7 +368,7 @@ public record TaskRecord(
   }
 
   /** Returns the record with another {@link #stop}. */
-  public TaskRecord withStop(Optional<End> other) {
+  public TaskRecord withStop(Optional<Stop> other) {
     return new TaskRecord(
         id, content, order, submittedAt, award, tries, history, end, Optional.of(seed()), other);
   }
@@ -345,7 +381,8 @@ public record TaskRecord(
   /** Returns the record with another payload and other steps. */
   public TaskRecord withData(Bytes payload, History other) {
     TaskContent changed = new TaskContent(content.digest(), content.spec(), payload);
-    return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end, storedSeed, stop);
+    return new TaskRecord(
+        id, changed, order, submittedAt, award, tries, other, end, storedSeed, stop);
   }
 
   /** Returns the record of a task that cannot run again, because its payload and steps are gone. */
@@ -397,7 +434,8 @@ public record TaskRecord(
         tries,
         kept.history,
         Optional.of(how),
-        storedSeed, stop);
+        storedSeed,
+        stop);
   }
 
   /** Returns a short record for lists: without payload and result, and with the latest error. */
@@ -406,7 +444,12 @@ public record TaskRecord(
         end.map(
             how ->
                 new End(
-                    how.status(), briefOutput(how), how.startedAt(), how.at(), how.isPermanent(), how.isStuck()));
+                    how.status(),
+                    briefOutput(how),
+                    how.startedAt(),
+                    how.at(),
+                    how.isPermanent(),
+                    how.isStuck()));
     return new TaskRecord(
         id,
         content.withoutPayload(),
@@ -416,7 +459,8 @@ public record TaskRecord(
         tries.brief(),
         new History(List.of(), history.awaits(), history.until()),
         shorter,
-        storedSeed, stop);
+        storedSeed,
+        stop);
   }
 
   /** Works like {@link #brief}, and keeps the published state. */
@@ -471,7 +515,8 @@ public record TaskRecord(
         next,
         history,
         Optional.empty(),
-        storedSeed, stop);
+        storedSeed,
+        stop);
   }
 
   /**
@@ -517,7 +562,7 @@ public record TaskRecord(
     out.u8(end.isPresent() ? 1 : 0);
     end.ifPresent(it -> it.writeTo(out));
     storedSeed.ifPresent(it -> it.writeTo(out));
- stop.ifPresent(it -> it.writeTo(out));
+    stop.ifPresent(it -> it.writeTo(out));
   }
 
   private int formOfAward() {
@@ -544,9 +589,10 @@ public record TaskRecord(
     History history = History.readFrom(in);
     Optional<End> end = in.optional(End::readFrom);
     Optional<Seed> storedSeed = in.hasMore() ? Optional.of(Seed.readFrom(in)) : Optional.empty();
-    Optional<End> stop = in.hasMore() ? Optional.of(End.readFrom(in)) : Optional.empty();
+    Optional<Stop> stop = in.hasMore() ? Optional.of(Stop.readFrom(in)) : Optional.empty();
     in.end();
-    return new TaskRecord(id, content, order, submittedAt, award, tries, history, end, storedSeed, stop);
+    return new TaskRecord(
+        id, content, order, submittedAt, award, tries, history, end, storedSeed, stop);
   }
 
   private static Award readAward(BinaryReader in, int form) {

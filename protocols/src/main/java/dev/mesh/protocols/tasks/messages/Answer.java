@@ -37,6 +37,10 @@ public sealed interface Answer {
   @Code(1)
   record Taken(long call) implements Answer {}
 
+  /** Works like {@link Taken} for the steps of an exact task whose history has a cancel. */
+  @Code(56)
+  record Stopping(long call) implements Answer {}
+
   /** The {@link Call.Seal} is committed, so no copy of the call takes effect from now on. */
   @Code(12)
   record Sealed(long call) implements Answer {}

@@ -27,7 +27,8 @@ import java.util.Optional;
  * @param awards tasks to run; a repeated award has no effect
  * @param confirmed results that the worker can drop, because the ledger has committed or rejected
  *     them
- * @param stored steps that the ledger has stored, so that their handlers can continue
+ * @param stored steps that the ledger has stored, so that their handlers can continue; from level 4
+ *     on also cancels, see {@link StepId#ofCancel}
  * @param revoked tasks to stop, because their results are no longer wanted
  * @param recalled tasks that another peer could run at once; the worker returns them unless they
  *     have started
@@ -87,11 +88,12 @@ public record Orders(
       TaskContent content,
       List<HistoryEntry> entries,
       boolean isCut,
-      Optional<Seed> seed, int failures) {
+      Optional<Seed> seed,
+      int failures) {
     // The flags of the binary form.
     private static final int IS_CUT = 1;
     private static final int HAS_SEED = 2;
- private static final int HAS_FAILURES = 4;
+    private static final int HAS_FAILURES = 4;
 
     /** Returns the latest award of a task, with the first entries of its history. */
     public static AwardedTask of(TaskRecord task, List<HistoryEntry> first, Optional<Seed> seed) {
@@ -106,7 +108,8 @@ public record Orders(
           task.content(),
           first,
           isCut,
-          seed, seed.isPresent() ? task.tries().failures() : 0);
+          seed,
+          seed.isPresent() ? task.tries().failures() : 0);
     }
 
     public AwardedTask with(List<HistoryEntry> first, boolean hasMore) {
@@ -148,9 +151,14 @@ public record Orders(
     void writeTo(BinaryWriter out) {
       content.writeTo(out.text(id).i64(token).i32(attempt).i64(at));
       out.list(entries, HistoryEntry::writeTo);
-      out.u8((isCut ? IS_CUT : 0) | (seed.isPresent() ? HAS_SEED : 0) | (failures > 0 ? HAS_FAILURES : 0));
+      out.u8(
+          (isCut ? IS_CUT : 0)
+              | (seed.isPresent() ? HAS_SEED : 0)
+              | (failures > 0 ? HAS_FAILURES : 0));
       seed.ifPresent(it -> it.writeTo(out));
- if (failures > 0) { out.i32(failures); }
+      if (failures > 0) {
+        out.i32(failures);
+      }
     }
 
     static AwardedTask readFrom(BinaryReader in) {
@@ -163,7 +171,16 @@ public record Orders(
       int flags = in.u8();
       Optional<Seed> seed =
           (flags & HAS_SEED) != 0 ? Optional.of(Seed.readFrom(in)) : Optional.empty();
-      return new AwardedTask(id, token, attempt, at, content, entries, (flags & IS_CUT) != 0, seed, (flags & HAS_FAILURES) != 0 ? in.i32() : 0);
+      return new AwardedTask(
+          id,
+          token,
+          attempt,
+          at,
+          content,
+          entries,
+          (flags & IS_CUT) != 0,
+          seed,
+          (flags & HAS_FAILURES) != 0 ? in.i32() : 0);
     }
   }
 
@@ -178,6 +195,15 @@ public record Orders(
     public static StepId of(WorkerReport.Result report) {
       return new StepId(
           new AwardId(report.id(), report.token()), report.lastEntry(), report.number());
+    }
+
+    /** Tells an exact run that the ledger has stored a cancel. No report has this name. */
+    public static StepId ofCancel(AwardId run) {
+      return new StepId(run, EntryKind.CANCEL.entry(), 0);
+    }
+
+    public boolean isCancel() {
+      return name.equals(EntryKind.CANCEL.entry());
     }
 
     /** Returns whether this confirms a report. */

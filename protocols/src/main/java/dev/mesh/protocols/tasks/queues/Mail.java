@@ -118,6 +118,12 @@ public final class Mail {
     return new Letter.Batch(entry.ledger().number(), first, letters);
   }
 
+  /** Visits all stored letters, those for each ledger in their order. */
+  public void forEach(Consumer<Letter> visitor) {
+    rows.forEach(
+        Table.OUTBOX.key(), (key, row) -> visitor.accept(Letter.readFrom(new BinaryReader(row))));
+  }
+
   /** Returns the number of the last letter of another ledger that has taken effect here. */
   public long lastReceived(int ledger) {
     return others.containsKey(ledger) ? with(ledger).received : 0;

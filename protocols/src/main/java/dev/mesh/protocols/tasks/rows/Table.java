@@ -139,7 +139,11 @@ public enum Table {
   /** By name: the kinds that keep the rules of release 0.4. This table needs level 4. */
   COMPAT_KINDS(91),
   /** By name: the programs that get no new tasks. This table needs level 4. */
-  DRAINS(92);
+  DRAINS(92),
+  /** By id: the stuck tasks. This table and the next need level 4. */
+  STUCK(93),
+  /** By child: an end that an exact parent gets once nothing of that child works. */
+  OWED_ENDS(94);
 
   private final byte code;
 

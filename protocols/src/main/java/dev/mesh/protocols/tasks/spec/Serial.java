@@ -36,8 +36,23 @@ public record Serial(
    * The proxy of a child in its parent's ledger.
    *
    * @param heldKeys the keys of the ancestors that may wait for the child
+   * @param isExact whether the parent is exact; false below level 4
    */
-  public record Caller(String task, boolean isAttached, List<String> heldKeys) {}
+  public record Caller(String task, boolean isAttached, List<String> heldKeys, boolean isExact) {
+    private static final int ATTACHED = 1;
+    private static final int EXACT = 2;
+
+    private void writeTo(BinaryWriter out) {
+      out.text(task).u8((isAttached ? ATTACHED : 0) | (isExact ? EXACT : 0)).texts(heldKeys);
+    }
+
+    private static Caller readFrom(BinaryReader in) {
+      String task = in.text();
+      int flags = in.u8();
+      return new Caller(
+          task, (flags & ATTACHED) != 0, List.copyOf(in.texts()), (flags & EXACT) != 0);
+    }
+  }
 
   public static Serial of(String key, Mode mode) {
     return new Serial(key, mode, 0, DEFAULT_WAIT_MILLIS, Optional.empty());
@@ -67,21 +82,21 @@ public record Serial(
     return caller.isPresent() && caller.get().isAttached();
   }
 
+  public boolean hasExactCaller() {
+    return caller.isPresent() && caller.get().isExact();
+  }
+
   public List<String> heldKeys() {
     return caller.map(Caller::heldKeys).orElse(List.of());
   }
 
   void writeTo(BinaryWriter out) {
     out.text(key).constant(mode).i64(ttlMillis).i64(waitMillis);
-    out.optional(caller, (it, to) -> to.text(it.task()).flag(it.isAttached()).texts(it.heldKeys()));
+    out.optional(caller, Caller::writeTo);
   }
 
   static Serial readFrom(BinaryReader in) {
     return new Serial(
-        in.text(),
-        in.constant(Mode.values()),
-        in.i64(),
-        in.i64(),
-        in.optional(it -> new Caller(it.text(), it.flag(), List.copyOf(it.texts()))));
+        in.text(), in.constant(Mode.values()), in.i64(), in.i64(), in.optional(Caller::readFrom));
   }
 }

@@ -228,6 +228,12 @@ final class EntryFrame implements LedgerEntry.Applier {
       state.proxies.receive(it);
     } else if (letter instanceof Letter.Returned it) {
       state.proxies.receive(it);
+    } else if (letter instanceof Letter.Cancel it) {
+      state.childOrders.receive(it);
+    } else if (letter instanceof Letter.Signal it) {
+      state.childOrders.receive(it);
+    } else if (letter instanceof Letter.Warn it) {
+      state.childOrders.receive(it);
     } else if (letter instanceof Letter.Probe it) {
       state.deadlocks.receive(it);
     } else if (letter instanceof Letter.Overdue it) {

@@ -51,6 +51,7 @@ final class Invariants {
     checkLines();
     checkLimits();
     new QueueInvariants(state, tasks).check();
+    new EndingInvariants(state, tasks).check();
     tasks.forEach(this::checkWatches);
   }
 
@@ -93,7 +94,7 @@ final class Invariants {
             .map(Failures.Failure::id)
             .collect(Collectors.toSet()),
         tasks.stream()
-            .filter(it -> it.record().hasFailed() && !it.isHead())
+            .filter(it -> it.record().hasFailed() && !it.needsOperator())
             .map(TaskRow::id)
             .collect(Collectors.toSet()));
   }

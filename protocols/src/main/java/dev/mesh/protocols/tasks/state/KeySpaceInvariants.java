@@ -55,7 +55,7 @@ record KeySpaceInvariants(LedgerState state, List<TaskRow> tasks) {
     BlockedHeads heads = state.blockedHeads;
     List<TaskRow> counted =
         tasks.stream()
-            .filter(BlockedHeads::blocks)
+            .filter(TaskRow::needsOperator)
             .filter(it -> heads.isCounted(it) || !heads.backfill().isPending())
             .toList();
     Map<String, Use> found = new TreeMap<>();

@@ -29,6 +29,7 @@ import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
 import dev.mesh.protocols.tasks.workflows.Signals;
+import dev.mesh.protocols.tasks.workflows.Stops;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -51,6 +52,7 @@ import java.util.function.UnaryOperator;
  *   <tr><td>failed</td><td>{@link #cancelFailed}</td><td>ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #dropFailed}</td><td>known by its id, or unknown</td></tr>
  *   <tr><td>ended on a page</td><td>{@link #forget}</td><td>known by its id, later unknown</td></tr>
+ *   <tr><td>any, if exact</td><td>{@link Stops}</td><td>stopping, or stuck</td></tr>
  *   <tr><td>any</td><td>{@link Repairs}</td><td>waiting, the same, or unknown</td></tr>
  *   <tr><td>unknown, ended on a page</td><td>{@link Signals#queueOrStart}, {@link NextTasks}</td><td>waiting</td></tr>
  * </table>
@@ -85,6 +87,7 @@ final class LedgerRules {
         .on(Change.Award.class, this::award)
         .on(Change.Started.class, this::started)
         .on(Change.End.class, this::end)
+        .on(Change.EndSettled.class, this::endSettled)
         .on(Change.Retry.class, this::retry)
         .on(Change.GiveBack.class, this::giveBack)
         .on(Change.PassOn.class, this::passOn)
@@ -244,7 +247,14 @@ final class LedgerRules {
         tasks.accepting(change.id(), change.token()).filter(it -> !runsAgainForSignal(it));
     task.ifPresent(this::countFailedAttempt);
     return tasks.change(
-        task, it -> waiting(it, Award.State.FAILED, 0, change.notBefore(), change.error()));
+        task,
+        it ->
+            waiting(
+                it,
+                Award.State.FAILED,
+                0,
+                Stops.mayHaveMissedCancel(it) ? 0 : change.notBefore(),
+                change.error()));
   }
 
   private Verdict giveBack(Change.GiveBack change) {
@@ -295,7 +305,8 @@ final class LedgerRules {
         tasks.accepting(change.id(), change.token()),
         task -> {
           TaskRow next = marked.apply(task);
-          next = next.with(next.record().suspended(change.awaits(), change.until()));
+          long until = Stops.mayHaveMissedCancel(task) ? entry.steady() : change.until();
+          next = next.with(next.record().suspended(change.awaits(), until));
           state.deadlocks.suspended(next);
           return state.dependencies.await(next, change.awaits().task().stream().toList());
         });
@@ -318,15 +329,42 @@ final class LedgerRules {
 
   private Verdict end(Change.End change) {
     TaskRow task = ending(change).orElse(null);
-    if (task == null || (change.token() != 0 && runsAgainForSignal(task))) {
+    if (task == null
+        || (change.token() != 0 && runsAgainForSignal(task))
+        || staysOpen(task, change)) {
       return Verdict.STALE;
     }
     Optional<End> actual =
         task.isProxy() && Cleanups.isStop(change.end())
             ? state.proxies.stop(task)
-            : Optional.of(change.end());
+            : Optional.of(state.stops.unsettled(task.record(), change.end()));
     actual.ifPresent(it -> end(task, change.token(), it));
     return doneIf(actual.isPresent());
+  }
+
+  /** Lets an exact task go on in place of an end, so that its handler gets the cancel. */
+  private boolean staysOpen(TaskRow task, Change.End change) {
+    End end = change.end();
+    if (Cleanups.isStop(end) && state.stops.settlesFirst(task.record())) {
+      tasks.replace(task, state.stops.stopped(task, end));
+      return true;
+    } else if (end.status() == Status.FAILED
+        && change.token() != 0
+        && Stops.mayHaveMissedCancel(task)) {
+      countFailedAttempt(task);
+      tasks.replace(task, waiting(task, Award.State.FAILED, 0, 0, end.output().asUtf8()));
+      return true;
+    }
+    return false;
+  }
+
+  private Verdict endSettled(Change.EndSettled change) {
+    Optional<TaskRow> task =
+        tasks
+            .open(change.id())
+            .filter(it -> it.record().accepts(change.token()) && !runsAgainForSignal(it));
+    task.ifPresent(it -> end(it, change.token(), change.end()));
+    return doneIf(task.isPresent());
   }
 
   /** The run has had no other effect, so its result counts whenever it rests on the right state. */
@@ -400,7 +438,8 @@ final class LedgerRules {
   /** Lets a task run again in place of an end, see {@link Notes#withLateSignal}. */
   private boolean runsAgainForSignal(TaskRow task) {
     TaskRecord waiting = task.record().waiting(Award.State.SUSPENDED, task.record().tries());
-    Optional<History> again = Notes.withLateSignal(waiting.history(), entry.wall());
+    Optional<History> again =
+        Notes.withLateSignal(waiting.history(), entry.wall()).filter(any -> !waiting.isStopping());
     again.ifPresent(it -> tasks.replace(task, task.with(waiting).with(it)));
     return again.isPresent();
   }
@@ -483,7 +522,9 @@ final class LedgerRules {
     }
     state.groups.update(task, failed.isPresent() ? -1 : 0, it -> withoutFailure(it).plusOpen(1));
     tasks.countOpened(task);
-    state.workflows.reopened(task);
+    if (failed.filter(it -> it.record().isStuck()).isEmpty()) {
+      state.workflows.reopened(task);
+    }
   }
 
   /** Adds warnings to an open task. */
@@ -501,12 +542,20 @@ final class LedgerRules {
 
   private Verdict skip(Change.Skip change) {
     Optional<TaskRow> blocker =
-        tasks.find(change.id()).filter(it -> it.isHead() && it.record().hasFailed());
+        tasks
+            .find(change.id())
+            .filter(it -> it.isHead() && it.record().hasFailed() && !it.record().isStuck());
     blocker.ifPresent(state.keys::skip);
     return doneIf(blocker.isPresent());
   }
 
   private Verdict cancelFailed(String id, String caller) {
+    Optional<TaskRow> exact =
+        tasks.find(id).filter(state.stops::reopensForCancel).map(state.children::settled);
+    if (exact.isPresent()) {
+      reopen(exact.get());
+      return tasks.change(tasks.open(id), it -> state.stops.cancelled(it, caller));
+    }
     TaskRow failed =
         tasks.find(id).filter(state.cleanups::canUndo).map(state.children::settled).orElse(null);
     if (failed == null) {

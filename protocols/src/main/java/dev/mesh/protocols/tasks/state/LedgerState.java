@@ -42,6 +42,7 @@ import dev.mesh.protocols.tasks.table.TaskTable;
 import dev.mesh.protocols.tasks.values.Attachments;
 import dev.mesh.protocols.tasks.values.BlockedHeads;
 import dev.mesh.protocols.tasks.values.SharedResults;
+import dev.mesh.protocols.tasks.workflows.ChildOrders;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Children;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
@@ -54,9 +55,11 @@ import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.LateChildren;
 import dev.mesh.protocols.tasks.workflows.NextStates;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
+import dev.mesh.protocols.tasks.workflows.OwedEnds;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
 import dev.mesh.protocols.tasks.workflows.Signals;
+import dev.mesh.protocols.tasks.workflows.Stops;
 import dev.mesh.protocols.tasks.workflows.Watchers;
 import dev.mesh.protocols.tasks.workflows.WorkflowRules;
 import dev.mesh.protocols.tasks.workflows.Workflows;
@@ -87,7 +90,8 @@ import java.util.function.Consumer;
  *       limits: {@link FirstLimits};
  *   <li>the space of keys: {@link KeyStates}, {@link BlockedHeads}; lists of keys: {@link
  *       KeyLists};
- *   <li>cancels: {@link Cleanups}, {@link Holds};
+ *   <li>cancels: {@link Cleanups}, {@link Holds}; of exact tasks: {@link Stops}, {@link
+ *       ChildOrders}, {@link OwedEnds};
  *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks};
  *   <li>repairs: {@link RepairPlanner}, {@link Repairs}; what they and retries leave wrong: {@link
  *       Hazards}, {@link Audience};
@@ -131,6 +135,9 @@ public final class LedgerState {
   final NextTasks nextTasks;
   final Workflows workflows;
   final Cleanups cleanups;
+  final Stops stops;
+  final ChildOrders childOrders;
+  final OwedEnds owedEnds;
   final Holds holds;
   final KeyRows keyRows;
   final Keys keys;
@@ -221,6 +228,9 @@ public final class LedgerState {
     signals = rules.signals;
     nextTasks = rules.nextTasks;
     cleanups = rules.cleanups;
+    stops = rules.stops;
+    childOrders = rules.childOrders;
+    owedEnds = rules.owedEnds;
     holds = rules.holds;
     dependencies = rules.dependencies;
     watchers = rules.watchers;
@@ -449,6 +459,10 @@ public final class LedgerState {
 
   public Cleanups cleanups() {
     return cleanups;
+  }
+
+  public Stops stops() {
+    return stops;
   }
 
   public Holds holds() {

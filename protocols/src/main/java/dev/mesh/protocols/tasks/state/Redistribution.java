@@ -61,6 +61,8 @@ public final class Redistribution {
     sources.forEach(this::copyTasks);
     sources.forEach(it -> state.children.copy(it.children, target::storeIfDue));
     sources.forEach(it -> state.holds.copy(it.holds, it.stamp().offset(), target::storeIfDue));
+    sources.forEach(it -> state.owedEnds.copy(it.owedEnds, target::storeIfDue));
+    state.childOrders.copySignals(sources.stream().map(it -> it.childOrders).toList());
     sources.forEach(it -> state.nextTasks.copy(it.nextTasks));
     sources.forEach(this::copyGroups);
     if (!state.groups("", "", 1).isEmpty()) {
@@ -156,10 +158,14 @@ public final class Redistribution {
     task = task.with(Waits.NONE.forTasks(old.waits().tasks()));
     task = task.with(new TaskRow.Ties(false, old.ties().isContinued(), old.ties().owner()));
     task = task.requeued(old.requeuedAt() == 0 ? 0 : old.requeuedAt() + offset);
-    task = old.spec().queueing().isEmpty() ? task : task.with(old.seat().restored(offset));
+    task =
+        old.spec().queueing().isEmpty() && !old.seat().isUnwanted()
+            ? task
+            : task.with(old.seat().restored(offset));
     if (!task.waits().tasks().isEmpty()) {
       state.dependencies.linkLater(task, false);
     }
+    state.childOrders.cancelAgain(task);
     if (record.hasFailed()) {
       target.addFailed(task.moved(record, task.since(), state.ended.number()));
     } else {

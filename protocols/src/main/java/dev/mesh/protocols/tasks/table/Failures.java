@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.table;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
@@ -10,7 +11,10 @@ import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The failed tasks that a ledger will drop, oldest first. A task that blocks its key is spared. */
+/**
+ * The failed tasks that a ledger will drop, oldest first. A task that blocks its key is spared, and
+ * so is a stuck one.
+ */
 public final class Failures {
   private static final Key DROPPED = Table.COUNTERS.key().plus("failures");
 
@@ -57,13 +61,24 @@ public final class Failures {
     return found;
   }
 
+  /** Returns the ids of the first stuck tasks behind an id, which may be empty. */
+  public List<String> stuck(String afterId, int limit) {
+    Key table = Table.STUCK.key();
+    return rows.first(table.endingIn(afterId).next(), table.end(), limit).stream()
+        .map(it -> it.key().endingAfter(table, 0))
+        .toList();
+  }
+
   /** Returns when the latest of the dropped tasks failed; 0 if none was dropped. */
   public long droppedUpTo() {
     return droppedUpTo;
   }
 
   public void add(TaskRow failed) {
-    if (failed.isHead()) {
+    if (failed.record().isStuck()) {
+      rows.add(Table.STUCK.key().endingIn(failed.id()), Bytes.EMPTY);
+    }
+    if (failed.needsOperator()) {
       return;
     }
     BinaryWriter out = new BinaryWriter(24).i64(failed.record().order()).i64(failed.since());
@@ -72,7 +87,9 @@ public final class Failures {
   }
 
   public void remove(TaskRow failed) {
-    if (!failed.isHead()) {
+    if (failed.record().isStuck()) {
+      rows.delete(Table.STUCK.key().endingIn(failed.id()));
+    } else if (!failed.isHead()) {
       rows.delete(keyOf(failed));
     }
   }

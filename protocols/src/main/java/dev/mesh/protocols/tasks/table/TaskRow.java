@@ -311,7 +311,13 @@ public record TaskRow(
 
   /** Returns whether the task must be cancelled: with its parent, or because it is unwanted. */
   public boolean isAbandoned() {
-    return seat.isUnwanted() || (ties.owner().isPresent() && ties.owner().get().hasCancelled());
+    return record.stop().isEmpty()
+        && (seat.isUnwanted() || (ties.owner().isPresent() && ties.owner().get().hasCancelled()));
+  }
+
+  /** Returns whether the task has failed, and stays until an operator deals with it. */
+  public boolean needsOperator() {
+    return record.isStuck() || (record.hasFailed() && isHead());
   }
 
   /** Returns whether the task is only the proxy of a child with a key, see {@code ChildProxies}. */
@@ -513,7 +519,7 @@ public record TaskRow(
     if (spec.limit().isEmpty() || permit.isHeld() || permit.isShelved()) {
       turn().ifPresent(places::add);
     }
-    if (spec.deadline() != Long.MAX_VALUE) {
+    if (spec.deadline() != Long.MAX_VALUE && record.stop().isEmpty()) {
       places.add(place(Line.DEADLINES, Math.max(0, spec.deadline())));
     }
     if (!spec.queueing().isEmpty() && !record.isHeld()) {

@@ -60,7 +60,7 @@ final class TaskRowCodec {
     if (hasDataRow) {
       out.i32(row.bytes() - head.bytes());
     }
-    boolean hasSeat = !row.spec().queueing().isEmpty();
+    boolean hasSeat = !row.spec().queueing().isEmpty() || row.seat().isUnwanted();
     int marks = (row.permit().isShelved() ? SHELVED : 0) | (row.waits().isWoken() ? WOKEN : 0);
     if (row.requeuedAt() != 0 || marks != 0 || hasSeat) {
       out.i64(row.requeuedAt()).u8(marks);

@@ -162,9 +162,9 @@ public final class Attachments {
     return TagIndex.keysOf(task.record(), task.spec(), task.kind(), withPairs);
   }
 
-  /** A failed task gives its space back last, and never while it blocks a key. */
+  /** A failed task gives its space back last, and never while it blocks a key or is stuck. */
   public boolean isShelved(TaskRow task) {
-    return task.record().hasFailed() && !task.isHead() && takesSpace(task);
+    return task.record().hasFailed() && !task.needsOperator() && takesSpace(task);
   }
 
   private void shelve(TaskRow task) {

@@ -17,8 +17,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Counts the space of the failed tasks that block keys, from {@link Behaviour#KEY_SPACE} on. These
- * tasks are never dropped, so the leader leaves their space out when it makes room.
+ * Counts the space of the failed tasks that block keys or are stuck, from {@link
+ * Behaviour#KEY_SPACE} on. These tasks are never dropped, so the leader leaves their space out when
+ * it makes room.
  */
 public final class BlockedHeads {
 
@@ -76,10 +77,6 @@ public final class BlockedHeads {
     return backfill;
   }
 
-  public static boolean blocks(TaskRow task) {
-    return task.record().hasFailed() && task.isHead();
-  }
-
   private static Key keyOf(TaskRow head) {
     return Table.BLOCKED_SIZES.key().endingIn(head.id());
   }
@@ -88,9 +85,9 @@ public final class BlockedHeads {
     return rows.get(keyOf(head)).isPresent();
   }
 
-  /** Counts a task if it blocks its key. */
+  /** Counts a task if it blocks its key or is stuck. */
   public void added(TaskRow task) {
-    if (blocks(task) && entry.ledgerHas(Behaviour.KEY_SPACE) && !isCounted(task)) {
+    if (task.needsOperator() && entry.ledgerHas(Behaviour.KEY_SPACE) && !isCounted(task)) {
       Use own = new Use(task.record().bytes(), streams.bytesOf(task.id()));
       rows.add(keyOf(task), own.toBytes());
       count(task, own, 1);
@@ -98,7 +95,7 @@ public final class BlockedHeads {
   }
 
   public void removed(TaskRow task) {
-    Optional<Bytes> own = blocks(task) ? rows.get(keyOf(task)) : Optional.empty();
+    Optional<Bytes> own = task.needsOperator() ? rows.get(keyOf(task)) : Optional.empty();
     if (own.isPresent()) {
       rows.delete(keyOf(task));
       count(task, Use.fromBytes(own.get()), -1);

@@ -181,13 +181,16 @@ public final class Worker {
 
   private void stored(HeldTask item, StepId confirmation, long now) {
     bytes -= item.bytes();
-    if (item.stored(confirmation, now)) {
+    if (confirmation.isCancel() || item.stored(confirmation, now)) {
       stored.add(confirmation);
     }
     bytes += item.bytes();
   }
 
-  /** Returns the runs that may go on, because the ledger has stored their commands. */
+  /**
+   * Returns the runs that may go on, because the ledger has stored their commands, and those that
+   * must learn of a cancel.
+   */
   public List<StepId> takeStored() {
     List<StepId> taken = List.copyOf(stored);
     stored.clear();

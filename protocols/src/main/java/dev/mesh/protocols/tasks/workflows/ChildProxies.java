@@ -322,11 +322,14 @@ public final class ChildProxies {
 
   public void receive(Letter.Stop letter) {
     entry.workOn(letter.task());
-    Optional<TaskRow> open = tasks.find(letter.task()).filter(it -> it.record().isOpen());
-    if (open.isPresent()) {
-      entry.charge(open.get().weight());
-      tasks.replace(open.get(), open.get().with(open.get().seat().unwanted()));
-    } else if (tasks.isKnown(letter.task())) {
+    TaskRow child =
+        tasks
+            .find(letter.task())
+            .filter(it -> it.record().isOpen() || it.record().isStuck())
+            .orElse(null);
+    if (child != null && !Rivals.outlivesCaller(child)) {
+      rules.stops.cancelChild(child, child.with(child.seat().unwanted()));
+    } else if (child == null && tasks.isKnown(letter.task())) {
       answerAgain(letter.task(), letter.caller());
     } else {
       send(
@@ -387,12 +390,13 @@ public final class ChildProxies {
             Optional.empty()));
   }
 
-  /** Returns the letter for the caller of a keyed task, if it has a caller. */
+  /** Returns the letter for the caller of a keyed task, if it has a caller and is not stuck. */
   Optional<Letter.Returned> answerOf(TaskRecord task, End end) {
     return task.content()
         .readQueueing()
         .serial()
         .flatMap(Serial::caller)
+        .filter(any -> !end.isStuck())
         .map(it -> new Letter.Returned(task.id(), it.task(), end, causeOf(task, end)));
   }
 

@@ -260,9 +260,11 @@ public final class Children {
 
   private void handOver(TaskRow child, String parent, String heir, boolean isDetached) {
     String step = child.ties().owner().map(Owner::step).orElse(EntryKind.RUN.entry());
-    boolean isCancelled = child.record().isOpen() && !isDetached;
+    boolean isCancelled = (child.record().isOpen() || child.record().isStuck()) && !isDetached;
     TaskRow next = child.ownedBy(new Owner(heir, step, isCancelled));
-    if (entry.has(Behaviour.HANDLED_FAILURES) && child.record().hasFailed() && !isDetached) {
+    if (isCancelled && child.record().isStuck()) {
+      tasks.replaceKept(child, rules.stops.cancelled(next, ""));
+    } else if (entry.has(Behaviour.HANDLED_FAILURES) && child.record().hasFailed() && !isDetached) {
       tasks.replaceKept(child, handled(next, parent)); // it must not run after the clean-up
     } else {
       tasks.replace(child, next);

@@ -28,6 +28,7 @@ import java.util.Optional;
  * What follows when a task is stopped, by a cancel or at its deadline. The task ends at once. If
  * its handler has begun with steps, another task takes over the history, and lets the handler clean
  * up. {@link Children} passes the cancel on, and {@link Holds} decides when the clean-up begins.
+ * {@link Stops} has the rules for exact tasks.
  */
 public final class Cleanups {
   private static final String SUFFIX = ":cleanup";
@@ -67,10 +68,12 @@ public final class Cleanups {
     return end.status() == Status.CANCELLED || end.status() == Status.EXPIRED;
   }
 
-  private static boolean needsCleanup(TaskRow task) {
+  boolean needsCleanup(TaskRow task) {
     History history = task.record().history();
     return (history.hasBegun() || history.awaits().isPresent() || task.ties().isContinued())
         && !history.has(EntryKind.CANCEL)
+        && !history.has(EntryKind.TERMINATED)
+        && !rules.stops.isExact(history)
         && Compensations.originalOf(history).isEmpty()
         && !task.kind().equals(Outcomes.NOTIFY_KIND);
   }
@@ -125,13 +128,17 @@ public final class Cleanups {
   /** Does what follows from any end of a task. Returns the id of its clean-up, if it gets one. */
   Optional<String> ended(TaskRow task, End end) {
     rules.holds.closed(task.id());
-    if (!isStop(end)) {
+    if (end.isStuck()) {
+      return Optional.empty(); // the clean-up of its parent still waits for it
+    } else if (!isStop(end)) {
       rules.holds.release(task.id());
       return Optional.empty();
     }
     Optional<String> cleanup =
         needsCleanup(task) ? Optional.of(submit(task.record())) : Optional.empty();
-    rules.children.stopped(task, cleanup.orElse(task.id()));
+    if (!task.record().history().has(EntryKind.TERMINATED)) {
+      rules.children.stopped(task, cleanup.orElse(task.id()));
+    }
     if (entry.has(Behaviour.CLEANUP_WAITS)) {
       holdBack(task, cleanup);
     }
@@ -141,7 +148,7 @@ public final class Cleanups {
   /** Lets the clean-ups of a stopped task and of its parent wait for what is left of the task. */
   private void holdBack(TaskRow task, Optional<String> cleanup) {
     String id = task.id();
-    boolean isHeld = task.record().isHeld();
+    boolean isHeld = task.record().isHeld() && !rules.stops.settlesFirst(task.record());
     Optional<String> parent =
         isHeld || cleanup.isPresent()
             ? rules.holds.waiterForTask(id).or(() -> rules.children.attachedTo(task))
@@ -183,7 +190,7 @@ public final class Cleanups {
             startingAt(
                 task.with(rules.lateChildren.withResultsBeforeCancel(History.of(history))),
                 notBefore));
-    tasks.accept(cleanup);
+    tasks.accept(rules.owedEnds.marked(stopped, cleanup));
     shared.acquire(cleanup, shared);
     return id;
   }
@@ -265,6 +272,8 @@ public final class Cleanups {
         && ended.content().readSpec().after().isEmpty()
         && !ended.history().has(EntryKind.CLEANUP)
         && !ended.history().has(EntryKind.CANCEL)
+        && ended.stop().isEmpty()
+        && !ended.history().has(EntryKind.TERMINATED)
         && !ended.history().has(EntryKind.COPY_OF)
         && !(entry.has(Behaviour.CLEANUP_WAITS) && mayBeCleanup(ended))
         && !tasks.isKnown(idFor(ended.id()));

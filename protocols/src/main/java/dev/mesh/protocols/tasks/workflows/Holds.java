@@ -187,6 +187,7 @@ public final class Holds {
     replace(id, Optional.empty());
     if (isRun) {
       rules.keys.runEnded(id);
+      rules.owedEnds.runEnded(id);
     }
   }
 

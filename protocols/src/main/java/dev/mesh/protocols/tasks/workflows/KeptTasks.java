@@ -303,6 +303,8 @@ public final class KeptTasks {
     Optional<TaskRow> task = tasks.findBrief(id);
     if (task.filter(it -> it.record().isOpen()).isPresent()) {
       return Optional.of("task '" + id + "' is open; wait for its end, or cancel it");
+    } else if (task.filter(it -> it.record().isStuck()).isPresent()) {
+      return Optional.of("task '" + id + "' is stuck; retry or terminate it first");
     } else if (task.filter(TaskRow::isHead).isPresent()) {
       return Optional.of("task '" + id + "' blocks its key; retry or skip it first");
     } else if (hasUntoldEnd(id) || rules.nextTasks.isDue(id)) {

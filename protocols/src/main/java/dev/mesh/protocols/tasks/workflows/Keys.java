@@ -31,6 +31,7 @@ import java.util.Optional;
  *   <caption>What the end of a head does to its key</caption>
  *   <tr><th>the head</th><th>the key</th></tr>
  *   <tr><td>completes, or continues as new</td><td>stores the new state, and passes on</td></tr>
+ *   <tr><td>is stuck, see {@link Stops}</td><td>is blocked until the head runs again or is terminated</td></tr>
  *   <tr><td>fails permanently, or is an attached child and fails</td><td>passes on</td></tr>
  *   <tr><td>fails otherwise</td><td>is blocked until a retry, a skip, or the cancel of a workflow</td></tr>
  *   <tr><td>is stopped, and gets a clean-up</td><td>goes to that clean-up</td></tr>
@@ -201,6 +202,7 @@ public final class Keys {
             || serialOf(task)
                 .caller()
                 .filter(it -> it.isAttached() && entry.ledger().keeps(it.task()))
+                .filter(any -> !Rivals.outlivesCaller(task))
                 .flatMap(it -> tasks.findBrief(it.task()))
                 .filter(it -> it.isAbandoned() || rules.children.isUnsettledOrphan(it))
                 .isPresent());
@@ -219,8 +221,7 @@ public final class Keys {
   private static boolean blocks(TaskRow task, End end) {
     return task.isHead()
         && end.status() == Status.FAILED
-        && !end.isPermanent()
-        && !serialOf(task).isAttached();
+        && (end.isStuck() || (!end.isPermanent() && !serialOf(task).isAttached()));
   }
 
   /** Returns the row of a task that ends. A task that was outside the queue may be retried. */
@@ -228,7 +229,7 @@ public final class Keys {
     if (task.spec().serial().isEmpty() || blocks(task, end)) {
       return task;
     }
-    boolean isFinal = task.isHead() || serialOf(task).isAttached();
+    boolean isFinal = task.isHead() || (serialOf(task).isAttached() && !end.isStuck());
     return task.at(isFinal ? Seat.Stage.PASSED : Seat.Stage.OUTSIDE);
   }
 
@@ -281,7 +282,7 @@ public final class Keys {
             ? task.id()
             : Workflows.handlerId(task.id(), task.record().history());
     if (blocks(task, end)) {
-      keyRows.write(key, row, answered(owing).in(KeyQueue.Phase.BLOCKED));
+      keyRows.write(key, row, (end.isStuck() ? owing : answered(owing)).in(KeyQueue.Phase.BLOCKED));
     } else if (!row.head().equals(task.id())) {
       keyRows.write(key, row, owing); // the clean-up has the key
     } else if (Cleanups.isStop(end) && rules.holds.isStopping(lastRun)) {

@@ -6,15 +6,18 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.queues.KeyRows;
 import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether the state that a head has set is stored. The state of a completed task always is.
- * That of a clean-up must match the effects, so it is stored if:
+ * Decides whether the state that a head has set is stored. The state of a completed task always is,
+ * and that of an exact task is stored at once. That of a clean-up must match the effects, so it is
+ * stored if:
  *
  * <ul>
  *   <li>the handler has <i>outrun</i> the cancel: it has returned without getting it; or
@@ -36,11 +39,27 @@ public final class NextStates {
     return head.spec().serial().orElseThrow().key();
   }
 
+  private boolean isStoredAtOnce(History history) {
+    return entry.has(Behaviour.ENDINGS) && history.isExact();
+  }
+
+  /** Stores the state of an exact head together with the commands that have set it. */
+  void follow(TaskRow task, History after, List<StepCommand> commands) {
+    if (task.isHead()
+        && isStoredAtOnce(after)
+        && commands.stream().anyMatch(it -> it.kind() == EntryKind.NEXT_KEY_STATE)) {
+      after
+          .find(EntryKind.NEXT_KEY_STATE)
+          .ifPresent(it -> keyRows.writeState(keyOf(task), it.result()));
+    }
+  }
+
   /** Stores the state of a head that completes or continues as new, if that state counts. */
   void store(TaskRow head) {
     History history = head.record().history();
     history
         .find(EntryKind.NEXT_KEY_STATE)
+        .filter(any -> !isStoredAtOnce(history))
         .filter(any -> !history.has(EntryKind.CANCEL) || countsInCleanup(head))
         .ifPresent(it -> keyRows.writeState(keyOf(head), it.result()));
   }
@@ -79,6 +98,7 @@ public final class NextStates {
     History history = task.record().history();
     return compat.has(task.kind(), Behaviour.STATE_OF_CLEANUP)
         && task.isHead()
+        && !isStoredAtOnce(history)
         && history.has(EntryKind.CANCEL)
         && history.has(EntryKind.NEXT_KEY_STATE);
   }

@@ -39,7 +39,10 @@ final class Rivals {
       return task;
     }
     Optional<TaskRow> rival =
-        keyRows.rivalOf(task).flatMap(tasks::find).filter(it -> !it.isAbandoned());
+        keyRows
+            .rivalOf(task)
+            .flatMap(tasks::find)
+            .filter(it -> !it.isAbandoned() && it.record().stop().isEmpty());
     if (serial.mode() == Serial.Mode.SINGLETON && rival.isPresent()) {
       return superseded(task, rival.get().id());
     }
@@ -49,6 +52,14 @@ final class Rivals {
         .filter(it -> it.record().isOpen() && it.record().award().isEmpty() && !isOverdue(it, key))
         .map(it -> replace(it, task, key))
         .orElse(task);
+  }
+
+  /** Returns whether a child also runs for others, so that its exact parent cannot cancel it. */
+  static boolean outlivesCaller(TaskRow child) {
+    return child.spec().serial().filter(Serial::hasExactCaller).isPresent()
+        && child.record().history().has(EntryKind.REPLACES)
+        && !child.isAbandoned()
+        && child.record().stop().isEmpty();
   }
 
   private TaskRow superseded(TaskRow task, String by) {

@@ -26,6 +26,9 @@ public final class WorkflowRules {
   public final Signals signals;
   public final NextTasks nextTasks;
   public final Cleanups cleanups;
+  public final Stops stops;
+  public final ChildOrders childOrders;
+  public final OwedEnds owedEnds;
   public final Holds holds;
   public final Dependencies dependencies;
   public final Watchers watchers;
@@ -61,6 +64,9 @@ public final class WorkflowRules {
     signals = new Signals(this, entry, bounds, tasks, attachments);
     nextTasks = new NextTasks(this, entry, bounds, rows, tasks, attachments);
     cleanups = new Cleanups(this, entry, tasks, ended, shared);
+    stops = new Stops(this, entry, tasks);
+    childOrders = new ChildOrders(this, entry, tasks, attachments, mail);
+    owedEnds = new OwedEnds(this, entry, rows, tasks);
     holds = new Holds(this, entry, bounds, rows, tasks);
     dependencies = new Dependencies(this, entry, bounds, rows, tasks, mail);
     watchers = new Watchers(this, entry, bounds, rows, tasks, ended, attachments, mail);

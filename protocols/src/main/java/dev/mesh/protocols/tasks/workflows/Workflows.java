@@ -82,6 +82,7 @@ public final class Workflows {
       if (command instanceof StepCommand.Store it && it.isTag()) {
         task = task.with(it.addTo(task.spec().tags()));
       } else if (command instanceof StepCommand.Store it) {
+        rules.childOrders.follow(task, history, it);
         Bytes value = it.passesValueOn() ? Bytes.EMPTY : it.value();
         HistoryEntry next =
             new HistoryEntry(it.name(), entry.wall(), value, worker, it.tookMillis());
@@ -90,6 +91,7 @@ public final class Workflows {
         history = start(task, history, command);
       }
     }
+    rules.nextStates.follow(task, history, commands);
     TaskRecord record = task.record();
     return (hasAdvanced ? task.with(record.withoutLosses()) : task).with(history);
   }
@@ -183,7 +185,10 @@ public final class Workflows {
     }
     TaskRow task =
         hasKey
-            ? rules.proxies.start(content, new Serial.Caller(id, !command.isDetached(), heldKeys))
+            ? rules.proxies.start(
+                content,
+                new Serial.Caller(
+                    id, !command.isDetached(), heldKeys, rules.stops.isExact(history)))
             : Siblings.newChild(entry, tasks, parent.id(), history, id, content);
     why =
         tasks
@@ -192,7 +197,9 @@ public final class Workflows {
     if (why.isPresent()) {
       return refused(history, command.name(), child, why.get());
     }
-    tasks.accept(task.ownedBy(new Owner(parent.id(), command.name(), false)));
+    boolean isCancelled =
+        !command.isDetached() && rules.stops.isExact(history) && history.has(EntryKind.CANCEL);
+    tasks.accept(task.ownedBy(new Owner(parent.id(), command.name(), isCancelled)));
     String notification = id + ":" + Outcomes.NOTIFY_KIND;
     command
         .notification()
@@ -274,13 +281,16 @@ public final class Workflows {
     History history = noted(task.record().history());
     // The state that an earlier run has sent must not commit with the result of this run.
     history =
-        task.isHead()
+        task.isHead() && !rules.stops.isExact(history)
             ? history.without(EntryKind.NEXT_KEY_STATE).without(EntryKind.STATE_COUNTS)
             : history;
     return task.with(rules.release02.withCaughtChildren(task.id(), history).woken(entry.stamp()));
   }
 
   History noted(History history) {
+    if (rules.stops.isCancelDue(history)) { // later runs must still find the wait before the cancel
+      return history.awaits().isPresent() ? Notes.withoutWorking(history) : history;
+    }
     return entry.has(Behaviour.NOTES) ? Notes.withWait(history) : history;
   }
 
@@ -292,15 +302,20 @@ public final class Workflows {
             ? task.with(Signals.withUntaken(history, entry.wall())).record()
             : task.record();
     TaskRecord ended = shown.ended(end, bounds);
-    task.ties()
-        .owner()
-        .ifPresent(it -> tell(it, ended, steps -> rules.outcomes.withEnd(steps, it.step(), ended)));
+    if (!end.isStuck() && !rules.owedEnds.putOff(task, end)) {
+      task.ties().owner().ifPresent(it -> tellEnd(it, ended));
+      rules.owedEnds.cleanupEnded(task, end);
+    }
     return rules
         .cleanups
         .ended(task, end)
         .map(id -> shown.stepped(new HistoryEntry(EntryKind.CLEANUP, entry.wall(), Bytes.utf8(id))))
         .map(it -> it.ended(end, bounds))
         .orElse(ended);
+  }
+
+  void tellEnd(Owner owner, TaskRecord child) {
+    tell(owner, child, steps -> rules.outcomes.withEnd(steps, owner.step(), child));
   }
 
   /** Tells a child whether its parent has gone on from its failure, for retries of many tasks. */
@@ -329,6 +344,7 @@ public final class Workflows {
                     it,
                     task.record(),
                     history -> history.plus(Outcomes.failure(it.step(), entry.wall(), ""))));
+    task.ties().owner().ifPresent(rules.childOrders::reopened);
   }
 
   /** Changes the history of a parent, unless its handler has acted on a failure of the child. */
@@ -346,6 +362,7 @@ public final class Workflows {
         .find(owner.parent())
         .filter(hasStarted)
         .filter(it -> !it.record().history().has(EntryKind.FAILED.entry(owner.step())))
+        .filter(it -> !rules.stops.hasSettledOn(it.record().history(), owner.step()))
         .ifPresent(it -> tasks.replace(it, informed(it, change, child)));
     entry.workOn(child.id());
   }
@@ -418,6 +435,7 @@ public final class Workflows {
         .chunksOf(task.id(), task.kind())
         .ifPresent(it -> it.continued(task.record().award().orElseThrow().token(), old));
     old.entries().stream().filter(Workflows::isKept).forEach(kept::add);
+    kept.addAll(rules.stops.continued(task.record()));
     kept.addAll(rules.children.continued(task));
     History history = StartingSignals.continued(old, History.of(kept));
     rules.signals.keepLostIds(task, old, history);

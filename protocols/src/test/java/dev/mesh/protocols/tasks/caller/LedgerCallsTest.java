@@ -203,6 +203,7 @@ class LedgerCallsTest {
     TaskContent content = ((Call.Submit) submit(2, "a")).content();
     return new Answer.Claimed(
         1,
-        List.of(new Orders.AwardedTask("a", 7, 1, 0, content, List.of(), false, Optional.empty(), 0)));
+        List.of(
+            new Orders.AwardedTask("a", 7, 1, 0, content, List.of(), false, Optional.empty(), 0)));
   }
 }

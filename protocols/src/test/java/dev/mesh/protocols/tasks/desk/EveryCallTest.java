@@ -57,6 +57,8 @@ class EveryCallTest {
           Heat.UNKNOWN_PERCENT,
           "HistoryEntry.tookMillis",
           0L,
+          "AwardedTask.failures",
+          0,
           "AwardedTask.seed",
           Optional.empty());
 

@@ -151,7 +151,9 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
             Optional.of(level),
             List.of(),
             // A replay runs no step, so a stand-in serves, as for the token.
-            Optional.of("export:" + claimed.id()).filter(any -> Behaviour.SEEDS.isAt(level)), Optional.empty(), Optional.empty());
+            Optional.of("export:" + claimed.id()).filter(any -> Behaviour.SEEDS.isAt(level)),
+            Optional.empty(),
+            Optional.empty());
     ObjectNode line = Console.MAPPER.createObjectNode();
     line.set("claim", Wire.write(claim));
     line.put("begun", history.hasBegun());

@@ -176,7 +176,9 @@ public final class TaskContents {
         new HistoryPage(award.history(), award.isCut()),
         maxResult,
         batchOf(award),
-        award.seed().map(Seed::text), award.failures(), ownRetriesOf(award));
+        award.seed().map(Seed::text),
+        award.failures(),
+        ownRetriesOf(award));
   }
 
   /** Returns the retries that the submitter has chosen; empty below feature level 4. */

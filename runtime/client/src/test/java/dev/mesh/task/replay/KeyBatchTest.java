@@ -106,6 +106,8 @@ class KeyBatchTest {
             new HistoryPage(List.of(new HistoryEntry(EntryKind.KEY, 0, Bytes.EMPTY)), false),
             Integer.MAX_VALUE,
             Stream.of(batch).map(KeyBatchTest::batched).toList(),
+            Optional.empty(),
+            0,
             Optional.empty());
     RunOutput end = new HandlerRun(head, host).run(new KindHandler<>(KIND, handler));
     return end.requests().stream().map(StepRequest::entry).toList();

@@ -61,6 +61,10 @@ final class MeshClaims implements StepClaims {
 
   private static final Set<TaskStatus> COMPLETED = EnumSet.of(TaskStatus.COMPLETED);
 
+  /** The possible states of an exact task that has undone its work. A clean-up completes. */
+  private static final Set<TaskStatus> SETTLED =
+      EnumSet.of(TaskStatus.CANCELLED, TaskStatus.EXPIRED, TaskStatus.COMPLETED);
+
   /** The possible states of a task after a failed attempt. */
   private static final Set<TaskStatus> FAILED = EnumSet.of(TaskStatus.QUEUED, TaskStatus.FAILED);
 
@@ -192,7 +196,9 @@ final class MeshClaims implements StepClaims {
         new HistoryPage(award.history(), award.isCut()),
         ledgers.level(),
         TaskContents.batchOf(award),
-        award.seed().map(Seed::text), award.failures(), TaskContents.ownRetriesOf(award));
+        award.seed().map(Seed::text),
+        award.failures(),
+        TaskContents.ownRetriesOf(award));
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {
@@ -347,7 +353,7 @@ final class MeshClaims implements StepClaims {
   }
 
   @Override
-  public CompletionStage<?> reportBriefly(String id, long token, RunOutput report) {
+  public CompletionStage<Boolean> reportBriefly(String id, long token, RunOutput report) {
     return report(id, token, report, this::finishBriefly);
   }
 
@@ -382,25 +388,29 @@ final class MeshClaims implements StepClaims {
   }
 
   /** Saves the ledger the search for a completed task, if this peer knows the run's session. */
-  private CompletionStage<Void> finishBriefly(Result result) {
+  private CompletionStage<Boolean> finishBriefly(Result result) {
+    if (!result.outcome().isAnsweredWithTask()) {
+      return store(result);
+    }
     Optional<String> session = runs.sessionOf(result.id(), result.token());
     if (result.outcome() != Outcome.SUCCESS
         || session.isEmpty()
         || !Behaviour.BRIEF_FINISH.isAt(ledgers.level())) {
-      return finish(result).thenRun(() -> {});
+      return finish(result).thenApply(task -> false);
     }
     return ledgers
         .call(
             ledgers.ledgerOf(result.id()),
             number -> new WorkerCall.FinishBriefly(new WorkerCall.Finish(number, result)),
             Duration.ZERO)
-        .thenAccept(
+        .thenApply(
             answer -> {
               if (answer instanceof Answer.Found it) {
                 // A copy of this call may have completed the task.
-                checkEffect(it.task(), result.token(), COMPLETED);
+                checkEffect(it.task(), result.token(), statesAfter(result));
               }
               renewSession(session.get());
+              return false;
             });
   }
 
@@ -422,17 +432,35 @@ final class MeshClaims implements StepClaims {
     Outcome how = result.outcome();
     Function<Long, Call> finish = number -> new WorkerCall.Finish(number, result);
     if (!how.isAnsweredWithTask()) {
-      return ledgers
-          .call(ledgers.ledgerOf(id), finish, Duration.ZERO)
-          .thenRun(() -> keepAlive(id, token, how))
-          .thenApply(taken -> Optional.empty());
+      return store(result).thenApply(isStopping -> Optional.empty());
     }
-    return change(id, token, finish, how == Outcome.SUCCESS ? COMPLETED : FAILED)
+    return change(id, token, finish, statesAfter(result))
         .thenApply(
             task -> {
               renewSession(task); // the program may hold other tasks under this session
               return Optional.of(TaskViews.of(task, true));
             });
+  }
+
+  /** Sends a report after which the task stays open, and returns whether its run must stop. */
+  private CompletionStage<Boolean> store(Result result) {
+    return ledgers
+        .call(
+            ledgers.ledgerOf(result.id()),
+            number -> new WorkerCall.Finish(number, result),
+            Duration.ZERO)
+        .thenApply(
+            answer -> {
+              keepAlive(result.id(), result.token(), result.outcome());
+              return answer instanceof Answer.Stopping;
+            });
+  }
+
+  private static Set<TaskStatus> statesAfter(Result result) {
+    if (result.outcome() != Outcome.SUCCESS) {
+      return FAILED;
+    }
+    return result.commands().contains(StepCommand.Store.SETTLED_CANCEL) ? SETTLED : COMPLETED;
   }
 
   /** Renews the session of a run in the background, because its steps show that it is alive. */

@@ -226,6 +226,11 @@ final class Execution implements RunHost, Runnable {
     return Stream.of(thread.getStackTrace()).limit(MAX_FRAMES).map(Object::toString).toList();
   }
 
+  /** Tells an exact run that its history has a cancel. */
+  void noticeCancel() {
+    turn.noticeCancel();
+  }
+
   /** Lets the handler go on, because the ledger has stored its commands. */
   void stored() {
     unstored.ifPresent(CountDownLatch::countDown);

@@ -244,10 +244,15 @@ public final class Executions implements AutoCloseable {
     return withdrawn;
   }
 
-  /** Tells a handler that the ledger has stored its step, so that the handler can continue. */
+  /**
+   * Tells a handler that the ledger has stored its step, so that the handler can continue, or its
+   * cancel.
+   */
   public void stored(StepId step) {
     Execution execution = open.get(step.run());
-    if (execution != null) {
+    if (execution != null && step.isCancel()) {
+      execution.noticeCancel();
+    } else if (execution != null) {
       execution.stored();
     }
   }

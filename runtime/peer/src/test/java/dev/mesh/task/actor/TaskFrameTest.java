@@ -68,7 +68,9 @@ class TaskFrameTest {
     List<AwardedTask> awards =
         IntStream.range(0, 10)
             .mapToObj(
-                i -> new AwardedTask("t" + i, i, 1, 0, content, List.of(), false, Optional.empty(), 0))
+                i ->
+                    new AwardedTask(
+                        "t" + i, i, 1, 0, content, List.of(), false, Optional.empty(), 0))
             .toList();
     List<AwardId> confirmed = List.of(new AwardId("c", 1));
     Orders orders = new Orders(7, 10, 0, awards, confirmed, List.of(), List.of(), List.of());

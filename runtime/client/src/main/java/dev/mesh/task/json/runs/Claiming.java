@@ -60,7 +60,9 @@ public final class Claiming {
       boolean notes,
       Optional<Integer> level,
       List<StepClaims.Batched> batch,
-      Optional<String> seed, Optional<Integer> failures, Optional<Integer> ownRetries) {
+      Optional<String> seed,
+      Optional<Integer> failures,
+      Optional<Integer> ownRetries) {
     /** Creates a task without a batch and without a seed. */
     public Run(
         TaskClaims.Claimed task,
@@ -79,7 +81,9 @@ public final class Claiming {
           notes,
           level,
           List.of(),
-          Optional.empty(), Optional.empty(), Optional.empty());
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
     }
 
     /** Returns the level of the mesh. Peers before 0.5 tell only whether it takes notes. */

@@ -15,7 +15,15 @@ import java.util.regex.Pattern;
 /** The part of {@link ReportChecks} for the requests by which an exact task stops and undoes. */
 final class EndingChecks {
   private static final Set<EntryKind> KINDS =
-      EnumSet.of(EntryKind.ANNOUNCED, EntryKind.UNWIND, EntryKind.UNWIND_CALL, EntryKind.UNDONE, EntryKind.LOST, EntryKind.STOP, EntryKind.SEND, EntryKind.SETTLED);
+      EnumSet.of(
+          EntryKind.ANNOUNCED,
+          EntryKind.UNWIND,
+          EntryKind.UNWIND_CALL,
+          EntryKind.UNDONE,
+          EntryKind.LOST,
+          EntryKind.STOP,
+          EntryKind.SEND,
+          EntryKind.SETTLED);
 
   private static final Pattern ANNOUNCEMENT = Pattern.compile("[!-~]{1,64} (undo|once|undo once)");
   private static final Pattern REASON = Pattern.compile("(?s)cancel|return|failure .*");
@@ -41,18 +49,30 @@ final class EndingChecks {
     EntryKind subject = kind.kindOfSubject(name);
     switch (kind) {
       case ANNOUNCED, UNDONE ->
-          checkName(name, subject.isChild() || (subject == EntryKind.STEP && !name.equals(kind.entry())), "an entry about a step or a child");
-      case STOP -> checkName(name, subject.isChild(), "the cancel of a child, such as stop:child:pay");
-      case UNWIND_CALL -> checkName(name, NUMBER.matcher(kind.subjectOf(name)).matches(), "an unwinding, such as unwind:1");
+          checkName(
+              name,
+              subject.isChild() || (subject == EntryKind.STEP && !name.equals(kind.entry())),
+              "an entry about a step or a child");
+      case STOP ->
+          checkName(name, subject.isChild(), "the cancel of a child, such as stop:child:pay");
+      case UNWIND_CALL ->
+          checkName(
+              name,
+              NUMBER.matcher(kind.subjectOf(name)).matches(),
+              "an unwinding, such as unwind:1");
       case SEND ->
-          require(EntryNames.Send.of(name).isPresent(), "'%.270s' is not the name of a signal to a child; name it like send:child:pay:approve:1", name);
+          require(
+              EntryNames.Send.of(name).isPresent(),
+              "'%.270s' is not the name of a signal to a child; name it like send:child:pay:approve:1",
+              name);
       default -> {}
     }
   }
 
   private static void checkValue(Store request, RunOutput report) {
     switch (request.kind()) {
-      case ANNOUNCED -> checkText(request, ANNOUNCEMENT, "'KEY undo', 'KEY once' or 'KEY undo once'");
+      case ANNOUNCED ->
+          checkText(request, ANNOUNCEMENT, "'KEY undo', 'KEY once' or 'KEY undo once'");
       case UNWIND -> checkText(request, REASON, "'cancel', 'return' or 'failure ERROR'");
       case SETTLED ->
           require(
@@ -68,6 +88,11 @@ final class EndingChecks {
 
   private static void checkText(Store request, Pattern form, String forms) {
     String text = request.value().asUtf8();
-    require(form.matcher(text).matches(), "'%s' has the value '%.100s'; give it %s", request.name(), text, forms);
+    require(
+        form.matcher(text).matches(),
+        "'%s' has the value '%.100s'; give it %s",
+        request.name(),
+        text,
+        forms);
   }
 }

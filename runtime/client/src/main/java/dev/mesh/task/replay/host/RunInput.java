@@ -27,7 +27,9 @@ public record RunInput(
     HistoryPage history,
     int maxResult,
     List<StepClaims.Batched> batch,
-    Optional<String> seed, int failures, Optional<Integer> ownRetries) {
+    Optional<String> seed,
+    int failures,
+    Optional<Integer> ownRetries) {
 
   /** Creates a task without a batch and without a seed. */
   public RunInput(
@@ -51,21 +53,48 @@ public record RunInput(
         history,
         maxResult,
         List.of(),
-        Optional.empty(), 0, Optional.empty());
+        Optional.empty(),
+        0,
+        Optional.empty());
   }
 
   public RunInput with(HistoryPage other) {
     return new RunInput(
-        id, kind, payload, attempt, token, deadline, metadata, other, maxResult, batch, seed, failures, ownRetries);
+        id,
+        kind,
+        payload,
+        attempt,
+        token,
+        deadline,
+        metadata,
+        other,
+        maxResult,
+        batch,
+        seed,
+        failures,
+        ownRetries);
   }
 
   public RunInput withSeed(Optional<String> other) {
     return new RunInput(
-        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, other, failures, ownRetries);
+        id,
+        kind,
+        payload,
+        attempt,
+        token,
+        deadline,
+        metadata,
+        history,
+        maxResult,
+        batch,
+        other,
+        failures,
+        ownRetries);
   }
 
   public RunInput withAttempts(int failed, Optional<Integer> retries) {
     return new RunInput(
-        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, seed, failed, retries);
+        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, seed,
+        failed, retries);
   }
 }

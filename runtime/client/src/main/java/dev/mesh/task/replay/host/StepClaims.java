@@ -18,7 +18,13 @@ public interface StepClaims extends TaskClaims {
    * @param seed see {@link RunInput#seed}
    */
   record Run(
-      Claimed task, HistoryPage history, int level, List<Batched> batch, Optional<String> seed, int failures, Optional<Integer> ownRetries) {}
+      Claimed task,
+      HistoryPage history,
+      int level,
+      List<Batched> batch,
+      Optional<String> seed,
+      int failures,
+      Optional<Integer> ownRetries) {}
 
   /**
    * A queued task that a worker may run behind the head of its key, see {@code KeyBatch}.
@@ -50,8 +56,12 @@ public interface StepClaims extends TaskClaims {
    */
   CompletionStage<Optional<TaskView>> report(String id, long token, RunOutput report);
 
-  /** Works like {@link #report}, for a caller that does not need the task. */
-  CompletionStage<?> reportBriefly(String id, long token, RunOutput report);
+  /**
+   * Works like {@link #report}, for a caller that does not need the task.
+   *
+   * @return whether the run goes on, and its history has a cancel
+   */
+  CompletionStage<Boolean> reportBriefly(String id, long token, RunOutput report);
 
   /**
    * Says that nothing of a run works any more. An open task goes to another worker, and no lost
