@@ -40,7 +40,8 @@ async def _await_all(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> Non
         await flow.host.wait(_Wait(call, awaited, flow.cancels.shields, needs_all=True))
         flow.unhandled = None
     for pending in awaited:
-        flow.failure_of(pending)
+        if not (flow.rules.settles and isinstance(pending, _Effect) and flow.steps.is_unknown(pending)):
+            flow.failure_of(pending)  # an unknown outcome counts as got only if it is raised
 
 
 async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
