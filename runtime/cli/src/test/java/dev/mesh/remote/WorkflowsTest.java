@@ -11,8 +11,10 @@ import dev.mesh.cli.client.Ports;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.TaskHandle;
@@ -34,6 +36,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -50,6 +53,7 @@ class WorkflowsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private static Mesh mesh;
+  private static String url;
   private static Map<String, Workflows> doors;
 
   static final class OutOfStock extends Exception {
@@ -65,8 +69,8 @@ class WorkflowsTest {
   static void start(@TempDir Path folder) {
     int port = Ports.free();
     mesh = Mesh.builder(folder).httpPort(port).set("mesh.tasks.slots", 1).start();
-    doors =
-        Map.of("peer", mesh.workflows(), "outside", RemoteWorkflows.at("http://127.0.0.1:" + port));
+    url = "http://127.0.0.1:" + port;
+    doors = Map.of("peer", mesh.workflows(), "outside", RemoteWorkflows.at(url));
   }
 
   @AfterAll
@@ -91,6 +95,72 @@ class WorkflowsTest {
 
     String shown = assertThrows(TasksException.class, task::result).getSuppressed()[0].toString();
     assertTrue(shown.contains("Caused by: " + OutOfStock.class.getName() + "\n\tat "), shown);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
+  void aCancelInterruptsTheStepOfAKeptExactRunAndUndoesIt(String door) throws Exception {
+    Kind<Void, String> saga =
+        Kind.of("saga-" + door, Void.class, String.class).exact().keepAlive(1);
+    CompletableFuture<String> charged = new CompletableFuture<>();
+    CompletableFuture<String> refunded = new CompletableFuture<>();
+    doors
+        .get(door)
+        .handle(
+            saga,
+            (none, steps) -> {
+              steps.sleep(Duration.ZERO);
+              return steps.step(
+                  Step.of(
+                          "pay",
+                          String.class,
+                          () -> {
+                            charged.complete(steps.idempotencyKey());
+                            return new CompletableFuture<String>().get();
+                          })
+                      .undo(was -> steps.step("refund", () -> refunded.complete(was.key()))));
+            });
+    TaskHandle<String> task = doors.get(door).start(saga.task(null));
+    String key = charged.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+
+    task.cancel();
+
+    assertThrows(TasksException.class, () -> task.result(TIMEOUT));
+    assertEquals(TaskStatus.CANCELLED, task.view().status());
+    assertEquals(key, refunded.getNow("no refund"));
+  }
+
+  @Test
+  void aStoppingWorkerHandsAnExactTaskOverBetweenTwoSteps() throws Exception {
+    Kind<Void, String> payroll = Kind.of("payroll", Void.class, String.class).exact();
+    CountDownLatch begun = new CountDownLatch(1);
+    Function<String, Handler<Void, String>> code =
+        worker ->
+            (none, steps) -> {
+              Step<String> pay =
+                  Step.of(
+                          "pay",
+                          String.class,
+                          () -> {
+                            begun.countDown();
+                            Thread.sleep(300);
+                            return worker;
+                          })
+                      .atMostOnce();
+              String payer = "old";
+              for (int person = 0; person < 40 && payer.equals("old"); person++) {
+                payer = steps.withId(person).step(pay);
+              }
+              return payer;
+            };
+    TaskHandle<String> task = doors.get("outside").start(payroll.task(null));
+    try (Workflows old = RemoteWorkflows.at(url)) {
+      old.handle(payroll, code.apply("old"));
+      assertTrue(begun.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    }
+    doors.get("outside").handle(payroll, code.apply("new"));
+
+    assertEquals("new", task.result(TIMEOUT));
   }
 
   @Test

@@ -317,6 +317,9 @@ public final class Worker {
    */
   public void ended(Result result, long nanos, long now) {
     AwardId run = new AwardId(result.id(), result.token());
+    if (result.outcome() == Outcome.STEP) {
+      giveBackIfStopping(run); // an exact run has ended between two steps
+    }
     held.remove(run);
     boolean hasStarted = running.remove(run);
     HeldTask item = find(run).orElse(null);

@@ -230,6 +230,16 @@ class WorkerTest {
   }
 
   @Test
+  void givesBackATaskWhoseRunHasEndedBetweenTwoSteps() {
+    order(award("x", 1));
+    start("x", 1);
+    worker.finish(queue::remove);
+    worker.ended(new Result("x", 1, 0, Outcome.STEP, Bytes.EMPTY), 0, 0);
+    assertEquals("x", worker.report(0, 0).orElseThrow().returned().get(0).id());
+    assertTrue(worker.hasFinished());
+  }
+
+  @Test
   void finishesItsRunningTaskAndReturnsTheOthers() {
     order(award("running", 1), award("queued", 2));
     start("running", 1);

@@ -91,6 +91,7 @@ final class WorkerActor extends BatchingActor {
     } else if (message instanceof Finish it) {
       runs.drain();
       worker.finish(executions::withdraw);
+      executions.handOver();
       finish = Optional.of(it);
     } else if (message == Command.GIVE_BACK) {
       runs.drain();

@@ -214,6 +214,10 @@ final class Execution implements RunHost, Runnable {
     stored();
   }
 
+  void handOver() {
+    turn.handOver();
+  }
+
   /** Returns the state of the handler; empty if it is not running. */
   synchronized Optional<RunningHandler> inspect() {
     return turn.thread()
@@ -302,6 +306,10 @@ final class Execution implements RunHost, Runnable {
   @Override
   public void store(List<StepRequest> requests) throws InterruptedException {
     List<StepCommand> commands = executions.commands().of(id(), requests);
+    if (unstored.isPresent()) {
+      checkWanted();
+      unstored.get().await(); // an interrupted step may have left its report under way
+    }
     CountDownLatch next = new CountDownLatch(1);
     unstored = Optional.of(next);
     checkWanted();

@@ -271,6 +271,11 @@ public final class Executions implements AutoCloseable {
         .orElse(RunningHandler.NONE);
   }
 
+  /** Lets the exact runs end before their next steps, because this peer stops. */
+  public void handOver() {
+    open.values().forEach(Execution::handOver);
+  }
+
   /** Cancels a run, if it has not ended. */
   public void stop(AwardId run) {
     Execution execution = open.get(run);

@@ -38,7 +38,7 @@ class UndosTest extends KitFixture {
 
   private TaskHandle<String> start(Kind<Void, String> kind, Handler<Void, String> handler) {
     kit.workflows().handle(kind, handler);
-    TaskHandle<String> task = kit.workflows().start(kind.task(null).id("t").key("k"));
+    TaskHandle<String> task = kit.workflows().start(kind.task(null).id("t"));
     kit.runFor(Duration.ZERO);
     return task;
   }
@@ -190,27 +190,32 @@ class UndosTest extends KitFixture {
 
   @Test
   void aRetryResumesAFailedUndoWhichRestoresTheKey() {
-    start(
-        EXACT,
-        (it, steps) -> {
-          steps.step(
-              failing("pay", 0)
-                  .undo(
-                      was -> {
-                        steps.setKeyState(2);
-                        steps.step(failing("refund", 2));
-                        steps.setKeyState(null);
-                      }));
-          steps.setKeyState(1);
-          return steps.signal(GO);
-        });
-    assertEquals(TaskStatus.FAILED, cancel());
+    kit.workflows()
+        .handle(
+            EXACT,
+            (it, steps) -> {
+              steps.step(
+                  failing("pay", 0)
+                      .undo(
+                          was -> {
+                            steps.setKeyState(2);
+                            steps.step(failing("refund", 2));
+                            steps.setKeyState(null);
+                          }));
+              steps.setKeyState(1);
+              return steps.signal(GO);
+            });
+    String id = kit.workflows().start(EXACT.task(null).key("k")).id();
+    kit.runFor(HOUR);
+    kit.cancel(id);
+    kit.runFor(HOUR);
+    assertEquals(TaskStatus.FAILED, kit.view(id).status());
     assertEquals(Optional.of(Bytes.utf8("2")), kit.key("k").state());
 
-    kit.retry("t");
+    kit.retry(id);
     kit.runFor(HOUR);
 
-    assertEquals(TaskStatus.CANCELLED, kit.view("t").status());
+    assertEquals(TaskStatus.CANCELLED, kit.view(id).status());
     assertEquals(Optional.empty(), kit.key("k").state());
     assertEffects("pay", "refund", "refund", "refund");
   }
