@@ -22,6 +22,12 @@ groups:
         annotations:
           summary: "Nobody handles the waiting tasks of kind {{ $labels.subject }}."
           description: "`mesh status` says why. Start a peer or a worker that can take them, or cancel the tasks on the live page."
+      - alert: MeshTaskStuck
+        expr: max by (job, subject) (mesh_alert{type="stuck-task"})
+        labels: { severity: critical }
+        annotations:
+          summary: "The task {{ $labels.subject }} is stuck, with work that is neither finished nor undone."
+          description: "`mesh task ID --why` names the ways out: retry the task, supply an outcome, or terminate it."
       - alert: MeshKeyBlocked
         expr: max by (job, subject) (mesh_alert{type="blocked-key"})
         labels: { severity: warning }

@@ -78,6 +78,11 @@ class _TaskHandle(Generic[R]):
         await _written(_TaskCalls.cancel)(self._client, self.id, if_open=if_open)
 
     @_call
+    async def terminate(self, *, reason: str = "") -> list[str]:
+        """Ends the task at once like Client.terminate(), and returns the calls that are not undone."""
+        return list(await _written(_TaskCalls.terminate)(self._client, self.id, reason=reason))
+
+    @_call
     async def retry(self) -> None:
         """Runs the failed task again, with its history."""
         await _written(_TaskCalls.retry)(self._client, self.id)

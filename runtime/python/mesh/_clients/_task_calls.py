@@ -11,7 +11,7 @@ from typing import Any, AsyncGenerator, Awaitable, Callable, Container, ContextM
 from .._codec._additions import _split_additions
 from .._codec._json_forms import _write
 from .._codec._kinds import Kind, Signal
-from .._codec._packing import _is_repetition, _pack_at_client
+from .._codec._packing import _is_repetition, _pack_at_client, _pack_supplied
 from .._codec._typed import _read_as
 from .._core._errors import MeshError, NoReply, NotCompleted, _log
 from .._core._modes import _Async, _call, _calls, _written
@@ -197,7 +197,7 @@ class _TaskCalls(_Peers):
         """Lists the tasks that match all filters, without their values. Reads each page when it is needed.
 
         with_state: whether each task has its published "state"
-        filters: the other parameters of GET /v1/tasks, like since="2h" or newest_first=True; `limit` is a page's size
+        filters: the other parameters of GET /v1/tasks, like since="2h" or stuck=True; `limit` is a page's size
         """
         query = _query(tag=[f"{name}={it}" for name, it in (tags or {}).items()], kind=kind and _name_in(kind),
                        status=status, withState=with_state or None,
@@ -316,9 +316,18 @@ class _TaskCalls(_Peers):
     async def cancel(self, task_id: str, *, if_open: bool = False) -> None:
         """Cancels a task and its children. A workflow then cleans up as the task ID:cleanup, also if it has failed.
 
+        A task of an exact kind instead stays open, with "stopping", until its work has stopped and is undone.
+
         if_open: whether a failed workflow stays as it is, so that it can be retried
         """
-        await self._fetch(_Call("DELETE", _path(task_id) + _query(ifOpen=bool(if_open) or None)))
+        call = _Call("DELETE", _path(task_id) + _query(ifOpen=bool(if_open) or None))
+        await self._fetch(call._replace(headers={**call.headers, "Prefer": "respond-async"}))
+
+    @_call
+    async def terminate(self, task_id: str, *, reason: str = "") -> list[str]:
+        """Ends an open or a stuck task and its attached descendants at once. Returns the calls that are not undone."""
+        plan = await _written(_TaskCalls.repair)(self, task_id, "terminate", reason=reason)
+        return list(plan.get("skips", ()))
 
     @_call
     async def retry(self, task_id: str) -> None:
@@ -334,11 +343,14 @@ class _TaskCalls(_Peers):
     async def repair(self, /, task_id: str, action: str, *, preview: bool = False, **fields: Any) -> Json:
         """Repairs a task, and returns the effects. Raises OutcomeUnknown if the answer is lost.
 
-        action: "rerun", "copy", "dropSignal" or "delete"
+        action: "rerun", "copy", "dropSignal", "supply", "terminate" or "delete"
         preview: whether nothing is changed; the answer's "check" then lets a repair insist on these effects
-        fields: entry, copy, reason, check and force, as in POST /v1/tasks/ID/repairs
+        fields: entry, copy, reason, check and force, as in POST /v1/tasks/ID/repairs.
+            A supply has the call as entry, and either its value as result or a message as failure
         """
         body = {**fields, "action": action, "preview": preview}
+        if "result" in body:
+            body.update(_field("result", _pack_supplied(body.pop("result"))))
         plan = await self._json(_Call("POST", _path(task_id, "repairs"), body, is_repeatable=preview))
         for warning in () if preview else plan.get("warnings", ()):
             _log.warning("%s", warning)

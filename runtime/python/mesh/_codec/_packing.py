@@ -148,6 +148,12 @@ def _pack_at_client(value: Any, name: str, hint: Any, receiver: Kind[Any, Any] |
     return _pack(value, place).accept(place, is_strict, _log_once)
 
 
+def _pack_supplied(value: Any) -> bytes:
+    """Packs a value as a step of an exact kind does, or raises ValueError."""
+    place = _Place("the supplied result", Any, is_own=True, undeclared=_Undeclared.ALL, is_exact=True)
+    return _pack(value, place).accept(place, True, _log_once)
+
+
 def _is_repetition(stored: bytes, data: bytes, value: Any, hint: Any) -> bool:
     """Returns whether stored bytes stand for a value that was packed as `data`. Release 0.4 stored no additions."""
     (old, old_tags), (new, new_tags) = _split_additions(stored), _split_additions(data)

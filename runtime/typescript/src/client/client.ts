@@ -36,6 +36,8 @@ export interface TaskFilter extends Abortable {
   readonly since?: Date | Duration;
   readonly until?: Date | Duration;
   readonly newestFirst?: boolean;
+  /** Lists only stuck tasks. Goes with `idPrefix` and `pageSize`. */
+  readonly stuck?: boolean;
   /** Adds the published states. */
   readonly withState?: boolean;
   readonly pageSize?: number;
@@ -222,7 +224,7 @@ export class Client {
 
   /** Yields the tasks that match all filters, and reads each page when it is needed. */
   tasks(filter: TaskFilter = {}): AsyncGenerator<TaskView, void> {
-    checked("tasks()", filter, "kind", "status", "tags", "group", "idPrefix", "since", "until", "newestFirst", "withState", "pageSize");
+    checked("tasks()", filter, "kind", "status", "tags", "group", "idPrefix", "since", "until", "newestFirst", "stuck", "withState", "pageSize");
     const { kind, tags = {}, since, until, pageSize, signal, ...plain } = filter;
     const tag = Object.entries(tags).map(([name, value]) => `${name}=${value}`);
     const parameters = { ...plain, kind: kind && kindOf(kind).name, tag, since: timeText(since), until: timeText(until), limit: pageSize };

@@ -134,10 +134,17 @@ export class TaskHandle<R = unknown> {
   /**
    * Cancels the task and its children. A workflow then cleans up as the task ID:cleanup, also if it has failed.
    * With `ifOpen`, a failed workflow stays as it is, so that it can be retried.
+   * A task of an exact kind instead stays open, with `stopping`, until its work has stopped and is undone.
    */
   async cancel(options: Abortable & { readonly ifOpen?: boolean } = {}): Promise<void> {
     const { ifOpen, signal } = checked("cancel()", options, "ifOpen");
-    await this.#api.send({ method: "DELETE", path: this.#path + query({ ifOpen: ifOpen || undefined }), signal });
+    await this.#api.send({ method: "DELETE", path: this.#path + query({ ifOpen: ifOpen || undefined }), headers: { prefer: "respond-async" }, signal });
+  }
+
+  /** Ends an open or a stuck task and its attached descendants at once. Returns the calls that are not undone. */
+  async terminate(options: Abortable & { readonly reason?: string } = {}): Promise<readonly string[]> {
+    const { reason = "", ...others } = checked("terminate()", options, "reason");
+    return (await this.repair({ action: "terminate", reason }, others)).skips ?? [];
   }
 
   /** Runs a failed task again, with its history. Throws OutcomeUnknown if the answer is lost. */
@@ -162,9 +169,12 @@ export class TaskHandle<R = unknown> {
     return plan;
   }
 
-  #repair(repair: Repair, preview: boolean, { signal }: Abortable): Promise<RepairPlan> {
-    checkOptions("a repair", repair, ["action", "entry", "copy", "reason", "check", "force"]);
-    return this.#api.json({ method: "POST", path: `${this.#path}/repairs`, body: JSON.stringify({ ...repair, preview }), once: !preview, signal });
+  async #repair(repair: Repair, preview: boolean, { signal }: Abortable): Promise<RepairPlan> {
+    checkOptions("a repair", repair, ["action", "entry", "copy", "reason", "check", "force", "result", "failure"]);
+    const { result, ...others } = repair;
+    const hasResult = result !== undefined || ("result" in repair && repair.failure === undefined);
+    const supplied = hasResult && field("result", await encode("the supplied result", result, undefined, this.#api.rules(this.#receiver)));
+    return this.#api.json({ method: "POST", path: `${this.#path}/repairs`, body: JSON.stringify({ ...others, ...supplied, preview }), once: !preview, signal });
   }
 }
 

@@ -1,8 +1,12 @@
 /** An operator's change to one task. See docs/repair.md. */
 export interface Repair {
-  readonly action: "rerun" | "copy" | "dropSignal" | "delete";
-  /** The step, child, timer or taken signal from which the workflow runs again, by default its start; or the signal to drop. */
+  readonly action: "rerun" | "copy" | "dropSignal" | "delete" | "supply" | "terminate";
+  /** The step, child, timer or taken signal from which the workflow runs again, by default its start; or the signal to drop; or the call whose outcome is supplied. */
   readonly entry?: string;
+  /** The supplied value. For a call that returns nothing, write `result: undefined`. */
+  readonly result?: unknown;
+  /** In place of a result, the message of a supplied failure for good. */
+  readonly failure?: string;
   /** The id of the copy; ID:copy by default. */
   readonly copy?: string;
   /** For the note in the task's attempts. */
@@ -21,7 +25,9 @@ export interface RepairPlan {
   readonly again: readonly string[];
   /** The open children that are cancelled. */
   readonly cancels: readonly string[];
-  /** How many more the two lists would have. */
+  /** The calls whose undos never run, so that their effects stay. A descendant's call is ID/CALL. */
+  readonly skips?: readonly string[];
+  /** How many more the lists would have. */
   readonly unlisted: number;
   /** Whether a worker runs the task now, and loses it. */
   readonly stopsRun: boolean;

@@ -14,6 +14,10 @@ export interface TaskView {
   /** The class, the causes and the stack of the handler's latest error, until the task completes. */
   readonly stack?: string;
   readonly permanent?: boolean;
+  /** Whether an exact task has a cancel or is past its deadline, and stays open until its work is undone. */
+  readonly stopping?: boolean;
+  /** Whether an exact task has failed with work that is neither finished nor undone. */
+  readonly stuck?: boolean;
   /** Why the task waits. */
   readonly why?: string;
   readonly awaitedSignals?: readonly string[];

@@ -86,7 +86,7 @@ async function request(path, options) {
 /** Calls a route with JSON or a Blob. After a write, the event `meshwrite` tells the page to read its data again. */
 export async function call(method, path, body, ...aborts) {
   const signal = AbortSignal.any([AbortSignal.timeout(ANSWER_MILLIS), ...aborts]);
-  const headers = { Accept: 'application/json' };
+  const headers = { Accept: 'application/json', Prefer: 'respond-async' };
   const response = await request(path, { method, headers, body: body instanceof Blob ? body : JSON.stringify(body), signal });
   if (method !== 'GET') dispatchEvent(new Event('meshwrite'));
   return response.status === 204 ? undefined : parse(await response.text());

@@ -88,17 +88,21 @@ async function retryUnlessHandled(id) {
 async function changeAll(tasks, { change, order }, report) {
   let changed = 0;
   let handled = 0;
+  const conflicts = [];
   const progress = () => `${number(changed)} of ${number(tasks.length)}`;
   for (const ids of batches(await order(tasks))) {
     const outcomes = await Promise.allSettled(ids.map(change));
     changed += outcomes.filter(it => it.value === true).length;
     handled += outcomes.filter(it => it.value === HANDLED).length;
+    conflicts.push(...outcomes.filter(it => it.reason?.status === 409));
     const refusal = outcomes.find(it => it.reason && !OUTDATED.includes(it.reason.status));
     if (refusal) throw new Error(`Stopped after ${progress()}: ${refusal.reason.message}`);
     report(`${progress()}…`);
   }
   const leftOut = handled > 0 ? ` Left out: ${number(handled)} whose failure a parent has handled.` : '';
-  return `Done: ${progress()}.${leftOut}${changed + handled < tasks.length ? ' The others had changed in the meantime.' : ''}`;
+  const refused = conflicts.length > 0 ? ` Refused: ${number(conflicts.length)}, such as: ${conflicts[0].reason.message}.` : '';
+  const hasOthers = changed + handled + conflicts.length < tasks.length;
+  return `Done: ${progress()}.${leftOut}${refused}${hasOthers ? ' The others had changed in the meantime.' : ''}`;
 }
 
 /** Maps the id of each task to the tasks that it needs, if it has failed: its predecessors and its children. */

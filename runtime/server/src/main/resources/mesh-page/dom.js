@@ -8,8 +8,8 @@ const FIRST_LINES = 5;
 const SYMBOLS = { good: '✓', warn: '!', bad: '✕', busy: '▸', quiet: '○' };
 const STATES = {
   good: ['up', 'healthy', 'completed', 'approved', 'yes'],
-  warn: ['suspect', 'degraded', 'expired', 'stopped'],
-  bad: ['failed', 'no-quorum', 'rejected', 'no'],
+  warn: ['suspect', 'degraded', 'expired', 'stopped', 'stopping'],
+  bad: ['failed', 'stuck', 'no-quorum', 'rejected', 'no'],
   busy: ['running', 'awarded', 'open'],
 };
 const HANDLERS = ['onclick', 'onsubmit', 'onchange', 'oninput', 'onkeydown', 'ontoggle'];

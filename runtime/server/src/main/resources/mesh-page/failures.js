@@ -17,6 +17,7 @@ const TYPES = {
   'sealed': { tone: 'bad', topic: 'the seal' },
   'stalled-ledger': { tone: 'bad', topic: 'stalled ledgers' },
   'unhandled': { tone: 'bad', topic: 'kinds that nobody handles', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
+  'stuck-task': { tone: 'bad', topic: 'stuck tasks', label: 'Show the task', href: id => `#/tasks/${id}` },
   'blocked-key': { tone: 'bad', topic: 'blocked keys', label: 'Show the key', href: key => `#/keys/${encodeURIComponent(key)}` },
   'key-space': { tone: 'warn', topic: 'the space of keys', label: 'Show the keys', href: () => '#/keys?largestFirst=true' },
   'failing-worker': { tone: 'warn', topic: 'failing workers', label: 'Show the workers', href: () => '#/workers' },

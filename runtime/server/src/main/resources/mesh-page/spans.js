@@ -18,13 +18,20 @@ import { EXACT, showCall, withoutId } from './calls.js';
 import { isOpen, stateWord, textOf } from './taskapi.js';
 
 /** The entries that only the code of a handler causes. Each shows that the handler has come so far. */
-const OF_HANDLER = new Set(['', 'failed', 'unseen', 'taken', 'first', 'version', 'reply', 'start', 'cancelled']);
+const OF_HANDLER = new Set(['', 'failed', 'unseen', 'taken', 'first', 'version', 'reply', 'start', 'cancelled', 'unwind']);
 
-/** The words for entries that have no length. Each function gets the subject and the text of its entry. */
+/** The words for entries that have no length. Each function gets the subject and the text of its entry, and the task's id. */
 const MARKS = new Map(Object.entries({
   after: id => ({ label: 'result of', task: id, hasValue: true }),
   version: name => ({ label: `version ${name}` }),
-  cancel: (none, id) => ({ label: 'cleans up after', task: id }),
+  cancel: (none, id, own) => id === own ? { label: 'told to stop' } : { label: 'cleans up after', task: id },
+  unwind: (nth, why) => ({ label: nth ? 'the handler unwinds' : `unwinds after a ${why.split(' ')[0]}` }),
+  undone: name => ({ label: `undone: ${showCall(name)}`, shape: `undone ${shapeOf(name)}` }),
+  stop: child => ({ label: `cancels child ${showCall(nameIn(child))}` }),
+  send: name => ({ label: `signal ${name.split(':')[2]} to child ${showCall(nameIn(name))}`, shape: `send ${shapeOf(name)}` }),
+  unknown: child => ({ label: `the outcome of child ${showCall(nameIn(child))} is unknown` }),
+  supplied: (name, failure) => ({ label: `${failure ? 'failure' : 'result'} of ${showCall(name)} supplied`, hasValue: Boolean(failure) }),
+  terminated: () => ({ label: 'terminated' }),
   cleanup: (none, id) => ({ label: 'is cleaned up by', task: id }),
   cancelled: sticky => !sticky && { label: 'the handler saw the cancel' },
   outran: () => ({ label: 'the handler has ended before the cancel; its work counts' }),
@@ -116,7 +123,7 @@ class Reader {
       case 'start':
         this.start(subject, at, entry);
         break;
-      case 'sleep': case 'timer': case 'retry':
+      case 'sleep': case 'timer': case 'retry': case 'lost':
         this.endTimer(entry.name, at);
         break;
       case 'child': case 'run':
@@ -145,7 +152,7 @@ class Reader {
         this.tries.forEach(it => it.unseen = undefined);
         break;
       default: {
-        const mark = MARKS.get(prefix)?.(subject, textOf(entry));
+        const mark = MARKS.get(prefix)?.(subject, textOf(entry), this.task.id);
         if (mark) this.add({ type: 'mark', from: at, to: at, entry: mark.hasValue && entry, ...mark });
       }
     }
@@ -205,6 +212,8 @@ class Reader {
       const count = (this.tries.get(subject)?.count ?? 0) + 1;
       this.tries.set(subject, { count });
       span = { type: 'wait', label: `wait before try ${count + 1} of ${showCall(subject)}`, shape: shapeOf(subject) };
+    } else if (prefix === 'lost') {
+      span = { type: 'wait', label: `wait for a lost try of ${showCall(subject)}`, shape: shapeOf(subject) };
     } else if (prefix === 'child' || prefix === 'run') {
       const label = words[0] === 'mesh.vote' ? 'vote' : 'child';
       span = {

@@ -1,12 +1,13 @@
 // The page of one task.
 
 import { call, exactJson, hasRole } from './api.js';
+import { showCall } from './calls.js';
 import { badge, confirmed, el, elapsed, field, fill, fineDuration, form, time } from './dom.js';
 import { followRelatives, graph } from './graph.js';
 import { history } from './history.js';
 import { formatted } from './json.js';
 import { error, output, result, terminal } from './output.js';
-import { repairButton } from './repairs.js';
+import { repairButton, supplyForm } from './repairs.js';
 import { followStream } from './stream.js';
 import {
   attemptOf, cancel, holderOf, isOpen, keyLink, listAddress, retry, signal, stateWord, tagLinks, taskLink, taskPath,
@@ -73,9 +74,13 @@ const fact = (label, value) => value && el('div', el('dt.quiet.small', label), e
 
 function summary(it, peers) {
   const realTask = it.steps?.find(step => step.name === 'call:')?.preview;
+  const skipped = it.steps?.find(step => step.name === 'terminated:')?.preview;
   return el('div.card',
     el('p.large', badge(stateWord(it))),
     it.why && el('p', el('strong', 'Why it waits: '), output(it.why)),
+    it.stopping && el('p', 'It ends when its work has stopped and is undone.'),
+    it.stuck && el('p', 'Its work is neither finished nor undone. Fix the cause and run it again, supply an outcome, or terminate it.'),
+    skipped && el('p', el('strong', 'Terminated, and not undone: '), skipped.split(' ').map(showCall).join(', ')),
     it.permanent && el('p', 'Its handler has said that a retry cannot help.'),
     it.progress && el('p', el('strong', 'Progress: '), output(it.progress)),
     el('dl.facts',
@@ -120,14 +125,17 @@ function actions(it) {
     if (!confirmed(`Cancel ${it.id}? It cannot run again afterwards.`)) return '';
     return await cancel(it.id) ? '' : 'The task has nothing to clean up.';
   };
+  const hasUnwound = it.steps?.some(step => step.name === 'unwind:');
   return el('div.row.spread',
-    isOpen(it) && form('Cancel', async () => confirmed(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
+    isOpen(it) && !it.stopping && form('Cancel', async () => confirmed(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
     isOpen(it) && it.kind !== VOTE_KIND && form('Send signal', send,
       field('Signal', { name: 'name', value: it.awaitedSignals?.[0], required: true }),
       field('Value', { name: 'value', placeholder: 'text or JSON' })),
-    it.status === 'failed' && it.steps?.length > 0 && form('Cancel and clean up', undo),
+    it.status === 'failed' && it.steps?.length > 0 && !hasUnwound && form('Cancel and clean up', undo),
     it.status === 'failed' && form('Run again', async () => await retry(it.id) && ''),
-    !isOpen(it) && repairButton('Delete…', it.id, 'delete'));
+    it.stuck && supplyForm(it.id),
+    (isOpen(it) || it.stuck) && repairButton('Terminate…', it.id, 'terminate'),
+    !isOpen(it) && !it.stuck && repairButton('Delete…', it.id, 'delete'));
 }
 
 /** A long text scrolls in its box, so the keyboard must reach the box. */

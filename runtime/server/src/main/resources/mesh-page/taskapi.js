@@ -35,7 +35,10 @@ export const attemptOf = ({ attempt, wakeUps = 0 }) => attempt - wakeUps;
 export const parentOf = id => /^(.+):[^:]+$/.exec(id)?.[1];
 
 /** Returns the word for the state of a task. The API calls a task "queued" also between two of its runs; here it is "waiting". */
-export const stateWord = ({ status, attempt }) => status === 'queued' && attempt > 0 ? 'waiting' : status;
+export function stateWord({ status, attempt, stopping, stuck }) {
+  if (stopping || stuck) return stuck ? 'stuck' : 'stopping';
+  return status === 'queued' && attempt > 0 ? 'waiting' : status;
+}
 
 /** Calls the holder of a task a peer if it is among these ids, and otherwise a worker. */
 export const holderOf = (name, peers) => `${peers.includes(name) ? 'peer' : 'worker'} ${name}`;
@@ -43,7 +46,7 @@ export const holderOf = (name, peers) => `${peers.includes(name) ? 'peer' : 'wor
 export const isOpen = task => OPEN.includes(task.status);
 export const list = filter => call('GET', listPath(filter));
 export const describe = id => call('GET', taskPath(id));
-export const cancel = async id => (await call('DELETE', taskPath(id))).status === 'cancelled';
+export const cancel = id => call('DELETE', taskPath(id)).then(it => it.status === 'cancelled' || isOpen(it));
 export const retry = async id => Boolean(await call('POST', `${taskPath(id)}/retry`));
 export const skip = async id => Boolean(await call('POST', `${taskPath(id)}/skip`));
 

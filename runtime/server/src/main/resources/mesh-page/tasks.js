@@ -21,6 +21,7 @@ export function tasks({ query, live }) {
   SWITCHES.forEach(name => filter[name] = filter[name] === 'false' ? null : filter[name]);
   filter.tag = query.getAll('tag');
   const after = query.get('after');
+  if (query.get('stuck') === 'true') return stuckTasks(after, live);
   const rows = selectableRows(filter, after);
   return [
     el('h1', 'Tasks'),
@@ -34,6 +35,16 @@ export function tasks({ query, live }) {
     form('Submit', async values => location.assign(taskAddress((await call('POST', '/v1/tasks', values)).id)),
       field('Kind', { name: 'kind', value: 'echo', required: true }),
       field('Payload', { name: 'payload' })),
+  ];
+}
+
+function stuckTasks(after, live) {
+  const rows = selectableRows({ stuck: true }, after);
+  return [
+    el('h1', 'Stuck tasks'),
+    el('div.row.actions', rows.actions),
+    rows.element,
+    live(listPath({ stuck: true, after, limit: PAGE }), rows.update),
   ];
 }
 
@@ -82,7 +93,8 @@ const tagsAndSwitches = filter => el('p.row',
   el('a.small', { href: listAddress({ ...filter, withoutChildren: !filter.withoutChildren }) },
     `${filter.withoutChildren ? 'Show' : 'Hide'} children`),
   el('a.small', { href: listAddress({ ...filter, withState: !filter.withState }) },
-    `${filter.withState ? 'Hide' : 'Show'} the published states`));
+    `${filter.withState ? 'Hide' : 'Show'} the published states`),
+  el('a.small', { href: listAddress({ stuck: true }) }, 'Show all stuck tasks'));
 
 /** Converts a date, which is local unless it names a zone. Leaves a duration to the peer. */
 function toUtc(typed) {
@@ -118,7 +130,7 @@ function selectableRows(filter, after) {
         el('label.inline', box('Select all rows', page.map(it => it.id)), 'Select all rows'),
         el('span.small', { role: 'status' }, selected.size > 0
           ? `${selected.size} selected. The rows stay in place meanwhile.`
-          : isOrderedById(filter) ? 'In the order of ids' : 'Newest first'),
+          : filter.stuck || isOrderedById(filter) ? 'In the order of ids' : 'Newest first'),
         pages()),
       next && page.length > 0 && page.length < PAGE && el('p.quiet', CUT_SHORT),
       table(page, next ? CUT_SHORT : 'No task matches.', {

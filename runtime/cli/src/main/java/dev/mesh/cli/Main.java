@@ -42,6 +42,7 @@ import dev.mesh.cli.task.SubmitCommand;
 import dev.mesh.cli.task.TaskCommand;
 import dev.mesh.cli.task.TaskGroupCommand;
 import dev.mesh.cli.task.TasksCommand;
+import dev.mesh.cli.task.TerminateCommand;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Release;
 import dev.mesh.failures.Failures;
@@ -99,6 +100,7 @@ public final class Main implements Runnable {
               HistoryCommand.class,
               ExportCommand.class,
               RepairCommand.class,
+              TerminateCommand.class,
               RetentionCommand.class,
               ScheduleCommand.class,
               TaskGroupCommand.class,

@@ -11,6 +11,8 @@ import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.FakePeer;
 import dev.mesh.persistence.store.StoreFixtures;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Workflows;
@@ -53,6 +55,7 @@ final class CommandOutput {
     tasks();
     keysAndTenants();
     conversations();
+    stuckTasks();
     memory();
     coordination();
     operations();
@@ -99,8 +102,30 @@ final class CommandOutput {
     print("skip", "c~a" + peer);
   }
 
+  private void stuckTasks() {
+    try (Workflows worker = RemoteWorkflows.at(peer.replace(" --mesh=", ""))) {
+      worker.handle(
+          Kind.of("saga", byte[].class, String.class).exact(),
+          (none, steps) -> {
+            steps.step(
+                Step.of("pay", String.class, () -> "paid")
+                    .undo(was -> steps.step("refund", CommandOutput::refuse)));
+            throw new PermanentFailure("sold out");
+          });
+      print("submit", "--kind=saga --id=saga --wait=60s" + peer);
+    }
+    print("tasks", "--stuck" + peer);
+    print("repair supply", "saga refund --result=null --yes" + peer);
+    print("terminate", "saga --yes" + peer);
+  }
+
+  private static void refuse() {
+    throw new PermanentFailure("the bank is closed");
+  }
+
   private void conversations() {
     print("submit", "--kind=chat --id=chat --tag=a=b --signal=spare" + peer);
+    print("terminate", "chat --dry-run" + peer);
     print("repair drop-signal", "chat signal:spare --dry-run" + peer);
     try (Workflows worker = RemoteWorkflows.at(peer.replace(" --mesh=", ""))) {
       worker.handle(

@@ -48,6 +48,7 @@ final class Routes {
     new WorkflowRoutes(peer).use();
     FailureRoutes.use(peer, samples);
     new ConversationRoutes(peer).use();
+    new EndingRoutes(peer).use();
     TypeRoutes.use(peer);
     changeTasks();
     WorkerRoutes.use(peer);

@@ -105,6 +105,16 @@ class AuditLogTest {
   }
 
   @Test
+  void aTerminationHasOneLineAndLeavesItsCallerOnTheTask() {
+    String id = open("terminated");
+    peer.takeLines();
+    ada.tool("task_terminate", "preview: true, id: " + id).ok();
+    ada.tool("task_terminate", "id: " + id).ok();
+    assertLine("tool task_terminate", "ok");
+    assertShowsAda("shop.terminated");
+  }
+
+  @Test
   void eachRefusalOfAnUnknownCallerHasOneLineWithoutItsSecret() {
     for (User user : List.of(peer.stranger, peer.stranger.withToken("", "mesh_hidden"))) {
       assertEquals(401, user.delete("/v1/sessions/hidden").status());

@@ -286,6 +286,13 @@ public final class MeshClient {
         : BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(parts), body.length());
   }
 
+  /** Asks for a cancel, whose answer need not wait for the end of the task. */
+  JsonNode deleteWithoutWait(String path) {
+    Map<String, String> headers = Map.of("Prefer", "respond-async");
+    return fetch(
+        new Call("DELETE", path, Duration.ZERO, JSON, BodyPublishers.noBody(), headers, true));
+  }
+
   public JsonNode delete(String path) {
     return fetch(new Call("DELETE", path, Duration.ZERO, JSON, BodyPublishers.noBody()));
   }

@@ -367,7 +367,16 @@ public record RemoteMesh(MeshClient client) {
 
   /** Returns a page of the tasks that match, and a cursor if there are more. */
   public TaskPage search(TaskSearch search) {
-    Page page = Page.read(client, Urls.tasks(search));
+    return readTasks(Urls.tasks(search));
+  }
+
+  /** Lists the stuck tasks; see {@link Tasks#searchStuck}. */
+  public TaskPage searchStuck(TaskSearch search) {
+    return readTasks(Urls.tasks(search) + Urls.onlyStuck(true));
+  }
+
+  private TaskPage readTasks(String path) {
+    Page page = Page.read(client, path);
     return new TaskPage(page.items().valueStream().map(RemoteMesh::details).toList(), page.next());
   }
 

@@ -13,7 +13,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Place;
-import dev.mesh.task.json.StackJson;
+import dev.mesh.task.json.StepFields;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
@@ -72,7 +72,7 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
     /** A failed task has an {@code error}, too, so the status tells the two apart. */
     private static Item of(JsonNode json) {
       return json.has("status")
-          ? new Item(Optional.of(Reply.of(json, TaskView.class)), Optional.empty(), json)
+          ? new Item(Optional.of(viewIn(json)), Optional.empty(), json)
           : new Item(Optional.empty(), Optional.of(Reply.of(json, Refusal.class).value()), json);
     }
   }
@@ -178,7 +178,7 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   public static Optional<TaskDetails> details(JsonNode task) {
     return Optional.of(task)
         .filter(it -> it.has("submitted"))
-        .map(it -> Reply.of(StackJson.toStep(it), TaskDetails.class).value());
+        .map(it -> Reply.of(StepFields.toSteps(it), TaskDetails.class).value());
   }
 
   public Answers.Handler handler(String id) {
@@ -186,11 +186,11 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   }
 
   public Reply<TaskView> cancel(String id) {
-    return view(client.delete(path(id)));
+    return view(client.deleteWithoutWait(path(id)));
   }
 
   public Reply<TaskView> cancelIfOpen(String id) {
-    return view(client.delete(path(id) + "?ifOpen=true"));
+    return view(client.deleteWithoutWait(path(id) + "?ifOpen=true"));
   }
 
   /** Runs a failed task again. The request is repeated if its outcome is unknown. */
@@ -217,14 +217,17 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
    * @param since a time, or a duration before the peer's present time; so is {@code until}
    */
   public Page list(TaskSearch search, Optional<String> since, Optional<String> until) {
-    return list(search, since, until, false);
+    return list(search, since, until, "");
   }
 
-  /** Does the same, and can leave out children. A page with a cursor may then be short or empty. */
+  /**
+   * Does the same with further filters from {@link Urls}. A page with a cursor may then be short or
+   * empty.
+   */
   public Page list(
-      TaskSearch search, Optional<String> since, Optional<String> until, boolean withoutChildren) {
+      TaskSearch search, Optional<String> since, Optional<String> until, String filters) {
     String times = parameter("&since=", since) + parameter("&until=", until);
-    return Page.read(client, Urls.tasks(search) + times + Urls.withoutChildren(withoutChildren));
+    return Page.read(client, Urls.tasks(search) + times + filters);
   }
 
   static String parameter(String start, Optional<String> value) {
@@ -328,9 +331,12 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   }
 
   Reply<TaskView> view(JsonNode json) {
-    return resolved(
-        json,
-        whole -> new Reply<>(Reply.of(StackJson.toStep(whole), TaskView.class).value(), whole));
+    return resolved(json, TaskCalls::viewIn);
+  }
+
+  /** Reads a task, and leaves the references of large values as they are. */
+  public static Reply<TaskView> viewIn(JsonNode json) {
+    return new Reply<>(Reply.of(StepFields.toSteps(json), TaskView.class).value(), json);
   }
 
   /** Reads the answer to a wait, which has a payload only if the wait was zero. */

@@ -76,6 +76,11 @@ public final class Urls {
     return isWanted ? "&withoutChildren=true" : "";
   }
 
+  /** Returns the text that follows {@link #tasks} in a list that may have only stuck tasks. */
+  public static String onlyStuck(boolean isWanted) {
+    return isWanted ? "&stuck=true" : "";
+  }
+
   /** Returns the path and the query that ask a peer for a page of tasks. */
   public static String tasks(TaskSearch search) {
     StringBuilder path = new StringBuilder("/v1/tasks?limit=").append(search.limit());

@@ -163,7 +163,9 @@ public record WorkflowCalls(TaskCalls tasks) {
 
   private static Reply<TaskRepair.Plan> planIn(JsonNode json) {
     List<String> warnings = json.path("warnings").valueStream().map(JsonNode::asText).toList();
-    return new Reply<>(Reply.of(json, TaskRepair.Plan.class).value().warning(warnings), json);
+    List<String> skips = json.path("skips").valueStream().map(JsonNode::asText).toList();
+    return new Reply<>(
+        Reply.of(json, TaskRepair.Plan.class).value().warning(warnings, skips), json);
   }
 
   public Reply<Answers.Retentions> retentions() {

@@ -218,6 +218,22 @@ public record TaskView(
     return entry(EntryKind.STACK.entry()).map(Bytes::asUtf8);
   }
 
+  /**
+   * Returns whether an exact task has got a cancel or has passed its deadline, and stays open until
+   * its work has stopped and is undone.
+   */
+  public boolean isStopping() {
+    return entry("stopping:").isPresent();
+  }
+
+  /**
+   * Returns whether an exact task has failed with work that is neither finished nor undone. It
+   * needs a retry, a cancel or a repair.
+   */
+  public boolean isStuck() {
+    return entry("stuck:").isPresent();
+  }
+
   private Optional<Bytes> entry(String name) {
     for (Step step : output.steps()) {
       if (step.name().equals(name)) {

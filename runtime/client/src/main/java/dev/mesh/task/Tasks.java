@@ -78,7 +78,8 @@ public interface Tasks extends HandlerRegistry {
    * Cancels an open task or a failed workflow, and returns its new state. A running handler is
    * interrupted, and its result is refused. The children of the task are cancelled, too. If its
    * handler has begun with steps, the task {@code ID:cleanup} lets it clean up, see {@link
-   * dev.mesh.task.steps.Cancelled}.
+   * dev.mesh.task.steps.Cancelled}. A task of an exact kind instead {@linkplain TaskView#isStopping
+   * stays open} until its work has stopped and is undone.
    */
   CompletionStage<TaskView> cancel(String id);
 
@@ -206,6 +207,15 @@ public interface Tasks extends HandlerRegistry {
   /** Returns a page of a kept task's history, from a position on; 0 is its beginning. */
   default CompletionStage<TaskHistory> history(String id, int from) {
     return unsupported("history");
+  }
+
+  /**
+   * Lists the {@linkplain TaskView#isStuck stuck} tasks by their ids.
+   *
+   * @param search may have only the start of the ids, a limit and a cursor
+   */
+  default CompletionStage<TaskPage> searchStuck(TaskSearch search) {
+    return unsupported("searchStuck");
   }
 
   /** Returns what a repair would do, and changes nothing. */

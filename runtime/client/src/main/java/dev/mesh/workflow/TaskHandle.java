@@ -216,7 +216,8 @@ public final class TaskHandle<R> {
   }
 
   /**
-   * Cancels the task and its children. A handler with steps then cleans up as {@code ID:cleanup}.
+   * Cancels the task and its children. A handler with steps then cleans up as {@code ID:cleanup}. A
+   * task of an exact kind instead stays open until its work has stopped and is undone.
    */
   public void cancel() {
     join(door.blocking().cancel(id));
@@ -224,6 +225,11 @@ public final class TaskHandle<R> {
 
   public CompletionStage<Void> cancelAsync() {
     return door.cancel(id).thenRun(() -> {});
+  }
+
+  /** Carries out {@link TaskRepair#terminate}, and returns the calls whose undos are skipped. */
+  public List<String> terminate() {
+    return repair(TaskRepair.terminate()).skips();
   }
 
   /** Cancels the task unless it has ended. A failed workflow can then still be retried. */

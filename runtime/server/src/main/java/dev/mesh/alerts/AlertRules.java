@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.rules.LateSchedule;
 import java.time.Duration;
@@ -223,6 +224,21 @@ public final class AlertRules {
     String remedy =
         "fix the cause there, and it gets its tasks back by itself; or stop or drain it; 'mesh workers' shows its failures";
     return Optional.of(new Alert(Alert.FAILING_WORKER, worker.id().text(), what, remedy));
+  }
+
+  /** Words the stuck tasks. */
+  public static Alerts ofStuck(List<TaskView> tasks) {
+    return Alerts.first(tasks.stream().map(AlertRules::stuck).toList());
+  }
+
+  private static Alert stuck(TaskView task) {
+    return new Alert(
+        Alert.STUCK_TASK,
+        task.id(),
+        "task '%s' is stuck, with work that is neither finished nor undone: %s"
+            .formatted(task.id(), oneLine(task.error().orElse(""))),
+        "retry it, supply an outcome, or terminate it; for the commands: mesh task --why "
+            + ShellWords.operand(task.id()));
   }
 
   /** Words the blocked keys. */

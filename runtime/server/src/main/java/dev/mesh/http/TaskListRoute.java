@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 /** The list of {@code GET /v1/tasks}: reads the search from the query, and writes a page. */
 final class TaskListRoute {
   private static final String WITHOUT_CHILDREN = "withoutChildren";
+  private static final String STUCK = "stuck";
   private static final Set<String> PARAMETERS =
       Set.of(
           "status",
@@ -34,6 +35,7 @@ final class TaskListRoute {
           "idPrefix",
           "tag",
           "withState",
+          STUCK,
           WITHOUT_CHILDREN,
           "since",
           "until",
@@ -54,10 +56,22 @@ final class TaskListRoute {
       Call call, Tasks tasks, Instant now, BooleanSupplier isReadOnly) {
     TaskSearch search = read(call, now);
     boolean hidesChildren = call.flag(WITHOUT_CHILDREN).orElse(false);
+    if (call.flag(STUCK).orElse(false)) {
+      if (hidesChildren) {
+        throw Problem.invalid(
+            "a list of stuck tasks hides no children; leave out 'withoutChildren'");
+      }
+      return tasks
+          .searchStuck(search)
+          .thenApply(page -> write(page, search, Urls.onlyStuck(true), isReadOnly.getAsBoolean()));
+    }
     return (hidesChildren
             ? ChildFilter.search(tasks, search, ChildFilter.MAX_HIDDEN)
             : tasks.search(search))
-        .thenApply(page -> write(page, search, hidesChildren, isReadOnly.getAsBoolean()));
+        .thenApply(
+            page ->
+                write(
+                    page, search, Urls.withoutChildren(hidesChildren), isReadOnly.getAsBoolean()));
   }
 
   private static TaskSearch read(Call call, Instant now) {
@@ -100,13 +114,13 @@ final class TaskListRoute {
   }
 
   private static Response write(
-      TaskPage page, TaskSearch search, boolean hidesChildren, boolean isReadOnly) {
+      TaskPage page, TaskSearch search, String filters, boolean isReadOnly) {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     page.tasks().forEach(task -> json.add(TaskJson.writeListed(task)));
     boolean isStale = isReadOnly || page.tasks().stream().anyMatch(task -> task.view().stale());
     Response response = JsonResponses.markStale(isStale, JsonResponses.ok(json));
     return page.next()
-        .map(cursor -> Urls.tasks(search.after(cursor)) + Urls.withoutChildren(hidesChildren))
+        .map(cursor -> Urls.tasks(search.after(cursor)) + filters)
         .map(path -> JsonResponses.withNextPage(response, path))
         .orElse(response);
   }

@@ -50,6 +50,9 @@ import java.util.function.Supplier;
 final class TaskRoutes {
   private static final int MAX_IDS = 100;
 
+  /** Stays below the 15 s after which the clients of 0.5 give up on an answer. */
+  private static final Duration CANCEL_WAIT = Duration.ofSeconds(10);
+
   private final ServedPeer mesh;
   private final HttpSettings settings;
   private final Inliner inliner;
@@ -94,7 +97,28 @@ final class TaskRoutes {
 
   private CompletionStage<Response> cancel(Call call) {
     boolean ifOpen = call.flag("ifOpen").orElse(false);
-    return answer(call, call.caller().callsTo(tasks()).cancel(id(call), ifOpen));
+    CompletionStage<TaskView> task = call.caller().callsTo(tasks()).cancel(id(call), ifOpen);
+    return answer(call, call.prefersAsync() ? task : task.thenCompose(this::awaitStop));
+  }
+
+  /** Waits for the end of an exact task, because clients of 0.5 take any answer for the end. */
+  private CompletionStage<TaskView> awaitStop(TaskView cancelled) {
+    if (!cancelled.isStopping()) {
+      return CompletableFuture.completedStage(cancelled);
+    }
+    return tasks()
+        .await(cancelled.id(), CANCEL_WAIT)
+        .thenApply(
+            task -> {
+              if (!task.status().terminal()) {
+                throw new Problem(
+                    503,
+                    "unavailable",
+                    "task '%s' has the cancel, and still stops or undoes its work; ask again, or send the header 'Prefer: respond-async'"
+                        .formatted(task.id()));
+              }
+              return task;
+            });
   }
 
   /** Clients log the field {@code warning}, so that nobody misses what a retry leaves wrong. */

@@ -13,6 +13,9 @@ import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskPage;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
 import dev.mesh.task.json.Answers;
@@ -47,6 +50,7 @@ final class NodeAlerts {
   static final Alerts WORK_UNKNOWN =
       Alerts.unknown(
           Alert.UNHANDLED,
+          Alert.STUCK_TASK,
           Alert.BLOCKED_KEY,
           Alert.KEY_SPACE,
           Alert.FAILING_WORKER,
@@ -66,6 +70,8 @@ final class NodeAlerts {
   private final CachedRead<FailureSample> failures = new CachedRead<>(MAX_AGE, System::nanoTime);
 
   private final CachedRead<Answers.BlockedKeys> keys = new CachedRead<>(MAX_AGE, System::nanoTime);
+
+  private final CachedRead<TaskPage> stuck = new CachedRead<>(MAX_AGE, System::nanoTime);
 
   NodeAlerts(ServedPeer mesh) {
     this.mesh = mesh;
@@ -113,10 +119,21 @@ final class NodeAlerts {
     CompletionStage<Alerts> failing = known.thenApply(this::ofWorkers);
     return ifQuick(ofKinds(tasks, suspects, known), Alert.UNHANDLED, Alert.BACKLOG)
         .thenCombine(ifQuick(failing, Alert.FAILING_WORKER), Alerts::plus)
+        .thenCombine(ifQuick(ofStuck(tasks, counts), Alert.STUCK_TASK), Alerts::plus)
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
         .thenCombine(ifQuick(space, Alert.KEY_SPACE), Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
+  }
+
+  private CompletionStage<Alerts> ofStuck(Tasks tasks, TaskCounts counts) {
+    long failed = counts.kinds().stream().mapToLong(it -> it.states().failed()).sum();
+    return failed == 0
+        ? CompletableFuture.completedStage(Alerts.NONE)
+        : stuck
+            .get(failed, () -> tasks.searchStuck(TaskSearch.all().limit(Tasks.MAX_LIST)))
+            .thenApply(
+                page -> AlertRules.ofStuck(page.tasks().stream().map(TaskDetails::view).toList()));
   }
 
   /** Only a failed task can block a key. */

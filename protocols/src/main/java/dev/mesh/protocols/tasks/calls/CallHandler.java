@@ -29,7 +29,10 @@ import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.state.CleanupView;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.RetryRefusals;
+import dev.mesh.protocols.tasks.state.TaskLists;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -148,6 +151,7 @@ public final class CallHandler {
     on(WorkerCall.Finish.class, (caller, it) -> workflows.finish(caller, it, false));
     on(WorkerCall.FinishBriefly.class, (caller, it) -> workflows.finish(caller, it.finish(), true));
     on(ListCall.ListTasks.class, replies::list);
+    on(ListCall.ListStuck.class, (caller, it) -> answers.send(caller, TaskLists.list(state, it)));
     on(OperatorCall.SetPaused.class, this::pause);
     on(
         OperatorCall.GetPaused.class,
@@ -399,12 +403,16 @@ public final class CallHandler {
   }
 
   /** Runs a task again if it has failed, and answers with its state. */
-  private void retry(PeerId caller, Call call, String id, String by) {
+  private void retry(PeerId caller, Call call, String asked, String by) {
+    String id = CleanupView.taskBehind(state, asked);
+    Optional<String> refusal = RetryRefusals.of(state, id);
     Optional<TaskRow> failed = state.findBrief(id).filter(it -> it.record().hasFailed());
     if (failed.isEmpty()) {
       replies.find(caller, call, id);
     } else if (failed.get().hasPassed()) {
       answers.refuse(caller, call, Reason.CONFLICT, KeyCalls.whyNoRetry(failed.get()));
+    } else if (refusal.isPresent()) {
+      answers.refuse(caller, call, Reason.CONFLICT, refusal.get());
     } else if (failed.get().record().content().isPayloadUnknown()) {
       String message =
           "task '%s' was migrated or discarded without its payload; submit it again under a new id"

@@ -11,7 +11,8 @@ import java.util.function.BiConsumer;
 
 /**
  * The calls that wait for a clean-up which may or may not come. Only the last report of the stopped
- * run shows whether it was in a first step.
+ * run shows whether it was in a first step. Calls also wait here for the clean-up that only shows a
+ * stopping exact task.
  */
 final class CleanupWaiters {
   private record Name(PeerId caller, long call) {}
@@ -31,7 +32,12 @@ final class CleanupWaiters {
   }
 
   boolean isUndecided(String id) {
-    return Cleanups.stoppedBefore(id).filter(state.holds()::isStopping).isPresent()
+    return Cleanups.stoppedBefore(id)
+            .filter(
+                it ->
+                    state.holds().isStopping(it)
+                        || state.findBrief(it).filter(row -> row.record().isStopping()).isPresent())
+            .isPresent()
         && !state.isKnown(id);
   }
 

@@ -11,7 +11,9 @@ import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.dispatch.Awards;
+import dev.mesh.protocols.tasks.dispatch.Chores;
 import dev.mesh.protocols.tasks.dispatch.Dispatch;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -32,6 +34,7 @@ final class OperatorCalls {
   private final AnswerQueue answers;
   private final TaskListener listener;
   private final Awards awards;
+  private final Chores chores;
   private final LedgerState state;
   private final Replies replies;
   private final Submissions submissions;
@@ -44,6 +47,7 @@ final class OperatorCalls {
     this.answers = books.answers();
     this.listener = books.listener();
     this.awards = dispatch.awards();
+    this.chores = dispatch.chores();
     this.state = books.state();
     this.replies = replies;
     this.submissions = submissions;
@@ -82,7 +86,7 @@ final class OperatorCalls {
   void repair(PeerId caller, OperatorCall.RepairTask call) {
     String name = "repair/" + caller.value() + "/" + call.number();
     if (state.isSealed(name)) {
-      answers.send(caller, new Answer.Taken(call.number()));
+      confirm(caller, call);
     } else {
       planOrRefuse(caller, call, call.id(), call.repair())
           .ifPresent(it -> write(caller, call, name, it));
@@ -108,8 +112,17 @@ final class OperatorCalls {
             stopped.ifPresent(it -> awards.revoke(it.record()));
             listener.changed(call.id());
           }
-          answers.send(caller, new Answer.Taken(call.number()));
+          confirm(caller, call);
         });
+  }
+
+  /** Answers a repair that is done. A termination is done when its task has ended. */
+  private void confirm(PeerId caller, OperatorCall.RepairTask call) {
+    Runnable answer = () -> answers.send(caller, new Answer.Taken(call.number()));
+    state
+        .find(call.id())
+        .filter(it -> it.record().isOpen() && it.record().history().has(EntryKind.TERMINATED))
+        .ifPresentOrElse(it -> chores.cancel(it, "", verdict -> answer.run()), answer);
   }
 
   void setRetention(PeerId caller, OperatorCall.SetRetention call) {

@@ -31,6 +31,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.state.CleanupView;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Lookup;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -181,7 +182,7 @@ final class WorkflowCalls {
     return cleanups
         .findOpen(call.id())
         .or(() -> cleanups.findEndedWith(call.id(), entry))
-        .orElse(call.id());
+        .orElseGet(() -> CleanupView.taskBehind(state, call.id()));
   }
 
   private void send(PeerId caller, ContentCall.Signal call) {

@@ -280,7 +280,10 @@ public final class Compensations {
   /** Returns why a copy must stop before its new commands: they begin a compensation. */
   public static Optional<String> obstacleForCopy(History history, List<StepCommand> commands) {
     int copied = history.positionOf(EntryKind.COPY_OF.entry());
-    if (copied < 0 || commands.stream().noneMatch(it -> it.kind() == EntryKind.UNCANCELLABLE)) {
+    if (copied >= 0 && history.isExact()) {
+      return Undos.obstacleForCopy(history, commands);
+    } else if (copied < 0
+        || commands.stream().noneMatch(it -> it.kind() == EntryKind.UNCANCELLABLE)) {
       return Optional.empty();
     }
     boolean hasMishap = firstMishap(history.entries(), copied).isPresent();

@@ -74,7 +74,11 @@ public record Cut(History history, int position, List<String> again, List<String
    * the mark would keep the next run from being exact.
    */
   public Cut ofExactHistory() {
-    List<String> calls = again.stream().filter(it -> !it.equals(EntryNames.EXACT)).toList();
+    List<String> calls =
+        again.stream()
+            .filter(it -> !it.equals(EntryNames.EXACT))
+            .filter(it -> !EntryKind.UNDONE.matches(it) && !EntryKind.UNWIND.matches(it))
+            .toList();
     return new Cut(history.without(EntryKind.BEGUN), position, calls, orphans);
   }
 
@@ -116,9 +120,9 @@ public record Cut(History history, int position, List<String> again, List<String
   }
 
   /** Returns the step, timer, child or signal that an entry belongs to. */
-  static String callOf(String name) {
+  public static String callOf(String name) {
     String subject = subjectOf(name);
-    return EntryKind.RETRY.matches(subject) || EntryKind.UNSEEN.matches(subject)
+    return EntryKind.of(subject).isTimerOfStep() || EntryKind.UNSEEN.matches(subject)
         ? EntryNames.stepOf(subject)
         : subject;
   }

@@ -198,6 +198,8 @@ public enum EntryKind {
   PROXY_OF("call:", LEDGER, SHOWN, SELF_CONTAINED),
   /** In the proxy of a child with a key, the end of that child. */
   RETURNED("returned:", LEDGER),
+  /** In the proxy of a failed child with a key, a step of that child that starts at most once. */
+  ONCE("once:", LEDGER),
   /** A manual retry. The last one counts. */
   RETRIED("retried:", LEDGER),
   /** The id of the parent that has gone on from this task's failure. */

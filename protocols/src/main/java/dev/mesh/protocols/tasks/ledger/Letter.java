@@ -120,6 +120,14 @@ public sealed interface Letter {
   /** Adds a warning to a task. */
   record Warn(String task, String text) implements Letter {}
 
+  /** Ends a task and its attached descendants without their undos. It needs level 4. */
+  record Terminate(String task, String by) implements Letter {}
+
+  /**
+   * Goes ahead of a {@link Returned}, with an entry for the history of the proxy. It needs level 4.
+   */
+  record Mark(String task, String caller, String entry, String value) implements Letter {}
+
   /** Answers an {@link Ask}. */
   record Grant(long ticket, String task) implements Letter {}
 
@@ -166,6 +174,8 @@ public sealed interface Letter {
   int CANCEL = 16;
   int SIGNAL = 17;
   int WARN = 18;
+  int TERMINATE = 19;
+  int MARK = 20;
 
   /** Returns the large value that the letter's payload or result refers to. */
   default Optional<LargeValue> largeValue() {
@@ -193,6 +203,10 @@ public sealed interface Letter {
       return MAX_BYTES + it.piece().data().length();
     } else if (this instanceof Returned it) {
       return 2 * MAX_BYTES + it.end().output().length() + it.cause().map(Bytes::length).orElse(0);
+    } else if (this instanceof Terminate it) {
+      return MAX_BYTES + 3 * it.by().length();
+    } else if (this instanceof Mark) {
+      return 2 * MAX_BYTES;
     } else if (this instanceof Probe it) {
       return MAX_BYTES * (1 + it.passed().size());
     } else if (this instanceof GiveUp it) {
@@ -248,6 +262,10 @@ public sealed interface Letter {
           .bytes(it.value());
     } else if (this instanceof Warn it) {
       out.u8(WARN).text(it.task()).text(it.text());
+    } else if (this instanceof Terminate it) {
+      out.u8(TERMINATE).text(it.task()).text(it.by());
+    } else if (this instanceof Mark it) {
+      out.u8(MARK).text(it.task()).text(it.caller()).text(it.entry()).text(it.value());
     } else if (this instanceof Grant it) {
       out.u8(GRANT).i64(it.ticket()).text(it.task());
     } else if (this instanceof Release it) {
@@ -284,6 +302,8 @@ public sealed interface Letter {
       case CANCEL -> new Cancel(in.text(), in.text());
       case SIGNAL -> new Signal(in.text(), in.text(), in.text(), in.text(), in.bytes());
       case WARN -> new Warn(in.text(), in.text());
+      case TERMINATE -> new Terminate(in.text(), in.text());
+      case MARK -> new Mark(in.text(), in.text(), in.text(), in.text());
       case GRANT -> new Grant(in.i64(), in.text());
       case RELEASE -> new Release(in.i64(), in.i64());
       default -> throw new BinaryReader.MalformedException("a letter has the unknown kind " + code);

@@ -15,6 +15,12 @@ public sealed interface ListCall extends Call {
   record ListTasks(long number, Filter filter) implements ListCall, Read {}
 
   /**
+   * Lists the stuck tasks by their ids. Only the filter's range of ids counts. It needs level 4.
+   */
+  @Code(80)
+  record ListStuck(long number, Filter filter) implements ListCall, Read {}
+
+  /**
    * Lists tasks that have all of some tags. It needs level 2.
    *
    * @param filter must be by time, unless there are no tags

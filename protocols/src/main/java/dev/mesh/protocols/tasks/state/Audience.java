@@ -31,7 +31,12 @@ final class Audience {
   static TaskRecord warned(LedgerState state, TaskRecord task) {
     return task.withData(
         task.content().payload(),
-        withWarnings(task.history(), ofRetry(state, task), state.entry.wall()));
+        withWarnings(
+            task.history(),
+            RetryRefusals.of(state, task.id())
+                .map(it -> List.of("the mesh refuses a retry: " + it))
+                .orElseGet(() -> ofRetry(state, task)),
+            state.entry.wall()));
   }
 
   static History withWarnings(History history, List<String> warnings, long now) {
@@ -44,6 +49,9 @@ final class Audience {
 
   /** Returns what stays wrong after a retry. One that ends a compensation does no new work. */
   static List<String> ofRetry(LedgerState state, TaskRecord task) {
+    if (task.isStuck()) {
+      return ofCopy(task).stream().toList(); // its parent still waits for it
+    }
     Optional<Compensations> own =
         Optional.of(task.history())
             .filter(it -> it.has(EntryKind.UNCANCELLABLE))
@@ -93,7 +101,7 @@ final class Audience {
     return task.history()
         .find(EntryKind.CANCEL)
         .map(it -> it.result().asUtf8())
-        .filter(child -> !task.isOpen() && Parents.of(state, child).isEmpty())
+        .filter(child -> task.isCleanup() && !task.isOpen() && Parents.of(state, child).isEmpty())
         .flatMap(child -> Parents.former(state, child))
         .map(
             "task '%s' has run on since, so this clean-up may undo newer work, too; look at that task afterwards"

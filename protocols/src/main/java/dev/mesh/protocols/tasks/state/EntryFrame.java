@@ -52,6 +52,7 @@ final class EntryFrame implements LedgerEntry.Applier {
 
   private final LedgerState state;
   private final CurrentEntry entry;
+  private final LedgerRules today;
   private final RuleTable rules;
   private final RuleTable release02Rules;
 
@@ -61,7 +62,7 @@ final class EntryFrame implements LedgerEntry.Applier {
   EntryFrame(LedgerState state) {
     this.state = state;
     this.entry = state.entry;
-    LedgerRules today = new LedgerRules(state, this);
+    this.today = new LedgerRules(state, this);
     this.rules = today.table();
     this.release02Rules = new Release02Rules(state, today).table();
   }
@@ -234,6 +235,10 @@ final class EntryFrame implements LedgerEntry.Applier {
       state.childOrders.receive(it);
     } else if (letter instanceof Letter.Warn it) {
       state.childOrders.receive(it);
+    } else if (letter instanceof Letter.Mark it) {
+      state.proxies.receive(it);
+    } else if (letter instanceof Letter.Terminate it) {
+      new Terminations(state).receive(it, today);
     } else if (letter instanceof Letter.Probe it) {
       state.deadlocks.receive(it);
     } else if (letter instanceof Letter.Overdue it) {

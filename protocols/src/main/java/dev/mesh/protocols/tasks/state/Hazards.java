@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.history.CheckpointNote;
@@ -7,6 +8,7 @@ import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
@@ -32,6 +34,7 @@ final class Hazards {
   private final Cut cut;
   private final Compensations compensations;
   private final Leftovers leftovers;
+  private final Optional<ExactCut> exact;
 
   /** Looks at a cut of the task's history; a deletion cuts at the beginning. */
   Hazards(LedgerState state, TaskRecord task, Repair repair, Cut cut, Compensations compensations) {
@@ -41,11 +44,17 @@ final class Hazards {
     this.cut = cut;
     this.compensations = compensations;
     this.leftovers = new Leftovers(state);
+    this.exact =
+        Optional.of(new ExactCut(task, cut)).filter(any -> ExactCut.appliesTo(state, task));
   }
 
   /** Returns the objections, each as the rest of a sentence about the task. */
   List<String> objections() {
-    return present(undoneByCleanup(), undoneInHistory(), openParent());
+    return present(
+        undoneByCleanup(),
+        undoneInHistory(),
+        exact.flatMap(ExactCut::objection),
+        openParent().or(this::exactAncestor));
   }
 
   List<String> warnings() {
@@ -65,7 +74,7 @@ final class Hazards {
               leftovers.ofFailure(task),
               openChild(),
               untakenSignals());
-      case DROP_SIGNAL -> List.of();
+      case DROP_SIGNAL, TERMINATE, SUPPLY, SUPPLY_FAILURE -> List.of();
     };
   }
 
@@ -105,6 +114,15 @@ final class Hazards {
             it ->
                 "has given its outcome to the open task '%s', which would go on with the old one; run %s"
                     .formatted(it.task().id(), it.startOfRerun()));
+  }
+
+  private Optional<String> exactAncestor() {
+    return repair.action() == Action.RERUN
+            && state.has(Behaviour.ENDINGS)
+            && (task.isOpen() || task.hasFailed())
+            && exact.filter(ExactCut::isInEnding).isEmpty()
+        ? RetryRefusals.byAncestors(state, task.id())
+        : Optional.empty();
   }
 
   // ---- warnings about the history
@@ -176,7 +194,7 @@ final class Hazards {
   private Optional<String> repeatedCleanup() {
     return Optional.of(
             "the task is a clean-up, so it repeats compensations, and no longer knows of work that is cut off; to finish a failed clean-up, retry it")
-        .filter(any -> task.history().has(EntryKind.CANCEL) && !cut.again().isEmpty());
+        .filter(any -> task.isCleanup() && !cut.again().isEmpty());
   }
 
   private Optional<String> reply() {
@@ -203,7 +221,10 @@ final class Hazards {
   // ---- warnings about a copy
 
   private List<String> ofCopy() {
-    boolean shares = compensations.hasWorkBefore(cut);
+    boolean shares =
+        exact.isPresent()
+            ? !Undos.pending(cut.history()).isEmpty()
+            : compensations.hasWorkBefore(cut);
     boolean mayGoOn = task.isOpen() || task.hasFailed();
     String id = task.id();
     return present(
@@ -211,12 +232,19 @@ final class Hazards {
         Optional.of(
                 (repair.isForced()
                         ? "a cancel or a failure of the copy can undo the work of task '%s' from before '%s'"
-                        : "the work from before '%2$s' belongs to task '%1$s', so the copy gets no clean-up; it can still undo that work, unless it compensates for a failed call inside uncancellable at a worker of 0.5 or later, which stops it")
+                        : exact.isPresent()
+                            ? "the work from before '%2$s' belongs to task '%1$s', so the copy gets stuck instead of running any undo; then terminate it"
+                            : "the work from before '%2$s' belongs to task '%1$s', so the copy gets no clean-up; it can still undo that work, unless it compensates for a failed call inside uncancellable at a worker of 0.5 or later, which stops it")
                     .formatted(id, repair.entry()))
             .filter(any -> shares),
         Optional.of(
-                "task '%s' can still do the same work as the copy%s; to end it without a clean-up, let it fail and delete it"
-                    .formatted(id, shares ? ", or undo work that the copy rests on" : ""))
+                "task '%s' can still do the same work as the copy%s; to end it without a clean-up, %s"
+                    .formatted(
+                        id,
+                        shares ? ", or undo work that the copy rests on" : "",
+                        state.has(Behaviour.ENDINGS) && Terminations.canEnd(task)
+                            ? "terminate it"
+                            : "let it fail and delete it"))
             .filter(any -> mayGoOn && task.history().hasBegun()),
         Optional.of(
                 "no parent, successor or URL that waits for task '%s' hears of the copy; to reach them, run the task itself again"

@@ -324,7 +324,11 @@ final class LedgerRules {
   Optional<TaskRow> ending(Change.End change) {
     return tasks
         .open(change.id())
-        .filter(it -> change.token() == 0 || it.record().accepts(change.token()));
+        .filter(it -> change.token() == 0 || it.record().accepts(change.token()))
+        .filter(
+            it ->
+                !it.record().history().has(EntryKind.TERMINATED)
+                    || change.end().status() == Status.CANCELLED);
   }
 
   private Verdict end(Change.End change) {
@@ -362,7 +366,11 @@ final class LedgerRules {
     Optional<TaskRow> task =
         tasks
             .open(change.id())
-            .filter(it -> it.record().accepts(change.token()) && !runsAgainForSignal(it));
+            .filter(
+                it ->
+                    !it.record().history().has(EntryKind.TERMINATED)
+                        && it.record().accepts(change.token())
+                        && !runsAgainForSignal(it));
     task.ifPresent(it -> end(it, change.token(), change.end()));
     return doneIf(task.isPresent());
   }
@@ -470,11 +478,14 @@ final class LedgerRules {
 
   // ---- failed tasks
 
-  private Verdict reopen(Change.Reopen change) {
+  Verdict reopen(Change.Reopen change) {
     Optional<TaskRow> failed = tasks.find(change.id()).map(state.children::settled);
     if (failed.filter(it -> it.record().isOpen()).isPresent()) {
       return Verdict.EXISTS;
-    } else if (failed.isEmpty() || failed.get().hasPassed() || isDiscarded(failed.get())) {
+    } else if (failed.isEmpty()
+        || failed.get().hasPassed()
+        || isDiscarded(failed.get())
+        || RetryRefusals.of(state, change.id()).isPresent()) {
       return Verdict.STALE;
     }
     TaskRecord task = failed.get().record();

@@ -77,7 +77,13 @@ final class Leftovers {
   }
 
   Optional<String> ofFailure(TaskRecord task) {
-    if (!task.hasFailed() || state.find(task.id()).filter(state.cleanups::canUndo).isEmpty()) {
+    if (ExactCut.appliesTo(state, task)) {
+      return Optional.of(
+              "task '%s' is stuck, with work that is neither finished nor undone; retry, cancel or terminate it first"
+                  .formatted(task.id()))
+          .filter(any -> task.isStuck());
+    } else if (!task.hasFailed()
+        || state.find(task.id()).filter(state.cleanups::canUndo).isEmpty()) {
       return Optional.empty();
     }
     Compensations compensations = new Compensations(task.history());

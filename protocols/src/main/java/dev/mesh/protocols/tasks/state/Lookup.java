@@ -47,6 +47,12 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
               ? found(call, isBrief(state, call) ? view.brief() : view)
               : ended(call, task));
     }
+    String stopped = call instanceof Call.Get ? CleanupView.taskBehind(state, id) : id;
+    if (!stopped.equals(id)) {
+      TaskRow task = state.find(stopped).orElseThrow();
+      TaskView view = task.record().isOpen() ? viewOfOpen.apply(task) : TaskView.of(task.record());
+      return of(found(call, view.with(CleanupView.of(task.record()).orElseThrow())));
+    }
     if (!state.ended().isKnown(id)) {
       return state.isKnown(id) ? of(gone(call, id)) : unknown(state, call, id);
     }
@@ -72,7 +78,8 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
             .filter(it -> call instanceof Call.Get && state.has(Behaviour.CLEANUP_WAITS))
             .filter(it -> state.findBrief(it).isEmpty());
     boolean isOpen = stopped.filter(state.holds::isStopping).isPresent();
-    if (stopped.isEmpty() || !(isOpen || call.waits())) {
+    boolean showsAbsent = isOpen || call.waits();
+    if (stopped.isEmpty() || !(showsAbsent || state.has(Behaviour.ENDINGS))) {
       return of(none);
     }
     Optional<String> why =
@@ -82,7 +89,12 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     return new Lookup(
         () ->
             page.find(stopped.get())
-                .flatMap(it -> Cleanups.absentCleanup(it, isOpen))
+                .flatMap(
+                    it ->
+                        CleanupView.of(it)
+                            .or(
+                                () ->
+                                    Cleanups.absentCleanup(it, isOpen).filter(any -> showsAbsent)))
                 .map(it -> found(call, new TaskView(it, 0, Optional.empty(), why, WaitCode.OTHER)))
                 .orElse(none),
         !page.isInHeap());

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.data.RepairPlan;
@@ -14,11 +15,14 @@ import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.spec.IdHash;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.protocols.tasks.workflows.EarlierTasks;
 import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Outcomes;
@@ -74,6 +78,7 @@ public final class RepairPlanner {
   private final String id;
   private final Repair repair;
   private final List<String> warnings = new ArrayList<>();
+  private final List<String> skips = new ArrayList<>();
   private final List<String> failed = new ArrayList<>();
   private final List<String> compensating = new ArrayList<>();
 
@@ -97,6 +102,7 @@ public final class RepairPlanner {
     if (!state.isKnown(id)) {
       throw new Refusal(Reason.NOT_FOUND, "there is no task '" + id + "'");
     } else if (repair.action() == Action.DELETE) {
+
       requireNo(state.kept.obstacleToDelete(id));
       if (task.isPresent() && isCareful()) {
         History history = task.get().history();
@@ -110,7 +116,70 @@ public final class RepairPlanner {
       throw new Refusal(
           Reason.GONE, "task '" + id + "' has ended and is no longer kept (mesh.tasks.retention)");
     }
+    require(
+        !task.get().isOpen() || !task.get().history().has(EntryKind.TERMINATED),
+        "is being terminated; wait for its end");
+    if (repair.action().isWayOut()) {
+      require(
+          state.has(Behaviour.ENDINGS),
+          "is in a ledger that has yet to reach level 4; try again in a moment");
+      return repair.action().isSupply() ? supply(task.get()) : terminate(task.get());
+    }
     return repair.action() == Action.DROP_SIGNAL ? dropSignal(task.get()) : rerun(task.get());
+  }
+
+  private Planned terminate(TaskRecord task) throws Refusal {
+    require(
+        Terminations.canEnd(task),
+        state
+                .findBrief(Cleanups.idFor(id))
+                .filter(it -> Terminations.canEnd(it.record()))
+                .isPresent()
+            ? "has ended; to end its clean-up, terminate '%s'".formatted(Cleanups.idFor(id))
+            : "has ended and is not stuck, so there is nothing to terminate");
+    requireNo(
+        ChildProxies.childOf(task)
+            .map(
+                it ->
+                    "task '%s' only stands in for a child with a key; terminate '%s'"
+                        .formatted(id, it)));
+    Terminations.Effects effects = new Terminations(state).effectsOn(state.find(id).orElseThrow());
+    skips.addAll(effects.skips());
+    if (!effects.isWhole()) {
+      warnings.add(
+          "further descendants end, too, which this plan does not list; each keeps its own skipped undos");
+    }
+    return planned(
+        Optional.of(task), id, Cut.to(History.NONE).with(History.NONE, effects.descendants()), "");
+  }
+
+  private Planned supply(TaskRecord task) throws Refusal {
+    require(
+        task.isOpen() || task.hasFailed(),
+        "has ended, so it needs no outcome; run it again instead");
+    require(
+        task.history().isExact(),
+        "has no exact history, so its handler would not read a supplied outcome; retry it, or run it again from a step");
+    require(
+        !task.isHeld(),
+        "is running, and may still get the true outcome; wait until it is stuck or waits");
+    require(
+        !state.findBrief(id).orElseThrow().hasPassed(),
+        "has passed its key on; submit a new task for the key");
+    requireNo(RetryRefusals.of(state, id));
+    Supply supply = new Supply(task.history(), repair);
+    if (!supply.isKnown()) {
+      throw new Refusal(
+          Reason.INVALID,
+          "task '%s' has no begun step or child '%s'; name one from its history%s"
+              .formatted(
+                  id,
+                  repair.entry(),
+                  supply.openStep().map(", such as '%s'"::formatted).orElse("")));
+    }
+    requireNo(supply.obstacle().map(it -> "task '%s' %s".formatted(id, it)));
+    return planned(
+        Optional.of(task), id, Cut.to(task.history()), LargeValue.of(repair.value()).sha256());
   }
 
   private boolean isCareful() {
@@ -209,32 +278,63 @@ public final class RepairPlanner {
       warnings.add("the repair is forced, although task '%s' %s".formatted(id, objection));
     }
     warnings.addAll(hazards.warnings());
+    if (ExactCut.appliesTo(state, task)) {
+      return checked(new ExactCut(task, cut), compensations);
+    }
     // The next run publishes its state again, if it has one at that point.
     History history = compensations.withMarksOf(cut).without(EntryKind.STATE);
     if (repair.action() == Action.RERUN) {
       sortOutChildren(cut.children(task.history()), compensations);
       return history;
     }
+    return copied(history, compensations.hasWorkBefore(cut));
+  }
+
+  private History checked(ExactCut exact, Compensations none) throws Refusal {
+    History history = exact.history().without(EntryKind.STATE);
+    if (repair.action() == Action.COPY) {
+      require(
+          !exact.isInEnding() && !exact.isInUndos(),
+          "undoes its work at that point, which no copy may do; copy it from an earlier call");
+      return copied(history, !Undos.pending(history).isEmpty());
+    }
+    skips.addAll(exact.skips());
+    if (!skips.isEmpty()) {
+      warnings.add(
+          "the effects of calls such as '%s' stay, and their undos never run; undo them by hand"
+              .formatted(skips.get(0)));
+    }
+    sortOutChildren(exact.cut().children(exact.task().history()), none);
+    return history;
+  }
+
+  private History copied(History history, boolean sharesWork) {
     History own = Followers.withoutMarks(history);
     for (EntryKind kind : OF_ORIGINAL) {
       own = own.without(kind);
     }
-    return compensations.hasWorkBefore(cut) && !repair.isForced()
+    return sharesWork && !repair.isForced()
         ? own.plus(new HistoryEntry(EntryKind.COPY_OF, state.entry.wall(), Bytes.utf8(id)))
         : own;
   }
 
-  private static Compensations compensationsOf(TaskRecord task) {
+  /** Finds none in an exact history, which names its undos. */
+  private Compensations compensationsOf(TaskRecord task) {
     return new Compensations(
-        task.history(),
+        ExactCut.appliesTo(state, task) ? History.NONE : task.history(),
         task.end().filter(it -> it.status() == TaskRecord.Status.COMPLETED).isPresent());
   }
 
-  private void sortOutChildren(Map<String, Started.Child> children, Compensations compensations) {
+  private void sortOutChildren(Map<String, Started.Child> children, Compensations compensations)
+      throws Refusal {
     long work = 0;
     for (Map.Entry<String, Started.Child> it : children.entrySet()) {
       TaskRow child =
           state.findBrief(it.getValue().id()).filter(row -> row.isChildOf(id)).orElse(null);
+      require(
+          child == null || !child.record().isStuck(),
+          "has the stuck child '%s'; retry, cancel or terminate that child first"
+              .formatted(it.getValue().id()));
       boolean hasFailed = child != null && child.record().hasFailed();
       if (hasFailed || (child != null && compensations.isMarked(it.getKey()))) {
         work += child.weight();
@@ -329,14 +429,28 @@ public final class RepairPlanner {
             repair.entry(),
             target,
             detail,
-            String.join(" ", cut.again()) + String.join("", warnings));
+            String.join(" ", cut.again()) + String.join("", warnings) + String.join(" ", skips));
     List<String> again = cut.again().stream().limit(RepairPlan.MAX_LISTED).toList();
     List<String> cancels = cut.orphans().stream().limit(RepairPlan.MAX_LISTED).toList();
-    int unlisted = cut.again().size() - again.size() + cut.orphans().size() - cancels.size();
+    List<String> skipped = skips.stream().limit(RepairPlan.MAX_LISTED).toList();
+    int unlisted =
+        skips.size()
+            - skipped.size()
+            + cut.again().size()
+            - again.size()
+            + cut.orphans().size()
+            - cancels.size();
     boolean stopsRun = target.equals(id) && task.filter(TaskRecord::isHeld).isPresent();
     return new Planned(
         new RepairPlan(
-            target, again, cancels, unlisted, stopsRun, IdHash.of(all).low() | 1, warnings),
+            target,
+            again,
+            cancels,
+            unlisted,
+            stopsRun,
+            IdHash.of(all).low() | 1,
+            warnings,
+            skipped),
         cut,
         failed,
         compensating);

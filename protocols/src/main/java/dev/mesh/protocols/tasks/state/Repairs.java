@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.Tries;
@@ -63,6 +64,9 @@ final class Repairs {
               id,
               planned.cut().history(),
               "'" + repair.entry() + "' was dropped by " + repair.by());
+      case TERMINATE ->
+          new Terminations(state).receive(new Letter.Terminate(id, repair.by()), rules);
+      case SUPPLY, SUPPLY_FAILURE -> supply(id, repair);
       case COPY -> copy(id, planned, from);
       case RERUN -> rerun(id, planned, "run again" + from);
     }
@@ -70,7 +74,7 @@ final class Repairs {
       TaskRow row = state.find(child).orElseThrow();
       state.tasks.replaceKept(row, state.children.handled(row, id));
     }
-    if (repair.action() != Repair.Action.DELETE) {
+    if (repair.action() != Repair.Action.DELETE && repair.action() != Repair.Action.TERMINATE) {
       rules.warn(planned.plan().task(), planned.plan().warnings());
     }
     return Verdict.DONE;
@@ -106,6 +110,20 @@ final class Repairs {
             ? history
             : Signals.withUntaken(history.without(EntryKind.UNTAKEN), entry.wall());
     state.tasks.replaceKept(task, noted(fenced(task).with(counted), note));
+  }
+
+  private void supply(String id, Repair repair) {
+    state
+        .find(id)
+        .filter(it -> it.record().hasFailed())
+        .ifPresent(it -> rules.reopen(new Change.Reopen(id)));
+    TaskRow task = state.find(id).orElseThrow();
+    TaskRow next =
+        fenced(task).informed(it -> new Supply(it, repair).stored(entry.wall()), entry.stamp());
+    state.tasks.replace(
+        task,
+        noted(
+            next, "the outcome of '%s' was supplied by %s".formatted(repair.entry(), repair.by())));
   }
 
   private void copy(String id, RepairPlanner.Planned planned, String from) {
@@ -169,6 +187,9 @@ final class Repairs {
   private void cut(String id, Cut cut, List<String> notes) {
     TaskRow task = state.find(id).orElseThrow();
     TaskRow next = withoutAddedTags(fenced(task)).with(cut.history());
+    if (next.record().isStopping() && !cut.history().has(EntryKind.CANCEL)) {
+      next = next.with(next.record().withStop(Optional.empty()));
+    }
     if (task.record().award().isPresent()) { // a clean-up that has not run keeps its start time
       next = next.with(next.record().with(next.record().tries().reset()));
     }

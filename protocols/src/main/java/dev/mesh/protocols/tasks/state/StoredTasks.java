@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -51,7 +52,10 @@ final class StoredTasks implements TaskStore {
 
   /** Returns a task if it is open and still accepts a fencing token. */
   Optional<TaskRow> accepting(String id, long token) {
-    return find(id).filter(task -> task.record().accepts(token));
+    return find(id)
+        .filter(
+            task ->
+                task.record().accepts(token) && !task.record().history().has(EntryKind.TERMINATED));
   }
 
   @Override

@@ -119,6 +119,16 @@ public final class TaskLists {
         pages.filter(it -> !it.isEmpty()).isPresent());
   }
 
+  /** Answers a call for the stuck tasks. */
+  public static Lookup list(LedgerState state, ListCall.ListStuck call) {
+    TaskLists list = new TaskLists(state, call.filter());
+    list.addById(Table.STUCK.key());
+    return Lookup.of(
+        Answer.Listed.of(
+            call.number(),
+            list.tasks().stream().map(it -> TaskView.of(it.record().brief())).toList()));
+  }
+
   private void addAllRows() {
     if (filter.accepts(Phase.QUEUED)) {
       addRows(Table.WAITING, Counter.WAITING);

@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -267,6 +268,16 @@ public final class ChildProxies {
     }
   }
 
+  public void receive(Letter.Mark letter) {
+    entry.workOn(letter.caller());
+    HistoryEntry mark = new HistoryEntry(letter.entry(), entry.wall(), Bytes.utf8(letter.value()));
+    tasks
+        .find(letter.caller())
+        .filter(
+            it -> it.record().isOpen() && childOf(it.record()).equals(Optional.of(letter.task())))
+        .ifPresent(it -> tasks.replace(it, it.with(it.record().stepped(mark))));
+  }
+
   private TaskRow returned(TaskRow proxy, Letter.Returned letter) {
     entry.charge(proxy.weight());
     BinaryWriter end = new BinaryWriter(letter.bytes());
@@ -356,7 +367,11 @@ public final class ChildProxies {
           .end()
           .flatMap(end -> answerOf(task.get(), end))
           .map(answer -> outran.map(it -> withEnd(answer, it)).orElse(answer))
-          .ifPresent(this::send);
+          .ifPresent(
+              answer -> {
+                sendMarks(task.get().history(), answer);
+                send(answer);
+              });
     }
   }
 
@@ -404,6 +419,21 @@ public final class ChildProxies {
     return end.status() == Status.CANCELLED && entry.has(Behaviour.WINNER_OF_CHILD)
         ? task.history().find(EntryKind.SUPERSEDED).map(HistoryEntry::result)
         : Outcomes.causeOf(task, end);
+  }
+
+  /** Tells a proxy that its child was terminated, or must not be replaced after its failure. */
+  void sendMarks(History child, Letter.Returned answer) {
+    if (child.has(EntryKind.TERMINATED)) {
+      sendMark(answer, EntryKind.TERMINATED, "");
+    } else if (answer.end().status() == Status.FAILED && rules.stops.isExact(child)) {
+      Undos.firstAtMostOnce(child).ifPresent(it -> sendMark(answer, EntryKind.ONCE, it));
+    }
+  }
+
+  private void sendMark(Letter.Returned answer, EntryKind kind, String value) {
+    mail.send(
+        entry.ledger().homeOf(answer.caller()),
+        new Letter.Mark(answer.task(), answer.caller(), kind.entry(), value));
   }
 
   void send(Letter.Returned answer) {

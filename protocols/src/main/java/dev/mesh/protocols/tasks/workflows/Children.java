@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
@@ -101,6 +102,29 @@ public final class Children {
       }
     }
     return children;
+  }
+
+  /**
+   * Returns the attached children of all runs that are open, have failed, or may have a clean-up.
+   */
+  public List<String> unfinished(TaskRow parent) {
+    History history = parent.record().history();
+    List<String> ids = new ArrayList<>();
+    Cut.to(history).children(history).values().stream()
+        .filter(it -> !it.isDetached())
+        .forEach(it -> ids.add(it.id()));
+    if (hasRows(parent)) {
+      Key all = childrenOf(parent.id());
+      rows.forEach(all, (key, row) -> ids.add(key.endingAfter(all, 0)));
+    }
+    return ids.stream()
+        .filter(
+            id ->
+                tasks
+                    .findBrief(id)
+                    .map(it -> parentOf(it).equals(Optional.of(parent.id())))
+                    .orElse(true))
+        .toList();
   }
 
   /** Another task may have got the id of a child that the ledger has forgotten. */

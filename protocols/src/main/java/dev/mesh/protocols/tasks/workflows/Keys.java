@@ -262,6 +262,7 @@ public final class Keys {
       rules.rivals.forget(task);
     }
     Optional<Letter.Returned> answer = rules.proxies.answerOf(task.record(), end);
+    answer.ifPresent(it -> rules.proxies.sendMarks(task.record().history(), it));
     if (task.isHead()) {
       headEnded(task, end, answer);
     } else {
@@ -276,6 +277,7 @@ public final class Keys {
     String key = serialOf(task).key();
     KeyQueue row = keyRows.read(key);
     KeyQueue owing = afterHead(row, task).owing(answer.or(row::owed));
+    row.owed().ifPresent(it -> rules.proxies.sendMarks(task.record().history(), it));
     // A clean-up may be cancelled while it waits for the run of its task.
     String lastRun =
         task.record().isHeld()

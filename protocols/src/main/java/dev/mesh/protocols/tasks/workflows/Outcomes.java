@@ -130,6 +130,12 @@ public final class Outcomes {
               .orElse(child.history().has(EntryKind.PROXY_OF) ? ChildProxies.KIND : "");
       return withResult(history, child.id(), new HistoryEntry(name, end.at(), end.output(), peer));
     }
+    if (child.history().has(EntryKind.TERMINATED)) {
+      String why = "task '%s' was terminated, so its outcome is unknown".formatted(child.id());
+      return history
+          .plus(new HistoryEntry(EntryKind.UNKNOWN_OUTCOME.entry(name), end.at(), Bytes.EMPTY))
+          .plus(failure(name, end.at(), why));
+    }
     String error = "task '%s' has ended as %s".formatted(child.id(), status(end));
     if (end.status() == Status.FAILED) {
       String detail = child.brief().end().orElseThrow().output().asUtf8();

@@ -53,6 +53,10 @@ class EveryCallTest {
   /** The fields that released messages have only from level 4 on, with their values until then. */
   private static final Map<String, Object> BELOW_LEVEL_4 =
       Map.of(
+          "Repair.value",
+          Bytes.EMPTY,
+          "RepairPlan.skips",
+          List.of(),
           "StandingBid.cpuPercent",
           Heat.UNKNOWN_PERCENT,
           "HistoryEntry.tookMillis",
@@ -102,6 +106,16 @@ class EveryCallTest {
   void aRepairKeepsItsForceAndAPlanItsWarnings() {
     Repair repair = (Repair) filledRecord(Repair.class);
     RepairPlan plan = (RepairPlan) filledRecord(RepairPlan.class);
+    assertEquals(repair, BinaryReader.readWhole(bytes(repair::writeTo), Repair::readFrom));
+    assertEquals(plan, BinaryReader.readWhole(bytes(plan::writeTo), RepairPlan::readFrom));
+  }
+
+  @Test
+  void aSupplyKeepsItsValueAndAPlanItsSkips() {
+    Repair repair = new Repair(Repair.Action.SUPPLY, "pay", "", "ada", 1, true, Bytes.utf8("7"));
+    RepairPlan plan =
+        new RepairPlan("t", List.of(), List.of(), 0, true, 1, List.of("a"), List.of("pay"));
+
     assertEquals(repair, BinaryReader.readWhole(bytes(repair::writeTo), Repair::readFrom));
     assertEquals(plan, BinaryReader.readWhole(bytes(plan::writeTo), RepairPlan::readFrom));
   }
@@ -252,7 +266,14 @@ class EveryCallTest {
     } else if (plain == RepairPlan.class) {
       RepairPlan it = (RepairPlan) filledRecord(plain);
       return new RepairPlan(
-          it.task(), it.again(), it.cancels(), it.unlisted(), it.stopsRun(), it.check(), List.of());
+          it.task(),
+          it.again(),
+          it.cancels(),
+          it.unlisted(),
+          it.stopsRun(),
+          it.check(),
+          List.of(),
+          List.of());
     } else if (plain == ContentCall.Signal.class) { // and so does a brief answer
       ContentCall.Signal it = (ContentCall.Signal) filledRecord(plain);
       return new ContentCall.Signal(it.number(), it.id(), it.name(), it.signalId(), it.value());

@@ -37,6 +37,7 @@ class EntryKindTest {
           EntryKind.SUPERSEDED,
           EntryKind.PROXY_OF,
           EntryKind.RETURNED,
+          EntryKind.ONCE,
           EntryKind.DEADLOCK,
           EntryKind.OUTRAN,
           EntryKind.HANDLED,

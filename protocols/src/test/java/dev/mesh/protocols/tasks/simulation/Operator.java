@@ -240,13 +240,14 @@ final class Operator {
   // ---- repairs
 
   void repairAny() {
-    Action action = draws.chance(30) ? Action.RERUN : draws.pick(List.of(Action.values()));
+    List<Action> actions = Stream.of(Action.values()).filter(it -> !it.isWayOut()).toList();
+    Action action = draws.chance(30) ? Action.RERUN : draws.pick(actions);
     Predicate<ModelTask> fits =
         switch (action) {
           case DELETE -> it -> !it.isOpen();
           case DROP_SIGNAL ->
               it -> !it.generation.signals.isEmpty() && (it.isOpen() || it.isFailed());
-          case RERUN, COPY -> ModelTask::hasBegunWithSteps;
+          default -> ModelTask::hasBegunWithSteps;
         };
     String id = world.anyId(fits);
     Optional<ModelTask> task = model.find(id);
@@ -260,7 +261,7 @@ final class Operator {
         switch (action) {
           case DELETE -> List.of();
           case DROP_SIGNAL -> List.copyOf(task.generation.signalEntries().keySet());
-          case RERUN, COPY ->
+          default ->
               draws.chance(25)
                   ? List.of()
                   : task.generation.stored.keySet().stream().map(RepairChecks::callOf).toList();

@@ -1,6 +1,9 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.messages.KeyCall;
@@ -30,6 +33,15 @@ final class Queries {
     calls.addAll(world.isAtLevel2() ? callsOfLevel2(id) : List.of());
     for (LongFunction<Call> call : draws.sample(calls, 6)) {
       world.callers.call(id, call, answer -> {});
+    }
+    if (world.ledgerOf(id).isAtLevel4()) {
+      ListCall.Filter all =
+          new ListCall.Filter(Optional.empty(), 5, Optional.empty(), Optional.empty());
+      world.callers.call(
+          id,
+          number -> new ListCall.ListStuck(number, all),
+          answer ->
+              ((Answer.Listed) answer).tasks().forEach(it -> assertTrue(it.record().isStuck())));
     }
     world.model.find(id).filter(it -> !it.isOpen()).ifPresent(this::download);
   }

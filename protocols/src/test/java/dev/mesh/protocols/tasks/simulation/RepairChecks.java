@@ -63,6 +63,7 @@ final class RepairChecks {
       case DROP_SIGNAL -> dropSignal(task, repair.entry());
       case COPY -> copy(task, repair);
       case RERUN -> rerun(task, repair);
+      default -> throw new AssertionError("the model has no rule for " + repair);
     }
     if (repair.action() != Repair.Action.DELETE) {
       checkNote(repair.action() == Repair.Action.COPY ? repair.copy() : id, repair.by());

@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.CallName;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.json.StepFields;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -12,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Sorts the entries of a task's history into lines for people, so that only a step is a step. */
 final class StepsText {
@@ -20,6 +22,7 @@ final class StepsText {
   private final List<String> lines = new ArrayList<>();
   private final List<String> steps = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
+  private final List<String> undone = new ArrayList<>();
   private final List<String> untaken = new ArrayList<>();
 
   /** The pauses before the retries, by step. A pause has an entry for its start and for its end. */
@@ -34,6 +37,7 @@ final class StepsText {
     text.addLine(
         "no result",
         unfinished.stream().map(it -> CallName.show(it) + " (may have had its effect)").toList());
+    text.addLine("undone", folded(text.undone));
     text.addLine("retries", text.retries());
     text.addLine("events", folded(text.events));
     text.addLine("untaken", text.untaken);
@@ -54,9 +58,21 @@ final class StepsText {
       untaken.add(
           "%s (%s)"
               .formatted(signal.isEmpty() ? "other signals" : signal, entry.preview().asUtf8()));
+    } else if (kind == EntryKind.UNWIND) {
+      addLine("ending", List.of(entry.preview().asUtf8().lines().findFirst().orElse("")));
+    } else if (kind == EntryKind.UNDONE) {
+      undone.add(kind.subjectOf(name));
+    } else if (kind == EntryKind.TERMINATED) {
+      events.add(name);
+      addLine(
+          "not undone",
+          Stream.of(entry.preview().asUtf8().split(" "))
+              .filter(it -> !it.isEmpty())
+              .map(CallName::show)
+              .toList());
     } else if (kind == EntryKind.WARNINGS) {
       entry.preview().asUtf8().lines().forEach(line -> addLine("warning", List.of(line)));
-    } else if (kind != EntryKind.STACK && kind != EntryKind.STATE) {
+    } else if (kind != EntryKind.STACK && kind != EntryKind.STATE && !StepFields.isMark(name)) {
       events.add(name);
     }
   }

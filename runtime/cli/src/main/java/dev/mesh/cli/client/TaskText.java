@@ -68,6 +68,11 @@ public final class TaskText {
 
   /** Returns the status for people. A queued task that has run before is "waiting". */
   public static String status(TaskView task) {
+    if (task.isStuck()) {
+      return "stuck";
+    } else if (task.isStopping()) {
+      return "stopping";
+    }
     return task.status() == TaskStatus.QUEUED && task.attempt() > 0
         ? "waiting"
         : task.status().text();

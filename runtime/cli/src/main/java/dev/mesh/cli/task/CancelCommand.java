@@ -14,7 +14,8 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh cancel ID}: cancels a task. */
 @Command(
     name = "cancel",
-    description = "Cancel a task that has not ended, or a failed workflow, which then cleans up.")
+    description =
+        "Cancel a task that has not ended, or a failed workflow, which then cleans up. An exact task ends when its work is undone.")
 public final class CancelCommand implements Callable<Integer> {
   @Mixin private ClientOptions mesh;
 
@@ -31,11 +32,20 @@ public final class CancelCommand implements Callable<Integer> {
   public Integer call() {
     Reply<TaskView> task = ifOpen ? mesh.tasks().cancelIfOpen(id) : mesh.tasks().cancel(id);
     TaskStatus status = task.value().status();
+    if (!status.terminal()) {
+      mesh.print(task.json(), "stopping " + id);
+      return ExitCode.DONE;
+    }
     boolean cancelled = status == TaskStatus.CANCELLED;
     if (cancelled || mesh.json()) {
       mesh.print(task.json(), "cancelled " + id);
     }
-    if (!cancelled) {
+    if (task.value().isStuck()) {
+      mesh.console()
+          .report(
+              "mesh: task %s is stuck in its undos; retry it, supply an outcome, or terminate it"
+                  .formatted(id));
+    } else if (!cancelled) {
       mesh.console().report("mesh: task %s has already ended: %s".formatted(id, status.text()));
     }
     return (cancelled || ifOpen) ? ExitCode.DONE : ExitCode.FAILED;

@@ -41,7 +41,7 @@ final class RepairOptions {
   @Option(
       names = "--force",
       description =
-          "Go on from work that may be undone, leave an open parent with an old result, or let a copy undo the work of its original.")
+          "Go on from work that may be undone, leave an open parent with an old result, let a copy undo the work of its original, or supply a step that the history does not show.")
   private boolean isForced;
 
   void repair(ClientOptions mesh, TaskRepair wanted) {
@@ -62,7 +62,7 @@ final class RepairOptions {
     String from = repair.entry().isEmpty() ? "its beginning" : repair.entry();
     List<String> lines = new ArrayList<>();
     lines.add(
-        switch (repair.action()) {
+        switch (repair.ledgerAction()) {
           case RERUN -> "plan: run task %s again from %s".formatted(id, from);
           case COPY ->
               "plan: copy task %s to %s, and run the copy from %s".formatted(id, plan.task(), from);
@@ -70,9 +70,19 @@ final class RepairOptions {
               "plan: drop the signal %s of task %s; a failed task then still needs a retry"
                   .formatted(repair.entry(), id);
           case DELETE -> "plan: delete task %s with its result, history and stream".formatted(id);
+          case TERMINATE ->
+              "plan: end task %s and its attached descendants at once, and undo nothing"
+                  .formatted(id);
+          case SUPPLY ->
+              "plan: let task %s go on with this result of %s: %.200s"
+                  .formatted(id, repair.entry(), repair.value().asUtf8());
+          case SUPPLY_FAILURE ->
+              "plan: let task %s go on with this failure of %s: %s"
+                  .formatted(id, repair.entry(), repair.value().asUtf8());
         });
     plan.again().forEach(it -> lines.add("  runs again  " + CallName.show(it)));
     plan.cancels().forEach(it -> lines.add("  cancels     " + it));
+    plan.skips().forEach(it -> lines.add("  not undone  " + showSkipped(it)));
     if (plan.unlisted() > 0) {
       lines.add("  and %d more".formatted(plan.unlisted()));
     }
@@ -80,6 +90,12 @@ final class RepairOptions {
       lines.add("  a worker runs the task now, and loses it");
     }
     return String.join("\n", lines);
+  }
+
+  /** In the id of a descendant, the mark of a call's id may also end a key. */
+  private static String showSkipped(String skip) {
+    int call = skip.indexOf('/') + 1;
+    return skip.substring(0, call) + CallName.show(skip.substring(call));
   }
 
   private static void ask(Console console) {

@@ -8,6 +8,7 @@ import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ public final class RetryCommand implements Callable<Integer> {
   @Option(
       names = "--all",
       description =
-          "Retry all failed tasks that the mesh still keeps, except children whose parents have gone on from the failure, and tasks that have passed their keys on.")
+          "Retry all failed tasks that the mesh still keeps, except children whose parents have gone on from the failure, tasks that have passed their keys on, and exact tasks whose work is undone.")
   private boolean all;
 
   @Option(names = "--kind", description = "With --all: only tasks of this kind.")
@@ -79,14 +80,17 @@ public final class RetryCommand implements Callable<Integer> {
                   .formatted(failed.size() - wanted.size(), failed.size()));
     }
     int passed = 0;
+    int refused = 0;
     for (String id : wanted) {
       try {
         complete &= retry(new TaskCalls(client.client()), id);
       } catch (ClientException e) {
         if (!e.code().equals(Optional.of("conflict"))) {
           throw e;
-        } else if (all) {
+        } else if (all && Serial.keyOf(id).isPresent() && id.indexOf(':') < 0) {
           passed++;
+        } else if (all) {
+          refused++;
         } else {
           mesh.console().report("mesh: " + e.getMessage());
           complete = false;
@@ -98,6 +102,12 @@ public final class RetryCommand implements Callable<Integer> {
           .report(
               "mesh: left out %d of %d tasks, because they have passed their keys on; submit such a task again under a new id"
                   .formatted(passed, failed.size()));
+    }
+    if (refused > 0) {
+      mesh.console()
+          .report(
+              "mesh: left out %d of %d tasks, because the mesh refuses their retries; 'mesh retry ID' says why, and what to do"
+                  .formatted(refused, failed.size()));
     }
     return complete ? ExitCode.DONE : ExitCode.FAILED;
   }

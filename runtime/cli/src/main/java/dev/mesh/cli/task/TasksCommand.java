@@ -9,8 +9,8 @@ import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TagOptions;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.Page;
-import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
+import dev.mesh.client.Urls;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
@@ -103,6 +103,11 @@ public final class TasksCommand implements Callable<Integer> {
   @Option(names = "--state", description = "Add the tags and the published state of each task.")
   private boolean withState;
 
+  @Option(
+      names = "--stuck",
+      description = "List only stuck tasks. Goes with --id-prefix, --limit and --after.")
+  private boolean onlyStuck;
+
   @Mixin private VersionOptions versions;
 
   @Override
@@ -129,7 +134,7 @@ public final class TasksCommand implements Callable<Integer> {
               search(Math.min(left, Tasks.MAX_LIST)),
               Optional.ofNullable(since),
               Optional.ofNullable(until),
-              withoutChildren);
+              Urls.withoutChildren(withoutChildren) + Urls.onlyStuck(onlyStuck));
       List<JsonNode> found =
           page.items().valueStream().filter(it -> versions.accepts(tasks, it)).toList();
       for (JsonNode task : found) {
@@ -166,7 +171,7 @@ public final class TasksCommand implements Callable<Integer> {
   }
 
   private Stream<Object> cells(JsonNode json) {
-    TaskView task = Reply.of(json, TaskView.class).value();
+    TaskView task = TaskCalls.viewIn(json).value();
     return shown(
         Stream.<Object>of(
             TaskCalls.details(json).map(it -> it.times().submitted().toString()).orElse(""),

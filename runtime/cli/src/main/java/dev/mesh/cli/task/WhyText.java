@@ -8,6 +8,7 @@ import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
 import dev.mesh.client.operator.TaskBids;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.Refusal;
@@ -15,10 +16,21 @@ import java.util.Optional;
 
 /** Prints the answer to {@code mesh task --why}: one line about the task, and then its bids. */
 final class WhyText {
+  private static final String WAYS_OUT =
+      """
+      The task's work is neither finished nor undone. The ways out:
+        fix the cause, and go on     mesh retry %1$s
+        let the undos begin          mesh cancel %1$s
+        say how a call has ended     mesh repair supply %1$s CALL --result JSON (or --failure MESSAGE)
+        end it, and undo nothing     mesh terminate %1$s""";
+
   private WhyText() {}
 
   static void print(ClientOptions mesh, Reply<TaskView> task) {
     mesh.printUnlessJson(TaskText.explain(mesh, task.value()));
+    if (task.value().isStuck() && !mesh.json()) {
+      mesh.console().report(WAYS_OUT.formatted(ShellWords.operand(task.value().id())));
+    }
     readBids(mesh, task.value().id())
         .ifPresent(
             bids -> {

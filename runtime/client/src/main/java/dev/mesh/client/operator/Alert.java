@@ -7,13 +7,14 @@ import java.util.List;
  * mesh, and change its verdict.
  *
  * @param type one of the {@link #TYPES}, unless a newer peer has sent the alert
- * @param subject the name of the kind, the key, the worker or the schedule, or the number of the
- *     ledger; {@code keys} for the space of all keys, and {@code mesh} for the seal
+ * @param subject the name of the kind, the task, the key, the worker or the schedule, or the number
+ *     of the ledger; {@code keys} for the space of all keys, and {@code mesh} for the seal
  */
 public record Alert(String type, String subject, String what, String remedy) {
   public static final String SEALED = "sealed";
   public static final String STALLED_LEDGER = "stalled-ledger";
   public static final String UNHANDLED = "unhandled";
+  public static final String STUCK_TASK = "stuck-task";
   public static final String BLOCKED_KEY = "blocked-key";
   public static final String KEY_SPACE = "key-space";
   public static final String FAILING_WORKER = "failing-worker";
@@ -27,6 +28,7 @@ public record Alert(String type, String subject, String what, String remedy) {
           SEALED,
           STALLED_LEDGER,
           UNHANDLED,
+          STUCK_TASK,
           BLOCKED_KEY,
           KEY_SPACE,
           FAILING_WORKER,

@@ -2,8 +2,8 @@ package dev.mesh.task.json;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.task.data.TaskRepair;
-import dev.mesh.task.data.TaskRepair.Action;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
 import java.time.Duration;
@@ -35,33 +35,56 @@ public final class Requests {
       String reason,
       boolean preview,
       Optional<String> check,
-      @Wire.Sparse boolean force) {
+      @Wire.Sparse boolean force,
+      Optional<Bytes> result,
+      Optional<String> failure) {
     public static Repair of(TaskRepair it, boolean preview) {
       return new Repair(
-          nameOf(it.action()),
+          nameOf(it.ledgerAction()),
           it.entry(),
           it.copy(),
           it.reason(),
           preview,
           Optional.of(it.check()).filter(text -> !text.isEmpty()),
-          it.isForced());
+          it.isForced(),
+          Optional.of(it.value()).filter(any -> it.ledgerAction() == Action.SUPPLY),
+          Optional.of(it.value())
+              .filter(any -> it.ledgerAction() == Action.SUPPLY_FAILURE)
+              .map(Bytes::asUtf8));
     }
 
     private static String nameOf(Action action) {
-      return action == Action.DROP_SIGNAL ? "dropSignal" : Wire.text(action);
+      return switch (action) {
+        case DROP_SIGNAL -> "dropSignal";
+        case SUPPLY_FAILURE -> "supply";
+        default -> Wire.text(action);
+      };
     }
 
     public TaskRepair toRepair() {
       Action known =
           Stream.of(Action.values())
               .filter(it -> nameOf(it).equals(action))
-              .findAny()
+              .findFirst()
               .orElseThrow(
                   () ->
                       new WireException(
-                          "'action' must be rerun, copy, dropSignal or delete, not \"%.100s\""
+                          "'action' must be rerun, copy, dropSignal, delete, supply or terminate, not \"%.100s\""
                               .formatted(action)));
-      TaskRepair repair = TaskRepair.of(known, entry).copy(copy).reason(reason).force(force);
+      if (known.isSupply() && result.isPresent() == failure.isPresent()) {
+        throw new WireException("a supply has one outcome; give either 'result' or 'failure'");
+      } else if (!known.isSupply() && (result.isPresent() || failure.isPresent())) {
+        throw new WireException(
+            "the action \"%s\" supplies no outcome; leave out 'result' and 'failure'"
+                .formatted(action));
+      }
+      TaskRepair repair =
+          failure
+              .map(it -> TaskRepair.supplyFailure(entry, it))
+              .orElseGet(() -> TaskRepair.of(known, entry, result.orElse(Bytes.EMPTY)))
+              .copy(copy)
+              .reason(reason)
+              .force(force);
       try {
         return check.map(repair::check).orElse(repair);
       } catch (IllegalArgumentException e) {

@@ -2,7 +2,9 @@ package dev.mesh.task.ledger;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
@@ -33,11 +35,15 @@ public final class ArgumentChecks {
   public static Repair checked(TaskRepair repair, int level) {
     checkText("entry", repair.entry());
     checkText("reason", repair.reason());
-    if (repair.action() == TaskRepair.Action.DELETE && !repair.entry().isEmpty()) {
+    Repair.Action action = repair.ledgerAction();
+    if (action.isWayOut()) {
+      checkWayOut(repair, level);
+    }
+    if (action == Repair.Action.DELETE && !repair.entry().isEmpty()) {
       throw new InvalidTaskException(
           "a deletion removes the whole task, and not the entry '%s'; leave the entry out"
               .formatted(repair.entry()));
-    } else if (!repair.copy().isEmpty() && repair.action() != TaskRepair.Action.COPY) {
+    } else if (!repair.copy().isEmpty() && action != Repair.Action.COPY) {
       throw new InvalidTaskException(
           "this repair makes no copy '%.220s'; ask for a copy, or leave its id out"
               .formatted(repair.copy()));
@@ -48,6 +54,32 @@ public final class ArgumentChecks {
     return repair
         .force(repair.isForced() && Behaviour.CAREFUL_REPAIRS.isAt(level))
         .toLedger("an operator" + (repair.reason().isEmpty() ? "" : ": " + repair.reason()));
+  }
+
+  private static void checkWayOut(TaskRepair repair, int level) {
+    Repair.Action action = repair.ledgerAction();
+    if (!Behaviour.ENDINGS.isAt(level)) {
+      throw new InvalidTaskException(
+          "terminate and supply need feature level %d, and the mesh is at level %d; finish the upgrade first"
+              .formatted(Behaviour.ENDINGS.level(), level));
+    } else if (action == Repair.Action.TERMINATE && !repair.entry().isEmpty()) {
+      throw new InvalidTaskException(
+          "terminate ends the whole task, and not the entry '%s'; leave the entry out"
+              .formatted(repair.entry()));
+    } else if (action.isSupply() && repair.entry().isEmpty()) {
+      throw new InvalidTaskException(
+          "the entry is empty; name the step or the child whose outcome you supply");
+    } else if (action == Repair.Action.SUPPLY_FAILURE) {
+      checkText("failure", repair.value().asUtf8());
+      if (repair.value().isEmpty()) {
+        throw new InvalidTaskException("the supplied failure is empty; give it a message");
+      }
+    } else if (repair.value().length() > History.MAX_VALUE_BYTES
+        || LargeValue.referredBy(repair.value()).isPresent()) {
+      throw new InvalidTaskException(
+          "the supplied result of '%s' is a large value; supply at most %d bytes"
+              .formatted(repair.entry(), History.MAX_VALUE_BYTES));
+    }
   }
 
   private static void checkText(String what, String text) {

@@ -31,6 +31,7 @@ import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Converts the records of the ledger to the views that applications get. */
 public final class TaskViews {
@@ -65,7 +66,7 @@ public final class TaskViews {
         new Output(
             end.filter(it -> it.status() == Status.COMPLETED).map(End::output),
             error,
-            stepsOf(task)),
+            withMark(task, stepsOf(task))),
         view.why(),
         withHistory ? TaskEvents.of(view) : List.of(),
         false,
@@ -211,6 +212,17 @@ public final class TaskViews {
             .filter(it -> it.kind() != EntryKind.STACK || !(isCompleted || it.result().isEmpty()))
             .map(TaskViews::step)
             .toList();
+  }
+
+  /** Adds the step by which a view knows that its task is stopping or stuck. */
+  private static List<TaskView.Step> withMark(TaskRecord task, List<TaskView.Step> steps) {
+    if (!task.isStopping() && !task.isStuck()) {
+      return steps;
+    }
+    TaskView.Step mark =
+        new TaskView.Step(
+            task.isStuck() ? "stuck:" : "stopping:", Instant.EPOCH, Optional.empty(), Bytes.EMPTY);
+    return Stream.concat(steps.stream(), Stream.of(mark)).toList();
   }
 
   public static TaskView.Step step(HistoryEntry step) {

@@ -199,6 +199,11 @@ public final class MeshTasks
   }
 
   @Override
+  public CompletionStage<TaskPage> searchStuck(TaskSearch search) {
+    return reads.searchStuck(search);
+  }
+
+  @Override
   public CompletionStage<TaskCounts> counts() {
     return counts.get();
   }

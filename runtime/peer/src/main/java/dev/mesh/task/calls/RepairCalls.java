@@ -117,7 +117,9 @@ final class RepairCalls {
     // A changed plan for a signal or a deletion is about another signal or task.
     boolean mayReplan =
         repair.check() == 0
-            && (repair.action() == Repair.Action.RERUN || repair.action() == Repair.Action.COPY);
+            && (repair.action() == Repair.Action.RERUN
+                || repair.action() == Repair.Action.COPY
+                || repair.action() == Repair.Action.TERMINATE);
     return repair(id, repair, mayReplan ? MAX_PLANS : 1)
         .thenApply(
             plan -> {

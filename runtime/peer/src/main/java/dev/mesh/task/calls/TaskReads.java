@@ -16,6 +16,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.Tasks.Query;
@@ -162,16 +163,36 @@ final class TaskReads {
 
   /** Asks for one task more than the limit, which shows whether the list goes on. */
   CompletionStage<TaskPage> search(TaskSearch search) {
+    return pageOf(search, list(search, ListCursor.filter(search, search.limit() + 1)));
+  }
+
+  CompletionStage<TaskPage> searchStuck(TaskSearch search) {
+    if (search.isOrderedByTime()
+        || search.group().isPresent()
+        || search.hasState()
+        || search.status().filter(it -> it != TaskStatus.FAILED).isPresent()) {
+      throw new InvalidTaskException(
+          "a list of stuck tasks takes only the start of the ids, a limit and a cursor; for other filters, list the failed tasks, which show whether they are stuck");
+    }
+    ListCall.Filter filter = ListCursor.filter(search, search.limit() + 1);
+    return pageOf(
+        search,
+        Behaviour.ENDINGS.isAt(ledgers.level())
+            ? list(filter, ListCall.ListStuck::new, new ArrayList<>())
+            : CompletableFuture.completedStage(List.of()));
+  }
+
+  private static CompletionStage<TaskPage> pageOf(
+      TaskSearch search, CompletionStage<List<TaskDetails>> listed) {
     int limit = search.limit();
-    return list(search, ListCursor.filter(search, limit + 1))
-        .thenApply(
-            found -> {
-              if (found.size() <= limit) {
-                return new TaskPage(found, Optional.empty());
-              }
-              String next = ListCursor.write(key(found.get(limit - 1)), search);
-              return new TaskPage(found.subList(0, limit), Optional.of(next));
-            });
+    return listed.thenApply(
+        found -> {
+          if (found.size() <= limit) {
+            return new TaskPage(found, Optional.empty());
+          }
+          String next = ListCursor.write(key(found.get(limit - 1)), search);
+          return new TaskPage(found.subList(0, limit), Optional.of(next));
+        });
   }
 
   private CompletionStage<List<TaskDetails>> list(TaskSearch search, ListCall.Filter first) {

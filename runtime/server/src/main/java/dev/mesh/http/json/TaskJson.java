@@ -9,7 +9,7 @@ import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.Answers;
-import dev.mesh.task.json.StackJson;
+import dev.mesh.task.json.StepFields;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ public final class TaskJson {
         .ifPresent(
             it -> json.set("state", parseState(it).orElseGet(() -> json.textNode(it.asUtf8()))));
     view.warnings().forEach(it -> json.withArrayProperty("warnings").add(it));
-    StackJson.toField(view, json);
+    StepFields.toFields(view, json);
     return json;
   }
 

@@ -152,4 +152,9 @@ public record Call(
   public boolean prefersMinimal() {
     return header("Prefer").filter(it -> it.contains("return=minimal")).isPresent();
   }
+
+  /** Returns whether the caller takes an answer before the work of its request is over. */
+  public boolean prefersAsync() {
+    return header("Prefer").filter(it -> it.contains("respond-async")).isPresent();
+  }
 }

@@ -1,8 +1,6 @@
 package dev.mesh.http.workflows;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
@@ -11,7 +9,6 @@ import dev.mesh.http.scope.Reach;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.calls.HistoryReads;
-import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.json.Requests;
 import dev.mesh.wire.Wire;
 import java.util.List;
@@ -36,20 +33,7 @@ public record RepairRoutes(ServedPeer mesh) {
   private CompletionStage<Response> repair(Call call) {
     String id = Task.checkId(call.path("id"));
     Requests.Repair asked = Wire.parse("a repair", call.json(), Requests.Repair.class);
-    String note =
-        call.caller()
-            .label()
-            .map(name -> asked.reason().isEmpty() ? name : name + ": " + asked.reason())
-            .orElse(asked.reason());
-    call.audit().countAs(asked.preview() ? Audit.Kind.READ : Audit.Kind.CHANGE);
-    TaskRepair repair = asked.toRepair().reason(note);
-    return (asked.preview() ? mesh.tasks().planRepair(id, repair) : mesh.tasks().repair(id, repair))
-        .thenApply(plan -> JsonResponses.ok(jsonOf(plan)));
-  }
-
-  private static ObjectNode jsonOf(TaskRepair.Plan plan) {
-    ObjectNode json = Wire.write(plan);
-    plan.warnings().forEach(it -> json.withArrayProperty("warnings").add(it));
-    return json;
+    return AskedRepair.answer(mesh.tasks(), call.caller(), call.audit(), id, asked)
+        .thenApply(JsonResponses::ok);
   }
 }

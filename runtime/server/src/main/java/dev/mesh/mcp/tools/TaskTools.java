@@ -7,10 +7,13 @@ import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.scope.Admission;
 import dev.mesh.http.scope.ValueRights;
 import dev.mesh.http.values.Transfers;
+import dev.mesh.http.workflows.AskedRepair;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.ForeignFields;
+import dev.mesh.task.json.Requests;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -19,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The tools with which agents submit, follow and cancel tasks. */
+/** The tools with which agents submit, follow, cancel and repair tasks. */
 final class TaskTools {
   private TaskTools() {}
 
@@ -100,6 +103,13 @@ final class TaskTools {
         .changeable(call.caller(), id(call))
         .thenCompose(id -> call.caller().callsTo(call.tasks()).cancel(id, ifOpen))
         .thenApply(TaskJson::write);
+  }
+
+  /** Carries out the repair with this action, or only plans it. */
+  static CompletionStage<ObjectNode> repair(ToolCall call, String action) {
+    ObjectNode fields = call.arguments.deepCopy().put("action", action).without("id");
+    Requests.Repair asked = Wire.parse("a repair", fields, Requests.Repair.class);
+    return AskedRepair.answer(call.tasks(), call.caller(), call.audit, id(call), asked);
   }
 
   static String id(ToolCall call) {

@@ -64,6 +64,8 @@ public final class Tools {
   /** The tools that {@code ?tools=all} adds to the list. Every agent can call them. */
   private static final List<Tool> EXTRA_TOOLS =
       List.of(
+          new Tool("task_terminate", Role.ADMIN, call -> TaskTools.repair(call, "terminate")),
+          new Tool("task_supply", Role.ADMIN, call -> TaskTools.repair(call, "supply")),
           new Tool("swarm_init", Role.WORK, SwarmTools::init),
           new Tool("swarm_status", Role.READ, SwarmTools::status),
           new Tool("swarm_monitor", Role.READ, MeshTools::monitor),

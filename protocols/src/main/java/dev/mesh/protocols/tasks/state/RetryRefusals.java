@@ -1,0 +1,89 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.history.Undos;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.Parents.Parent;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import java.util.Optional;
+
+/** Finds the retries that would unbalance the books of an exact task. Changes nothing. */
+public final class RetryRefusals {
+  private static final int MAX_ANCESTORS = 16;
+
+  private RetryRefusals() {}
+
+  /** Returns why a failed task must not run on, with the remedy. A stuck task always may. */
+  public static Optional<String> of(LedgerState state, String id) {
+    return Optional.of(id)
+        .filter(any -> state.has(Behaviour.ENDINGS))
+        .flatMap(state::find)
+        .map(TaskRow::record)
+        .filter(it -> it.hasFailed() && !it.isStuck())
+        .flatMap(it -> byAncestors(state, id).or(() -> own(it)))
+        .map(it -> "task '%s' %s".formatted(id, it));
+  }
+
+  private static Optional<String> own(TaskRecord task) {
+    if (task.history().has(EntryKind.UNWIND)) {
+      return Optional.of(
+          "has undone its work, so a retry has nothing to go on from; run it again from the beginning with the repair rerun, or submit a new task");
+    }
+    return task.history()
+        .find(EntryKind.ONCE)
+        .filter(
+            any ->
+                ChildProxies.blockingChildOf(task).isEmpty()
+                    && !ChildProxies.hasCompletedChild(task))
+        .map(
+            it ->
+                "would start a new child, and so repeat the step '%s', which starts at most once; if that is safe, run the parent again from this child"
+                    .formatted(it.result().asUtf8()));
+  }
+
+  /**
+   * Says which exact ancestor has gone on without a task, as the rest of a sentence about that
+   * task.
+   */
+  static Optional<String> byAncestors(LedgerState state, String id) {
+    String child = id;
+    for (int depth = 0; depth < MAX_ANCESTORS; depth++) {
+      Parent parent =
+          Parents.of(state, child).filter(RetryRefusals::isExactAndAttached).orElse(null);
+      if (parent == null) {
+        break;
+      }
+      TaskRecord task = parent.task();
+      if (hasGoneOn(parent)) {
+        return Optional.of(
+            "is a part of task '%1$s', which has gone on without it, so nothing would get or undo its work; run task '%1$s' again instead"
+                .formatted(task.id()));
+      } else if (task.isOpen() || task.isStuck()) {
+        break;
+      }
+      child = task.id();
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isExactAndAttached(Parent parent) {
+    History history = parent.task().history();
+    return history.isExact()
+        && !Started.Child.of(history.find(EntryKind.START.entry(parent.entry())).orElseThrow())
+            .isDetached();
+  }
+
+  private static boolean hasGoneOn(Parent parent) {
+    TaskRecord task = parent.task();
+    History history = task.history();
+    return parent.hasHandledFailure()
+        || !(task.isOpen() || task.hasFailed())
+        || history.has(EntryKind.CANCEL)
+        || history.has(EntryKind.STOP.entry(parent.entry()))
+        || Undos.unwindsFrom(history, history.positionOf(EntryKind.START.entry(parent.entry())));
+  }
+}
