@@ -46,7 +46,7 @@ class ExactKindsTest {
     AwardedTask second = program.claim("t");
     assertNotEquals(first.seed(), second.seed());
     assertEquals(second.seed(), stored("t").storedSeed());
-    assertEquals(List.of(), namesIn(second));
+    assertEquals(List.of("mesh.exact"), namesIn(second));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.simulation.Seeds;
+import dev.mesh.protocols.tasks.desk.EndingSimulation;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -21,6 +22,11 @@ class TaskSimulationTest {
     Seeds.run(USUAL_SEEDS, seed -> run(seed, new Coverage()));
   }
 
+  @Test
+  void exactTasksEndAfterTheirChildren() {
+    Seeds.run(USUAL_SEEDS, seed -> new EndingSimulation(seed, drawn -> {}).run());
+  }
+
   /** A caller waits for a task that is run again, and that is not kept after its end. */
   @Test
   void aRareSeedPasses() {
@@ -35,6 +41,11 @@ class TaskSimulationTest {
     LongStream.rangeClosed(1, MANY_SEEDS)
         .parallel()
         .forEach(seed -> assertDoesNotThrow(() -> run(seed, coverage), "seed " + seed));
+    LongStream.rangeClosed(1, MANY_SEEDS / 5)
+        .forEach(
+            seed ->
+                assertDoesNotThrow(
+                    () -> new EndingSimulation(seed, coverage::add).run(), "ending " + seed));
     assertEquals(Set.of(), coverage.missing(), "what no seed has drawn");
   }
 
