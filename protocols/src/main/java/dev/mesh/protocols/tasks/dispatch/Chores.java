@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.books.Endings;
 import dev.mesh.protocols.tasks.books.Pauses;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.heads.LineHeads;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -199,7 +200,7 @@ public final class Chores {
   private void onTimer(Line line, TaskRow task, AfterCommit then) {
     if (line.equals(Line.DEADLINES) || isBeingCancelled(task) || task.isProxy()) {
       End end =
-          line.equals(Line.DEADLINES)
+          line.equals(Line.DEADLINES) && !isTerminated(task)
               ? new End(Status.EXPIRED, Bytes.EMPTY, 0, clock.wall())
               : End.cancelledBy(cancellerOf(cancelledGroupOf(task)), clock.wall());
       stop(task, end, plus(task.weight() - LedgerBounds.TOUCH_BYTES, then));
@@ -212,6 +213,12 @@ public final class Chores {
     } else {
       moveOn(task, plus(task.bytes(), then));
     }
+  }
+
+  /** Such a task ends only as cancelled, also after its deadline. */
+  private boolean isTerminated(TaskRow task) {
+    return task.seat().isUnwanted()
+        && state.find(task.id()).orElseThrow().record().history().has(EntryKind.TERMINATED);
   }
 
   private void moveOn(TaskRow task, AfterCommit then) {

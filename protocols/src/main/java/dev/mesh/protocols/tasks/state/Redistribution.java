@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
@@ -63,12 +64,20 @@ public final class Redistribution {
     sources.forEach(it -> state.holds.copy(it.holds, it.stamp().offset(), target::storeIfDue));
     sources.forEach(it -> state.owedEnds.copy(it.owedEnds, target::storeIfDue));
     state.childOrders.copySignals(sources.stream().map(it -> it.childOrders).toList());
+    sources.forEach(it -> it.mail.forEach(this::copyTermination));
     sources.forEach(it -> state.nextTasks.copy(it.nextTasks));
     sources.forEach(this::copyGroups);
     if (!state.groups("", "", 1).isEmpty()) {
       state.ended.beginPage(state.entry.steady()); // the counts of groups go with that page
     }
     target.store();
+  }
+
+  /** The task that has passed a termination on may be gone, and cannot repeat it. */
+  private void copyTermination(Letter letter) {
+    if (letter instanceof Letter.Terminate it && ledger.keeps(it.task())) {
+      state.mail.send(ledger.number(), it);
+    }
   }
 
   private long greatest(ToLongFunction<LedgerState> value) {
