@@ -199,7 +199,7 @@ class ChecksTest {
           kind("global").exact(),
           steps -> {
             steps.step("login", () -> SETTINGS.put("token", 7));
-            steps.start("call", ECHO.task("token " + SETTINGS.get("token")));
+            steps.startDetached("call", ECHO.task("token " + SETTINGS.get("token")));
           });
       handle(kit, kind("setting").exact(), it -> send(it, 1, SETTINGS.get("price")));
     }
