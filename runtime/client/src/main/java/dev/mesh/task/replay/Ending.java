@@ -78,8 +78,8 @@ final class Ending {
     Throwable thrown = parts.end.takeFailure().orElse(failure);
     if (parts.end.isDecided() || parts.end.isStopped()) {
       return parts.report.ofFailure(thrown, false);
-    } else if (thrown instanceof Stuck) {
-      return parts.report.ofEnding(thrown.getCause(), RunReport.Verdict.STUCK);
+    } else if (thrown instanceof Stuck stuck) {
+      return parts.report.ofStuck(stuck);
     }
     parts.cancels.shield(1);
     try {
@@ -106,14 +106,14 @@ final class Ending {
     if (!parts.history.isExact()) {
       return parts.report.ofFailure(thrown, false);
     } else if (isUnknown(thrown)) {
-      return parts.report.ofEnding(thrown, RunReport.Verdict.STUCK);
+      return parts.report.ofStuck(new Stuck(thrown));
     }
     String error = parts.report.errorOf(thrown);
     parts.report.keepStack(thrown);
     unwind(FAILURE + error);
     return storedReason().isPresent()
         ? parts.report.ofUnwound(thrown, error)
-        : parts.report.ofEnding(thrown, RunReport.Verdict.SETTLED);
+        : parts.report.ofSettled(thrown);
   }
 
   /**
@@ -160,6 +160,11 @@ final class Ending {
     return parts
         .failures
         .sourcesOfUnknown(thrown)
+        // A child that has settled may end with this exception, too.
+        .filter(
+            it ->
+                EntryKind.STEP.matches(it)
+                    || parts.history.has(EntryKind.UNKNOWN_OUTCOME.entry(it)))
         .anyMatch(it -> !parts.history.has(EntryKind.SUPPLIED.entry(it)));
   }
 

@@ -14,6 +14,7 @@ import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.StepRunner;
+import dev.mesh.task.replay.flow.Stuck;
 import dev.mesh.task.replay.flow.Waits;
 import dev.mesh.task.replay.history.FailureLog;
 import dev.mesh.task.replay.history.HandlerRules;
@@ -43,7 +44,7 @@ import java.util.stream.Stream;
 final class RunReport {
 
   /** How far the ending of a task has come. */
-  enum Verdict {
+  private enum Verdict {
     /** The run has had no ending, or one with a return. */
     NONE,
     /** The task fails for good, and needs an operator. */
@@ -132,9 +133,20 @@ final class RunReport {
     return ofResult(Bytes.EMPTY);
   }
 
-  RunOutput ofEnding(Throwable failure, Verdict reached) {
-    verdict = reached;
+  RunOutput ofSettled(Throwable failure) {
+    verdict = Verdict.SETTLED;
     return ofFailure(failure, false);
+  }
+
+  RunOutput ofStuck(Stuck stuck) {
+    verdict = Verdict.STUCK;
+    RunOutput report = fail(stuck.getCause());
+    Bytes error =
+        report.outcome().isFailure()
+            ? Bytes.utf8(report.output().asUtf8() + stuck.getMessage())
+            : report.output();
+    return logged(
+        new RunOutput(report.outcome(), error, report.requests()), Optional.of(stuck.getCause()));
   }
 
   RunOutput ofUnwound(Throwable failure, String error) {

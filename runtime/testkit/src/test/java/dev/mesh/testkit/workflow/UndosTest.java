@@ -6,6 +6,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
@@ -139,6 +140,21 @@ class UndosTest extends KitFixture {
   }
 
   @Test
+  void theExceptionOfASettledChildLeavesNothingUnknown() {
+    kit.workflows()
+        .handle(
+            FLIGHT,
+            (it, steps) -> {
+              throw new OutcomeUnknown("no answer");
+            });
+    start(
+        EXACT, (it, steps) -> steps.step(booking(steps, "pay", 0)) + steps.run(FLIGHT.task(null)));
+
+    assertContains("no answer", error("t"));
+    assertEffects("pay", "unpay");
+  }
+
+  @Test
   void aParentGetsTheResultOfAChildThatOutrunsTheCancel() {
     kit.workflows()
         .handle(
@@ -209,7 +225,7 @@ class UndosTest extends KitFixture {
     kit.runFor(HOUR);
     kit.cancel(id);
     kit.runFor(HOUR);
-    assertEquals(TaskStatus.FAILED, kit.view(id).status());
+    assertContains("refund is down (in the undo of pay;", error(id));
     assertEquals(Optional.of(Bytes.utf8("2")), kit.key("k").state());
 
     kit.retry(id);

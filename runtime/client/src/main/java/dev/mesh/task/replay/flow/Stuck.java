@@ -7,7 +7,13 @@ package dev.mesh.task.replay.flow;
 public final class Stuck extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  /** Creates the mark for a cause whose message says all. */
   public Stuck(Throwable cause) {
-    super(cause);
+    this(cause, "");
+  }
+
+  /** Creates the mark with a text that follows the cause's message in the task's error. */
+  Stuck(Throwable cause, String addition) {
+    super(addition, cause);
   }
 }

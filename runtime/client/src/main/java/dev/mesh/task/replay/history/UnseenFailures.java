@@ -71,8 +71,12 @@ public final class UnseenFailures {
         store(
             step,
             new OutcomeUnknown(
-                "step '%s' may start at most once, and its run has ended before its outcome was stored; find out whether it has had its effect, and if not, run the task again from that step"
-                    .formatted(step.name)));
+                "step '%s' may start at most once, and its run has ended before its outcome was stored; find out whether it has had its effect, and %s"
+                    .formatted(
+                        step.name,
+                        rules.get().isExact()
+                            ? "supply that outcome"
+                            : "if not, run the task again from that step")));
       }
     }
   }
