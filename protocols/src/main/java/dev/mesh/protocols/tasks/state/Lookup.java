@@ -47,7 +47,10 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
               ? found(call, isBrief(state, call) ? view.brief() : view)
               : ended(call, task));
     }
-    String stopped = call instanceof Call.Get ? CleanupView.taskBehind(state, id) : id;
+    String stopped =
+        call instanceof Call.Get || call instanceof Call.Glance
+            ? CleanupView.taskBehind(state, id)
+            : id;
     if (!stopped.equals(id)) {
       TaskRow task = state.find(stopped).orElseThrow();
       TaskView view = task.record().isOpen() ? viewOfOpen.apply(task) : TaskView.of(task.record());

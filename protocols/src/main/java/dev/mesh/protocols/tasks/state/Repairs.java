@@ -187,9 +187,7 @@ final class Repairs {
   private void cut(String id, Cut cut, List<String> notes) {
     TaskRow task = state.find(id).orElseThrow();
     TaskRow next = withoutAddedTags(fenced(task)).with(cut.history());
-    if (next.record().isStopping() && !cut.history().has(EntryKind.CANCEL)) {
-      next = next.with(next.record().withStop(Optional.empty()));
-    }
+    next = next.with(withStopOfHistory(next.record()));
     if (task.record().award().isPresent()) { // a clean-up that has not run keeps its start time
       next = next.with(next.record().with(next.record().tries().reset()));
     }
@@ -220,6 +218,16 @@ final class Repairs {
                     step ->
                         cut.history().has(step)
                             || cut.history().has(EntryKind.FAILED.entry(step))));
+  }
+
+  /** Returns a task that is stopping exactly if its history has its own cancel. */
+  private TaskRecord withStopOfHistory(TaskRecord task) {
+    boolean isStopped =
+        entry.has(Behaviour.ENDINGS) && task.history().has(EntryKind.CANCEL) && !task.isCleanup();
+    TaskRecord.Stop cancel = new TaskRecord.Stop(TaskRecord.End.cancelledBy("", entry.wall()), 0);
+    return isStopped == task.isStopping()
+        ? task
+        : task.withStop(Optional.of(cancel).filter(any -> isStopped));
   }
 
   /** Opens a task that has ended without failing. It keeps its streams. */

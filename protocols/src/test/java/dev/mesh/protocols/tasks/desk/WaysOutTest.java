@@ -175,6 +175,19 @@ class WaysOutTest {
   }
 
   @Test
+  void aTerminatedTaskThatRunsItsUndosAgainEndsAsCancelled() {
+    program.await(program.start("t"), "signal:go", EXACT, PAY);
+    program.cancel("t");
+    fail(program.claim("t"), store("cancelled:"), entry("unwind:", "cancel"), store("refund"));
+    repair("t", Action.TERMINATE, "");
+    assertEquals(Phase.CANCELLED, desk.view("t:cleanup").phase());
+
+    repair("t", Action.RERUN, "refund");
+    program.report(program.claim("t"), Outcome.SUCCESS, SETTLED_CANCEL);
+    assertEquals(Phase.CANCELLED, desk.view("t").phase());
+  }
+
+  @Test
   void aCopyGetsStuckBeforeItUndoesACallOfItsOriginal() {
     program.report(program.start("t"), Outcome.SUCCESS, EXACT, PAY, store("pay"), store("ship"));
     repair("t", Action.COPY, "ship");

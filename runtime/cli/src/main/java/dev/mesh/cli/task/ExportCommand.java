@@ -49,7 +49,9 @@ public final class ExportCommand implements Callable<Integer> {
           "Export only tasks of this kind. May be repeated. The default is all kinds but the built-in ones.")
   private List<String> kinds = new ArrayList<>();
 
-  @Option(names = "--failed", description = "Add the failed tasks, as a retry would find them.")
+  @Option(
+      names = "--failed",
+      description = "Add the failed and the stuck tasks, as a retry would find them.")
   private boolean withFailed;
 
   @Override

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
@@ -68,6 +69,13 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
     return !status.terminal() || (withFailed && status == TaskStatus.FAILED);
   }
 
+  /** Returns whether a task has failed after its undos, so that no retry can run it. */
+  private static boolean isUndone(TaskView task, StoredHistory history) {
+    return task.status() == TaskStatus.FAILED
+        && !task.isStuck()
+        && history.has(EntryKind.UNWIND.entry());
+  }
+
   /** Reads until the parts fit: a task may continue as new, and a note moves later entries. */
   private Optional<Snapshot> read(String id) {
     TaskDetails before = details(id);
@@ -75,7 +83,7 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
       StoredHistory history = StoredHistory.read(tasks, id);
       boolean isWhole = history.pages() == 1 || beginsWith(StoredHistory.read(tasks, id), history);
       TaskDetails after = details(id);
-      if (!isWanted(after.view().status())) {
+      if (!isWanted(after.view().status()) || isUndone(after.view(), history)) {
         return Optional.empty();
       } else if (isWhole && after.payload().equals(before.payload())) {
         boolean isSameWait =
