@@ -70,7 +70,7 @@ record Supply(History history, Repair repair) {
             ? history.has(call)
             : history.entries().stream().skip(supplied).anyMatch(it -> it.kind().isActOfHandler())
                 || hasGoneOn(call);
-    if (isFinal || history.has(EntryKind.FAILED.entry(call))) {
+    if (isFinal || (history.has(EntryKind.FAILED.entry(call)) && !mayBeUnknown(call))) {
       return Optional.of(
           "has an outcome of '%s' already; to replace that, run the task again from that call"
               .formatted(call));
@@ -81,6 +81,15 @@ record Supply(History history, Repair repair) {
               .formatted(call));
     }
     return Optional.empty();
+  }
+
+  /** A handler that has caught an unknown outcome, and has thrown it later, is stuck, too. */
+  private boolean mayBeUnknown(String call) {
+    return history.has(EntryKind.UNKNOWN_OUTCOME.entry(call))
+        || history
+            .find(EntryKind.ANNOUNCED.entry(call))
+            .filter(it -> it.result().asUtf8().endsWith(" once"))
+            .isPresent();
   }
 
   /** Returns whether the note shows a wait that lies beyond a call. */
