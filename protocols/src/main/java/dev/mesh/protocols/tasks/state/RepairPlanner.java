@@ -178,6 +178,11 @@ public final class RepairPlanner {
                   supply.openStep().map(", such as '%s'"::formatted).orElse("")));
     }
     requireNo(supply.obstacle().map(it -> "task '%s' %s".formatted(id, it)));
+    if (task.history().has(EntryKind.FAILED.entry(supply.call()))) {
+      warnings.add(
+          "the handler has gone on from a failure of '%s', and gets that failure again; the supplied outcome only lets the task run its undos and end"
+              .formatted(supply.call()));
+    }
     return planned(
         Optional.of(task), id, Cut.to(task.history()), LargeValue.of(repair.value()).sha256());
   }
