@@ -2,7 +2,7 @@
  * The start and the end of a run, by the rules of docs/histories.md.
  *
  * The engine's rooms are host, history, flow and calls; the README has their map. Above them, this file calls the handler,
- * run-report.ts decides what the last report says, and keeping.ts takes a run from one claim to the next.
+ * ending.ts settles and undoes, run-report.ts decides what the last report says, and keeping.ts takes a run from one claim to the next.
  */
 
 import { Guesses } from "../release05/index.js";
@@ -12,8 +12,9 @@ import { messageOf } from "../values/errors.js";
 import { isNewToLog } from "../values/losses.js";
 import { Cancelled, describe, PermanentFailure, withCauses } from "../workflow/errors.js";
 import type { Kind } from "../workflow/kinds.js";
-import type { ContextHandler } from "../workflow/task.js";
+import type { ExactHandler } from "../workflow/task.js";
 import { Calls } from "./calls/calls.js";
+import { Ending } from "./ending.js";
 import { EXACT_PLUGINS } from "./flow/exact.js";
 import { Flow } from "./flow/flow.js";
 import { Door } from "./flow/pending.js";
@@ -25,20 +26,19 @@ import { EXACT_RULES, RULES_OF_05, type RunRules } from "./host/rules.js";
 import type { End, Execution, Report, Run, StepRequest } from "./host/run.js";
 import { scopes, watchRejections } from "./host/scope.js";
 import { type Keepable, Keeping, readHistory } from "./keeping.js";
-import { RunReport } from "./run-report.js";
+import { fitError, RunReport } from "./run-report.js";
 import { resting, Stint } from "./stint.js";
 
-const MAX_ERROR = 2000;
 const warnedOfLevel1 = new WeakSet<Kind>();
 
 /** Calls a handler once, or resumes its kept run. Turns what it returns or throws into the run's last report. */
-export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ContextHandler<P, R>): Execution {
+export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ExactHandler<P, R>): Execution {
   watchRejections();
-  return run.waiting?.resume(run) ?? begin(new Host(run, kind), kind, handler as ContextHandler);
+  return run.waiting?.resume(run) ?? begin(new Host(run, kind), kind, handler as ExactHandler);
 }
 
 /** Reads the history first, because the history decides by which rules the handler runs. */
-function begin(host: Host, kind: Kind, handler: ContextHandler): Execution {
+function begin(host: Host, kind: Kind, handler: ExactHandler): Execution {
   const history = new History(host);
   const reading = readHistory(host, history);
   const stint = new Stint(resting(host, (reason) => host.lose(reason)));
@@ -63,8 +63,7 @@ function rulesOf(run: Run, history: History, kind: Kind): RunRules {
 }
 
 function reportOf(end: End | undefined, steps: StepRequest[]): Report {
-  const error = end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
-  return error === undefined ? { steps, ...end } : { steps, ...end, error: error || "an error without a message" };
+  return end?.error === undefined ? { steps, ...end } : { steps, ...end, error: fitError(end.error) };
 }
 
 class HandlerRun implements Keepable {
@@ -74,6 +73,8 @@ class HandlerRun implements Keepable {
   private readonly kind: Kind;
   private readonly turns: Turns;
   private readonly report: RunReport;
+  private readonly door: Door;
+  private readonly ending: Ending | undefined;
   private readonly loss = new AbortController();
   /** Resolves when the handler has ended, or has got a promise that stays pending. */
   private resting: Promise<unknown> | undefined;
@@ -81,11 +82,13 @@ class HandlerRun implements Keepable {
   /** Whether the handler had an open wait at the end of the run. */
   private wasAwaited = false;
 
-  constructor(private readonly flow: Flow, private readonly handler: ContextHandler, stint: Stint) {
+  constructor(private readonly flow: Flow, private readonly handler: ExactHandler, stint: Stint) {
     const host = (this.host = flow.host);
     this.kind = flow.kind;
     this.turns = new Turns(this.flow, (end) => this.keeping.wait(end));
     this.report = new RunReport(this.flow);
+    this.door = new Door(flow, this.turns);
+    if (flow.kind.exact) this.ending = new Ending(this.door, this.report);
     this.keeping = new Keeping(this.flow, this, stint);
     host.onLoss = (reason) => {
       scopes.run({ owner: host }, () => this.loss.abort(reason));
@@ -155,7 +158,7 @@ class HandlerRun implements Keepable {
       this.flow.load();
       if (!host.takesNotes) this.warnOfLevel1();
       const completed = interception ? interception.run(() => this.complete(), this.loss.signal) : this.complete();
-      own = await completed.catch((error: unknown) => this.report.fail(error));
+      own = await completed.catch((error: unknown) => this.fail(error));
       host.leave(own);
     } catch (error) {
       if (error !== LEFT) host.leave({ error: describe(error) });
@@ -197,11 +200,19 @@ class HandlerRun implements Keepable {
     );
   }
 
-  private async complete(): Promise<End> {
+  /** An interceptor may have turned the handler's error into a final one, for which the task has yet to unwind. */
+  private async fail(error: unknown): Promise<End> {
+    if (this.flow.interception && this.resting) await this.ending?.afterFailure(error).catch((stuck: unknown) => (error = stuck));
+    return this.report.fail(error);
+  }
+
+  /** Returns the handler's result, once its started calls have ended. */
+  private async handle(): Promise<Data> {
     const { flow, host, turns } = this;
     let result: Data = "";
     try {
       result = await this.encoded(await this.callHandler());
+      if (host.rules.settles && flow.notGot().length > 0) await turns.run(turns.awaitStarted(false));
     } catch (error) {
       if (!this.isCancel(error)) {
         const owed = this.report.stepsOwedAfter(error);
@@ -209,11 +220,18 @@ class HandlerRun implements Keepable {
         throw error;
       }
     }
-    if ([...flow.steps.all].some((it) => it.isWanted && !it.isSeen)) await turns.run(turns.awaitStarted(false));
+    if (flow.notGot().length > 0) await turns.run(turns.awaitStarted(false));
     await untilRejectionsAreKnown(host);
     for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
+    return result;
+  }
+
+  private async complete(): Promise<End> {
+    const { flow, host, turns } = this;
+    const result = await (this.ending ? this.ending.after(this.handle()) : this.handle());
     host.checkGoesOn();
     flow.checkReplayed("has ended");
+    if (flow.sequel) return flow.sequel();
     if (flow.history.has("key:")) await flow.keyState.finish(flow.cancels);
     const stored = needsReference(result) ? await host.upload("the result", result) : result;
     if (!flow.history.has("cancel:")) flow.observer.noteOpenWaits(turns.openWaits);
@@ -221,15 +239,15 @@ class HandlerRun implements Keepable {
   }
 
   private isCancel(error: unknown): boolean {
-    return this.flow.history.has("cancel:") && withCauses(error).some((it) => it instanceof Cancelled);
+    const { cancels, halted, history, host } = this.flow;
+    return !halted && (host.rules.settles ? cancels.isSeen : history.has("cancel:")) && withCauses(error).some((it) => it instanceof Cancelled);
   }
 
   private async callHandler(): Promise<unknown> {
-    const { flow, host, handler } = this;
+    const { door, flow, host, handler } = this;
     const data = host.download("the payload", dataOf(host.run.claimed, "payload"));
     const payload = await soon(data, (it) => flow.values.read("the payload", PAYLOAD, it, this.kind.payload));
     host.checkGoesOn();
-    const door = new Door(flow, this.turns);
     this.resting = new Promise<void>((resolve) => (door.onPark = resolve));
     host.branches.beginTurn();
     this.isInHandler = true;
@@ -239,7 +257,7 @@ class HandlerRun implements Keepable {
       door.onPark();
     };
     running.then(leave, leave);
-    return this.turns.run(running);
+    return this.turns.run(running).finally(() => flow.halted && leave());
   }
 
   private async encoded(result: unknown): Promise<Data> {

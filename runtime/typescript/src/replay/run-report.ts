@@ -4,17 +4,31 @@ import { describe, isOutcomeUnknown, PermanentFailure, RetryAfter, withCauses, W
 import { policyOf } from "../workflow/policies.js";
 import type { Flow } from "./flow/flow.js";
 import { freeze } from "./history/failures.js";
-import { Step } from "./history/sources.js";
+import { type Source, Step } from "./history/sources.js";
 import { stackOf } from "./history/stacks.js";
 import { BY_HANDLER, storing } from "./history/unsent-requests.js";
 import type { End } from "./host/run.js";
 
 const MAX_FAILURE_BYTES = 8 * 1024;
+const MAX_ERROR = 2000;
+
+/** Returns a text that the mesh takes as the error of a task. */
+export function fitError(text: string): string {
+  return text.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?") || "an error without a message";
+}
+
+export function errorText(error: unknown): string {
+  return fitError(error instanceof PermanentFailure ? messageOf(error) : describe(error));
+}
 
 /** Decides what the last report of a run says: the end after an error of the handler, and the last notes. */
 export class RunReport {
   thrown: unknown;
   failedStep: string | undefined;
+  /** The error with which the task has unwound, so that no retry can help. */
+  unwoundError: string | undefined;
+  /** The value of `note:settled`, once an ending has left nothing open. */
+  settled: "" | "cancelled" | undefined;
   /** The error of a step, if the handler has let its copy out. */
   private original: unknown;
   private hasUndone = false;
@@ -32,13 +46,15 @@ export class RunReport {
     host.checkGoesOn();
     this.thrown = error;
     if (this.flow.history.isReplayed) host.run.noteFailureAtEnd?.();
+    if (this.flow.isStuck && this.flow.history.isReplayed) this.flow.keyState.save();
     await this.flow.steps.drain();
     const chain = withCauses(error);
-    const sources = chain.flatMap((it) => this.flow.failedSources.get(it) ?? []);
+    const sources = this.sourcesOf(chain);
     const steps = sources.filter((it) => it instanceof Step);
     this.failedStep = steps[0]?.name;
     if (host.rules.showsOriginalErrors) this.original = steps.find((it) => it.failure?.error === error)?.failure?.original;
-    const end = this.endAfter(error, chain, steps, (names) => this.undo(names));
+    if (this.unwoundError !== undefined) return { error: this.unwoundError, permanent: true };
+    const end = this.endAfter(error, chain);
     if (end.permanent && host.rules.guesses) await this.flow.keyState.warnOfFailure();
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
@@ -46,11 +62,9 @@ export class RunReport {
     if (isRetried && this.flow.kind.retries > 0 && chain.some((it) => it instanceof RetryAfter)) {
       this.flow.values.warnings.add("a RetryAfter has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
     }
-    // Every later attempt would get the child's failure, too, unless the attempt's number leads to another child.
-    const hasDeadChild = sources.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt;
-    if (isRetried && hasDeadChild && host.isAtLevel3 && !host.isAs04) this.flow.history.requests.add(storing("note:last"));
+    if (isRetried && this.hasDeadChild(sources)) this.flow.history.requests.add(storing("note:last"));
     // The state of the key may lack an effect, and a permanent failure would pass that key on.
-    if (end.permanent && host.isAtLevel3 && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
+    if (end.permanent && host.isAtLevel3 && !this.flow.history.isExact && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
       this.flow.history.requests.add(storing("note:last"));
       return { ...end, permanent: false };
     }
@@ -59,13 +73,47 @@ export class RunReport {
 
   /** Returns the steps inside `uncancellable` that must still run, because an error fails the task for good. */
   stepsOwedAfter(error: unknown): Step[] {
-    const { failedSources, history, host, steps } = this.flow;
-    if (!host.rules.guesses || host.isOver || !history.isReplayed) return [];
-    const owed = [...steps.all].filter((it) => it.plan.isShielded && it.isWanted && !it.isSeen && !history.has(it.entry));
-    if (owed.length === 0) return [];
+    const { history, host, steps } = this.flow;
+    if (!host.rules.guesses || host.isOver || this.flow.halted || !history.isReplayed) return [];
+    const owed = [...steps.all].filter((it) => it.isShielded && it.isWanted && !it.isSeen && !history.has(it.entry));
+    return owed.length > 0 && this.isForGood(error) ? owed : [];
+  }
+
+  /** Returns whether the task will not be retried after this error. */
+  isFinal(error: unknown): boolean {
+    const { failures = 0, ownRetries = this.flow.kind.retries } = this.flow.host.run.claimed;
     const chain = withCauses(error);
-    const failed = chain.map((it) => failedSources.get(it)).filter((it) => it instanceof Step);
-    return this.endAfter(error, chain, failed, (names) => this.undoable(names)).permanent ? owed : [];
+    return !this.isMismatch(error, chain) && (failures >= ownRetries || this.hasDeadChild(this.sourcesOf(chain)) || this.isForGood(error));
+  }
+
+  private isForGood(error: unknown): boolean {
+    const chain = withCauses(error);
+    const again = this.storedAmong(chain);
+    if (this.isMismatch(error, chain)) return false;
+    return error instanceof PermanentFailure || this.sourcesOf(chain).some((it) => this.endsTask(it)) || (again.length > 0 && !this.undoable(again));
+  }
+
+  private sourcesOf(chain: unknown[]): Source[] {
+    return chain.flatMap((it) => this.flow.failedSources.get(it) ?? []);
+  }
+
+  /** Every later attempt would get the child's failure, too, unless the attempt's number leads to another child. */
+  private hasDeadChild(failed: readonly Source[]): boolean {
+    const { host } = this.flow;
+    return failed.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt && host.isAtLevel3 && !host.isAs04;
+  }
+
+  /** A step that `unwind` has stopped would fail in each attempt. */
+  private endsTask(failed: Source): boolean {
+    return failed instanceof Step && (failed.plan.isFinal || (failed.failure?.frozen === "" && !this.flow.cancels.isSeen));
+  }
+
+  private isMismatch(error: unknown, chain: unknown[]): boolean {
+    return error instanceof WrongVersion || (this.flow.mismatch !== undefined && chain.includes(this.flow.mismatch));
+  }
+
+  private storedAmong(chain: unknown[]): string[] {
+    return [...this.flow.stored].filter(([, it]) => chain.includes(it)).map(([name]) => name);
   }
 
   private warnOfZeroRetries(failed: readonly Step[]): void {
@@ -74,38 +122,39 @@ export class RunReport {
     this.flow.values.warnings.add(`step '${step.name}' has 0 retries, but each retry of its task runs it again; give it 'finalFailure' or 'atMostOnce'`);
   }
 
-  private endAfter(error: unknown, chain: unknown[], steps: readonly Step[], undo: (names: string[]) => unknown): End {
-    const { history, mismatch, stored } = this.flow;
-    const again = [...stored].filter(([, it]) => chain.includes(it)).map(([name]) => name);
+  private endAfter(error: unknown, chain: unknown[]): End {
+    const { history } = this.flow;
+    const again = this.storedAmong(chain);
     // Other code has caught this failure, and gone on.
     if (again.length > 0 && !history.isReplayed) return { error: history.leftOut("fails"), wrongVersion: true };
-    if (error instanceof WrongVersion || (mismatch && chain.includes(mismatch))) return { error: messageOf(error), wrongVersion: true };
-    if (error instanceof PermanentFailure) return { error: messageOf(error), permanent: true };
-    return { error: describe(error), permanent: steps.some((it) => it.plan.isFinal) || (again.length > 0 && !undo(again)) };
+    if (this.isMismatch(error, chain)) return { error: messageOf(error), wrongVersion: true };
+    const permanent = this.isForGood(error);
+    if (!permanent && again.length > 0) this.undo(again);
+    return { error: errorText(error), permanent };
   }
 
-  /** Returns the first of some failed steps and the entries since, if the handler has done nothing but pause. */
+  /** Returns the oldest of some stored failures and those since, if the handler has done nothing else but pause. */
   private undoable(names: string[]): { step: string; since: string[] } | undefined {
     const { history, marks } = this.flow;
     const positionOf = (name: string): number => history.position(`failed:${name}`);
     const step = names.reduce((oldest, it) => (positionOf(it) < positionOf(oldest) ? it : oldest));
     const since = [...history.entries.keys()].filter(
-      (it) => history.position(it) >= positionOf(step) && BY_HANDLER.test(it) && !/^start:(sleep|timer):/.test(it),
+      (it) => history.position(it) >= positionOf(step) && BY_HANDLER.test(it) && !/^start:(sleep|timer|lost):/.test(it),
     );
     if (!this.flow.host.takesNotes || marks.size > 0 || !since.every((it) => /^failed:[^:]*$/.test(it))) return undefined;
     return { step, since };
   }
 
   /** Removes stored failures that end the attempt, where that is possible. */
-  private undo(names: string[]): boolean {
+  private undo(names: string[]): void {
     const { history } = this.flow;
     const undoable = this.undoable(names);
-    if (!undoable) return false;
+    if (!undoable) return;
     const { step, since } = undoable;
     for (const name of since) history.entries.delete(name);
     history.requests.add(storing("note:undo", step));
     history.awaited = [step];
-    return (this.hasUndone = true);
+    this.hasUndone = true;
   }
 
   /** @param isOwnEnd whether the handler or an interceptor has decided the end, and not one of the calls */
@@ -115,18 +164,21 @@ export class RunReport {
     const isError = end.error !== undefined;
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
-      isOwnEnd && !end.wrongVersion && host.takesNotes && lapsed[0] === history.lastCall && history.requests.withdraw(history.lastCall);
+      isOwnEnd && !end.wrongVersion && !end.continueAsNew && host.takesNotes && lapsed[0] === history.lastCall && history.requests.withdraw(history.lastCall);
     if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.signalsTaken.keys());
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.shown) : "");
+    if (end.permanent && history.isReplayed) this.flow.keyState.save();
+    if (isError && this.settled === undefined) steps.leaveOverdue();
     history.addTags();
     history.addState();
-    if (nextKeyState !== undefined && !isError && !end.waitFor) {
+    if (nextKeyState !== undefined && !history.isExact && !isError && !end.waitFor) {
       history.requests.add(storing("note:key", nextKeyState));
       if (host.isAtLevel3 && this.flow.cancels.isSeen) history.requests.add(storing("note:counts", isEarly ? "early" : ""));
     }
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.requests.add(storing("note:", lapsed.join(" ")));
     else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.working);
+    if (this.settled !== undefined && isOwnEnd && !end.wrongVersion) history.requests.add(storing("note:settled", isError ? "" : this.settled));
   }
 
   /** Adds the kind's retries, and for a task that may be a child its error. */

@@ -5,7 +5,7 @@ import { InvalidValue } from "../values/errors.js";
 import { chosenCompat } from "../workflow/compat.js";
 import { checkName, checkOptions, checkRange, type Kind, kindOf } from "../workflow/kinds.js";
 import { noteHandler } from "../workflow/policies.js";
-import type { ContextHandler, Handler } from "../workflow/task.js";
+import type { ContextHandler, ExactHandler, Handler } from "../workflow/task.js";
 import type { Settings } from "./claims.js";
 import { Pools } from "./pools.js";
 import type { Registered } from "./remote-run.js";
@@ -59,9 +59,10 @@ export class Worker implements AsyncDisposable {
   }
 
   /** Registers the handler of a kind, also after the start. */
+  handle<P, R>(kind: Kind<P, R> | string, handler: ExactHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: ContextHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: Handler<P, NoInfer<R>>): this;
-  handle<P, R>(kind: Kind<P, R> | string, handler: ContextHandler<P, R>): this {
+  handle<P, R>(kind: Kind<P, R> | string, handler: ExactHandler<P, R>): this {
     const declared = kindOf(kind);
     const name = checkName(declared.name);
     if (typeof handler !== "function") throw new InvalidValue(`the handler of '${name}' is no function; pass async (payload, task) => ...`);
@@ -99,7 +100,7 @@ export class Worker implements AsyncDisposable {
     await this.#ended.finally(() => process.off("SIGTERM", stop).off("SIGINT", stop));
   }
 
-  /** Claims no more tasks, waits for the handlers for up to `grace`, and aborts the rest. Their tasks go back without using a retry. */
+  /** Claims no more tasks, waits for the handlers for up to `grace`, and aborts the rest. Their tasks go back without using a retry, exact ones before their next step. */
   async stop(): Promise<void> {
     if (!this.#pools) return;
     this.#pools.stop();

@@ -11,6 +11,9 @@ export type Handler<P = unknown, R = unknown> = (payload: P, task: Task) => R | 
 /** A handler that takes all calls of its context. Every `Handler` is one. */
 export type ContextHandler<P = unknown, R = unknown> = (payload: P, task: TaskContext) => R | PromiseLike<R>;
 
+/** A handler that also takes the calls of exact kinds. Every `ContextHandler` is one. */
+export type ExactHandler<P = unknown, R = unknown> = (payload: P, task: ExactContext) => R | PromiseLike<R>;
+
 /** The outcome of a step, a child, a timer or a signal. Await it, or give it to `all` or `first`. */
 export interface Pending<T> extends Promise<T> {
   readonly [Symbol.toStringTag]: "Pending";
@@ -19,6 +22,23 @@ export interface Pending<T> extends Promise<T> {
 export interface Child<R> extends Pending<R> {
   /** Returns PARENT:NAME, unless another task has that id. */
   id(): Promise<string>;
+}
+
+/** A child that its exact parent can signal and cancel. Both calls are recorded, and take effect at the handler's next wait. */
+export interface ChildHandle<R> extends Child<R> {
+  /** Sends a signal, which arrives once and in order. */
+  signal<T>(signal: Signal<T> | string, value: NoInfer<T>): Promise<void>;
+  /** Cancels the child, also a detached one. Await the child to learn whether it has completed all the same. */
+  cancel(): Promise<void>;
+}
+
+/** The call that an undo takes back. */
+export interface Undone<T> {
+  /** The idempotency key of a step, or the task id of a child. The other system may never have seen this key. */
+  readonly key: string;
+  /** False for a step that has failed, was interrupted or has lost its run. Such a step may still have had its effect. */
+  readonly hasResult: boolean;
+  readonly result: T;
 }
 
 /** One try of a step. */
@@ -82,11 +102,18 @@ export interface StepOptions<T> extends CallOptions {
   readonly atMostOnce?: boolean;
   /** Learns that the work has made a call that only the handler may make. That call then does nothing and never ends, instead of failing the task. */
   readonly onTaskCall?: () => void;
+  /** Takes the step back once it may have begun, also if it has no result. This is code of the handler, so it works in steps. Needs an exact kind. */
+  undo?(this: void, was: Undone<T | undefined>): unknown;
 }
 
 export interface ChildOptions extends Omit<TaskOptions, "id"> {
   /** Whether the child goes on when its parent is cancelled. */
   readonly detached?: boolean;
+}
+
+export interface ExactChildOptions<R> extends ChildOptions, CallOptions {
+  /** Takes the child back if it has completed. Any other child undoes its own work. */
+  undo?(this: void, was: Undone<R>): unknown;
 }
 
 /** A signal whose sender waits for one reply. */
@@ -136,7 +163,7 @@ export interface Task {
   readonly traceparent: string | undefined;
   /** The tags at the start of this run. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Aborts after a cancel, a time-out or a lost lease. It serves handlers without steps. */
+  /** Aborts after a cancel, a time-out or a lost lease. It serves handlers without steps. The cancel of an exact workflow aborts only steps. */
   readonly abortSignal: AbortSignal;
 
   /** Starts a step, whose work begins at the handler's next wait. A step that has finished does not run again. */
@@ -175,7 +202,7 @@ export interface Task {
   tag(name: string, value: string): void;
   /** Returns a copy of the state of the task's key, if it has one. */
   keyState<T>(schema?: Schema<T>): Promise<T | undefined>;
-  /** Sets the state that the key gets with the task's result; undefined removes it. */
+  /** Sets the state that the key gets with the task's result, or in an exact workflow with its next call; undefined removes it. */
   setKeyState<T>(state: T | undefined, schema?: Schema<T>): void;
   /** Adds a chunk to the task's stream, also inside a step. Resolves when there is room for more. */
   emit(chunk: string | Uint8Array): Promise<void>;
@@ -201,7 +228,7 @@ export interface TaskContext extends Task {
   random(): Pending<number>;
   /**
    * Keeps a step, such as a loser of `first`, from starting or being retried until the handler waits for it again.
-   * A try that works now goes on, but the task does not wait for it.
+   * A try that works now goes on, but the task does not wait for it. An exact task aborts that try at its end, and can also give up a child, which cancels it.
    */
   giveUp(step: Pending<unknown>): void;
   /** Adds a line to the task's warnings and to the worker's log, also inside a step. A repeated line counts once. */
@@ -212,4 +239,22 @@ export interface TaskContext extends Task {
    * @param id the `supersededBy` of the child's NotCompleted
    */
   winner<P, R>(kind: Kind<P, R> | string, id: string): Child<R>;
+}
+
+/**
+ * A handler's task, with the calls that only exact kinds may make. `TaskContext` lacks these, so that a test's own one stays valid.
+ *
+ * ```ts
+ * await task.step("pay", (step) => bank.charge(step.idempotencyKey), {
+ *   undo: (was) => task.step("refund", () => bank.refund(was.key)),
+ * });
+ * await task.child("ship", shipping, order); // a cancel or a failure for good refunds
+ * ```
+ */
+export interface ExactContext extends TaskContext {
+  child<P, R>(name: string, kind: Kind<P, R> | string, payload: NoInfer<P>, options?: ExactChildOptions<NoInfer<R>>): ChildHandle<R>;
+  vote(name: string, vote: Vote, options?: CallOptions): ChildHandle<Verdict>;
+  winner<P, R>(kind: Kind<P, R> | string, id: string): ChildHandle<R>;
+  /** Stops all steps and attached children, waits for their outcomes, and runs all undos so far, the latest first. The handler may then go on. */
+  unwind(): Promise<void>;
 }

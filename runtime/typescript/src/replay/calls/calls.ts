@@ -3,7 +3,7 @@ import type { Duration } from "../../values/durations.js";
 import type { Schema } from "../../values/schema.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import { checkSchemas, type Kind, type Signal } from "../../workflow/kinds.js";
-import type { CallOptions, Child, ChildOptions, Pending, Request, RunningStep, StepOptions, TaskContext, Verdict, Vote } from "../../workflow/task.js";
+import type { CallOptions, ChildHandle, ExactChildOptions, ExactContext, Pending, Request, RunningStep, StepOptions, Verdict, Vote } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { scopes } from "../host/scope.js";
@@ -13,10 +13,11 @@ import { emit, publish, tag } from "./output.js";
 import { takeRequest, takeSignal, type Within } from "./signals.js";
 import { giveUp, now, startStep, startUnnamedStep } from "./steps.js";
 import { sleep, timer } from "./timers.js";
+import { Unwinds } from "./undos.js";
 import { awaitAll, awaitFirst } from "./waits.js";
 
 /** The calls of a handler. `TaskContext` says what they mean, and the other files of this folder have their rules. */
-export class Calls implements TaskContext {
+export class Calls implements ExactContext {
   readonly id: string;
   readonly kind: string;
   token: number;
@@ -29,6 +30,7 @@ export class Calls implements TaskContext {
   readonly #flow: Flow;
   readonly #loss: AbortController;
   #winners = 0;
+  #unwinds: Unwinds | undefined;
 
   constructor(door: Door, loss: AbortController) {
     const { claimed } = door.flow.host.run;
@@ -80,15 +82,15 @@ export class Calls implements TaskContext {
     return startUnnamedStep(this.#door, "mesh.random.", () => Math.random());
   }
 
-  child<P, R>(name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions & CallOptions = {}): Child<R> {
+  child<P, R>(name: string, kind: Kind<P, R> | string, payload: P, options: ExactChildOptions<R> = {}): ChildHandle<R> {
     return startChild(this.#door, name, kind, payload, options);
   }
 
-  vote(name: string, vote: Vote, options?: CallOptions): Child<Verdict> {
+  vote(name: string, vote: Vote, options?: CallOptions): ChildHandle<Verdict> {
     return this.child<unknown, Verdict>(name, VOTE, votePayload(this.#door, name, vote, options), { id: options?.id });
   }
 
-  winner<P, R>(kind: Kind<P, R> | string, id: string): Child<R> {
+  winner<P, R>(kind: Kind<P, R> | string, id: string): ChildHandle<R> {
     const use = this.#door.call(() => ++this.#winners);
     return this.child(WINNER, followerKind(this.#door, kind, id) ?? WINNER, id, { id: use === 1 ? undefined : use });
   }
@@ -133,6 +135,10 @@ export class Calls implements TaskContext {
 
   uncancellable<T>(block: () => T | PromiseLike<T>): Promise<T> {
     return uncancellable(this.#door, block);
+  }
+
+  unwind(): Promise<void> {
+    return (this.#unwinds ??= new Unwinds(this.#door)).unwind();
   }
 
   version(name: string): boolean {

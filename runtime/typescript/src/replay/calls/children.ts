@@ -6,37 +6,49 @@ import type { Soon } from "../../values/encoding.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
 import { PermanentFailure } from "../../workflow/errors.js";
-import { checkOptions, checkRange, type Kind, kindOf } from "../../workflow/kinds.js";
+import { checkOptions, checkRange, type Kind, kindOf, type Signal } from "../../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../../workflow/options.js";
 import { checkPolicy } from "../../workflow/policies.js";
-import type { CallOptions, Child, ChildOptions, Pending, Vote } from "../../workflow/task.js";
+import type { CallOptions, ChildHandle, ExactChildOptions, Pending, Vote } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
-import { Source } from "../history/sources.js";
+import { ChildTask, Source } from "../history/sources.js";
 import { unsent } from "../history/unsent-requests.js";
 import type { StepRequest } from "../host/run.js";
 import { scopes } from "../host/scope.js";
+import { cancelChild, signalChild } from "./handles.js";
+import { checkUndo, idOf } from "./undos.js";
 
 export const VOTE = "mesh.vote";
 /** The built-in kind that waits for another task, and ends as that task does. */
 export const WINNER = "mesh.winner";
 
-export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions & CallOptions): Child<R> {
+export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | string, payload: P, options: ExactChildOptions<R>): ChildHandle<R> {
   const child = door.start<R>(() => {
     const its = kindOf(kind);
-    const { detached = false, id, ...fields } = options;
-    const { host, names, values } = door.flow;
+    const { detached = false, id: ownId, undo, ...fields } = options;
+    const id = name === WINNER ? ownId : idOf(door.flow, ownId);
+    const { history, host, names, values } = door.flow;
     const entry = names.named("child:", name, id, [its.name, payload], values.rules.isStrict);
     host.run.noteCall?.(entry, payload);
     checkPolicy(kind, (it) => host.run.warn(it));
     const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true, isExact: values.rules.isExact === true || its.exact === true };
     const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
+    checkUndo(door.flow, entry, undo);
+    if (undo && detached) throw new InvalidValue(`'${entry}' has an undo, but its parent does not wait for a detached child; remove one of these options`);
+    const isNew = !history.has(`start:${entry}`);
     requestChild(door.flow, entry, its.name, fields, data, detached);
-    return new Source(entry, its.result);
+    if (undo && isNew && host.rules.settles) history.store(`announced:${entry}`, "- undo");
+    const source = new ChildTask(entry, its.result, !detached);
+    if (source.isOwned) door.flow.addStarted(source);
+    if (undo) door.flow.undos.push({ source, id, run: undo });
+    return source;
   });
   const id = (): Promise<string> => door.promise(() => door.turns.chore(() => childId(door.flow, door.sourceOf(child).entry)));
-  return Object.assign(child, { id });
+  const signal = (it: Signal | string, value: unknown): Promise<void> => door.promise(() => Promise.resolve(signalChild(door.flow, door.sourceOf(child), it, value)));
+  const cancel = (): Promise<void> => door.promise(() => Promise.resolve(cancelChild(door.flow, door.sourceOf(child))));
+  return Object.assign(child, { id, signal, cancel });
 }
 
 function requestChild(flow: Flow, name: string, kind: string, options: TaskOptions, payload: () => Soon<Data>, isDetached: boolean): void {

@@ -8,7 +8,9 @@ import type { Door } from "../flow/pending.js";
 import { untilRejectionsAreKnown } from "../flow/turns.js";
 import { signalEntry } from "../history/sources.js";
 import { ignore } from "../host/host.js";
+import type { End } from "../host/run.js";
 import { scopes } from "../host/scope.js";
+import { refuseInUndo } from "./undos.js";
 
 export function uncancellable<T>(door: Door, block: () => T | PromiseLike<T>): Promise<T> {
   return door.promise(() => {
@@ -16,7 +18,7 @@ export function uncancellable<T>(door: Door, block: () => T | PromiseLike<T>): P
     // Other code may succeed, so nothing is compensated.
     if (mismatch && history.isReplayed) throw host.wrongVersion(mismatch.message);
     if (typeof block !== "function") throw new InvalidValue("uncancellable has no function; pass () => task.step(...)");
-    return scopes.run({ owner: host, isShielded: true }, async () => await block());
+    return scopes.run({ owner: host, isShielded: true, undo: host.scope?.undo }, async () => await block());
   });
 }
 
@@ -30,7 +32,7 @@ function decideVersion(flow: Flow, mark: string): boolean {
     flow.cancels.replay(mark);
     history.meetCall(mark);
     if (!history.has(mark) && history.isAtEnd) {
-      flow.beginNew(mark);
+      flow.cross(mark);
       history.store(mark);
     }
     flow.versions.set(mark, history.has(mark));
@@ -39,22 +41,44 @@ function decideVersion(flow: Flow, mark: string): boolean {
 }
 
 export async function continueAsNew(door: Door, payload?: unknown): Promise<never> {
-  const { cancels, history, host, keyState, kind, signalsTaken, values } = door.flow;
+  const { cancels, host, keyState, kind, signalsTaken, values } = door.flow;
   const { data } = await door.promise(() => {
+    refuseInUndo(door.flow, "the handler continues as new");
     const encoded = values.write("the new payload", payload, kind.payload, { admitsMisfit: true });
     if (encoded instanceof Promise) encoded.catch(ignore); // the refusal has ended the run
-    cancels.replay("continueAsNew:");
+    if (host.rules.settles) {
+      cancels.isShielded = false;
+      cancels.checkMayStart();
+    } else {
+      cancels.replay("continueAsNew:");
+    }
     return door.turns.awaitStarted(cancels.isShielded).then(() => ({ data: encoded }));
   });
+  const sequel = async (): Promise<End> => {
+    await keyState.finish(cancels);
+    const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
+    return { continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } };
+  };
   return door.promise(() => {
-    door.flow.beginNew("continueAsNew:");
-    if (history.has("cancel:")) throw cancels.cancel();
+    crossToContinue(door.flow);
     return door.turns.chore(async () => {
       await untilRejectionsAreKnown(host);
       for (const error of host.unhandled.values()) throw error;
-      await keyState.finish(cancels);
-      const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
-      throw host.leave({ continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } });
+      if (!kind.exact) throw host.leave(await sequel());
+      door.flow.sequel = sequel;
+      throw door.flow.halt();
     });
   });
+}
+
+function crossToContinue(flow: Flow): void {
+  const { cancels, history, host } = flow;
+  if (host.rules.settles) {
+    if (history.text("unwind:") === "return") return;
+    if (history.has("cancel:")) throw cancels.refuse("continueAsNew:");
+  } else if (flow.undos.length > 0 && !history.isReplayed) {
+    return; // the ending meets the entries of undos
+  }
+  flow.beginNew("continueAsNew:");
+  if (history.has("cancel:")) throw cancels.cancel();
 }

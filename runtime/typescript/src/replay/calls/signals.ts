@@ -31,7 +31,9 @@ export function takeRequest<T, R>(door: Door, signal: Signal<T, R> | string, opt
 
 function nextSignal(door: Door, signal: Signal): NextSignal {
   door.flow.names.countWait();
-  return new NextSignal(checkName(signal.name), signal.value, door.flow.signalsTaken);
+  const next = new NextSignal(checkName(signal.name), signal.value, door.flow.signalsTaken);
+  door.flow.history.noteAsked(next.entry);
+  return next;
 }
 
 function take<T>(door: Door, create: () => NextSignal, options: Within | undefined): Promise<T> {
@@ -67,6 +69,7 @@ function beginReply(flow: Flow, signal: string): boolean {
   const entry = `reply:${signal}`;
   flow.host.requireNotes(`the handler replies to '${signal}'`);
   if (flow.replies.has(entry)) throw flow.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
+  if (flow.host.rules.settles) flow.cancels.checkMayStart();
   flow.cancels.replay(entry);
   flow.history.meet(entry);
   const isNew = !flow.history.has(entry);

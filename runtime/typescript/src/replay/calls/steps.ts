@@ -4,11 +4,14 @@ import { AsyncResource } from "node:async_hooks";
 import { millis } from "../../values/durations.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
+import { Cancelled } from "../../workflow/errors.js";
 import { checkBackoff, checkName, checkOptions, checkRange, checkSchemas } from "../../workflow/kinds.js";
 import type { Pending, RunningStep, StepOptions } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
-import { Step, type StepPlan } from "../history/sources.js";
+import { ChildTask, Step, type StepPlan } from "../history/sources.js";
+import { cancelChild } from "./handles.js";
+import { checkUndo, idOf } from "./undos.js";
 
 const MAX_NODE_TIMER_MILLIS = 2 ** 31 - 1;
 
@@ -18,21 +21,25 @@ const INSTANT: Schema<Date> = {
 };
 
 /** Starts a step that no interceptor sees. */
-export function startStep<T>(door: Door, name: string, work: (step: RunningStep) => unknown, options: StepOptions<T> = {}): Pending<T> {
+export function startStep<T>(door: Door, name: string, work: (step: RunningStep) => unknown, options: StepOptions<T> = {}, isUnnamed = false): Pending<T> {
   return door.start(() => {
     const { cancels, names, steps } = door.flow;
-    const plan = planOf(door.flow, `step '${checkName(name)}'`, work, options);
-    cancels.checkMayStart();
-    const step = new Step(names.named("", name, options.id, options.args), options.result, plan);
+    const plan = planOf(door.flow, `step '${checkName(name)}'`, work, options, isUnnamed);
+    if (!plan.isDraw) cancels.checkMayStart();
+    const id = isUnnamed ? undefined : idOf(door.flow, options.id);
+    const step = new Step(names.named("", name, id, options.args), options.result, plan);
     door.flow.host.run.noteCall?.(step.entry, options.args);
+    checkUndo(door.flow, step.entry, options.undo);
+    door.flow.addStarted(step);
     steps.add(step);
+    if (options.undo) door.flow.undos.push({ source: step, id, run: options.undo });
     return step;
   });
 }
 
 /** Starts a step of the library, whose name is a prefix and a number. */
 export function startUnnamedStep<T>(door: Door, prefix: string, work: () => T, options?: StepOptions<T>): Pending<T> {
-  return startStep(door, door.call(() => door.flow.unnamed(prefix)) ?? prefix, work, options);
+  return startStep(door, door.call(() => door.flow.unnamed(prefix)) ?? prefix, work, options, true);
 }
 
 export function now(door: Door): Pending<Date> {
@@ -42,15 +49,25 @@ export function now(door: Door): Pending<Date> {
 export function giveUp(door: Door, step: Pending<unknown>): void {
   door.call(() => {
     const source = step instanceof Started && step.door === door && door.sourceOf(step);
+    if (source instanceof ChildTask) return giveUpChild(door.flow, source);
     if (!(source instanceof Step)) throw new InvalidValue("the handler gives up something that is no step of this run; pass the result of task.step");
     door.flow.steps.giveUp(source);
   });
 }
 
+/** This call cannot wait for a settling, so it leaves a cancel to the next one. */
+function giveUpChild(flow: Flow, child: ChildTask): void {
+  try {
+    cancelChild(flow, child);
+  } catch (error) {
+    if (!(error instanceof Cancelled && flow.cancels.refused)) throw error;
+  }
+}
+
 /** Checks the options of a step, and fills in those of its kind. Throws InvalidValue. */
-function planOf({ cancels, host, kind }: Flow, what: string, work: StepPlan["work"], options: StepOptions<unknown>): StepPlan {
+function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], options: StepOptions<unknown>, isUnnamed: boolean): StepPlan {
   if (typeof work !== "function") throw new InvalidValue(`${what} has no function; pass () => work(), not its promise`);
-  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall", "id"]);
+  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall", "id", "undo"]);
   checkSchemas(what, options.result);
   const isAtMostOnce = Boolean(options.atMostOnce);
   const isFinal = isAtMostOnce || Boolean(options.finalFailure);
@@ -64,7 +81,8 @@ function planOf({ cancels, host, kind }: Flow, what: string, work: StepPlan["wor
     firstPauseMillis: checkRange(`the first pause of ${what} in ms`, millis(backoff.first), 0, longestPauseMillis),
     longestPauseMillis,
     timeoutMillis: timeout === undefined ? undefined : checkRange(`the time-out of ${what} in ms`, millis(timeout), 1, MAX_NODE_TIMER_MILLIS),
-    isShielded: cancels.isShielded,
+    isDraw: isUnnamed && host.rules.settles,
+    hasUndo: options.undo !== undefined,
     isFinal,
     isAtMostOnce,
     onTaskCall: options.onTaskCall,

@@ -7,6 +7,7 @@ import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { Source } from "../history/sources.js";
 import { unsent } from "../history/unsent-requests.js";
+import { idOf } from "./undos.js";
 
 export function sleep(door: Door, span: Duration): Pending<void> {
   return door.start(() => startUnnamedTimer(door.flow, "sleep:", millis(span)));
@@ -17,7 +18,7 @@ export function timer(door: Door, name: string, span: Duration, options?: CallOp
     const { kind, names } = door.flow;
     if (kind.exact && options !== undefined) checkOptions(`timer '${name}'`, options, ["id"]);
     names.countWait();
-    return startTimer(door.flow, names.named("timer:", name, options?.id), millis(span));
+    return startTimer(door.flow, names.named("timer:", name, idOf(door.flow, options?.id)), millis(span));
   });
 }
 

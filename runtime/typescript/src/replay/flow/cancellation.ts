@@ -1,6 +1,6 @@
 import { Cancelled } from "../../workflow/errors.js";
 import type { History } from "../history/history.js";
-import { NextSignal, type Source } from "../history/sources.js";
+import { ChildTask, NextSignal, type Source, Step } from "../history/sources.js";
 import type { Host } from "../host/host.js";
 import type { Steps } from "./steps.js";
 
@@ -8,7 +8,7 @@ const MESSAGE = "the task was cancelled, or has expired";
 /** A handler that catches so many cancels in one run does so in a loop without end. */
 const MAX_REPEATS = 100_000;
 
-/** Decides which calls of a clean-up throw Cancelled. See "Cancels" in docs/histories.md. */
+/** Decides which calls throw Cancelled. See "Cancels" and "Clean-ups" in docs/histories.md. */
 export class Cancellation {
   /** Whether the call at hand was made inside `uncancellable`. */
   isShielded = false;
@@ -16,6 +16,8 @@ export class Cancellation {
   isSeen = false;
   /** Whether the handler has started anything since, as a compensation does. */
   hasStartedSince = false;
+  /** The call that an exact run has refused, until the run has settled for it. */
+  refused: string | undefined;
   private repeats = 0;
 
   constructor(private readonly host: Host, private readonly history: History, private readonly steps: Steps) {}
@@ -29,10 +31,18 @@ export class Cancellation {
   }
 
   get isSticking(): boolean {
-    return this.isSeen && this.history.has("cancelled:sticky");
+    return this.isSeen && (this.host.rules.settles || this.history.has("cancelled:sticky"));
   }
 
-  /** Throws the cancel from a new call, if it is due. */
+  /** Returns the cancel for a call of an exact run that cannot wait. `Turns` settles before the handler's next turn. */
+  refuse(call: string): Cancelled {
+    if (!this.isSeen) this.refused = call;
+    this.isSeen = true;
+    this.host.wake();
+    return new Cancelled(MESSAGE);
+  }
+
+  /** Throws the cancel from a new call of a clean-up, if it is due. */
   deliver(call: string): void {
     if (!this.isDue) return;
     this.history.store("cancelled:", call);
@@ -47,6 +57,7 @@ export class Cancellation {
 
   replay(call: string): void {
     if (!this.hasHit(call)) return;
+    if (this.host.rules.settles) throw this.refuse(call);
     this.history.meetCall("cancelled:");
     this.history.meetCall("cancelled:sticky");
     throw this.cancel();
@@ -56,13 +67,19 @@ export class Cancellation {
   cancel(): Cancelled {
     this.isSeen = true;
     const error = new Cancelled(MESSAGE);
+    this.refused = undefined;
+    if (this.host.rules.settles) this.steps.failOpen(error, (it) => !it.isShielded);
+    else this.failStepsOfCleanup(error);
+    return error;
+  }
+
+  private failStepsOfCleanup(error: Cancelled): void {
     for (const step of this.steps.all) {
-      if (step.plan.isShielded || this.steps.running.has(step) || this.steps.isSettled(step)) continue;
+      if (step.isShielded || this.steps.running.has(step) || this.steps.isSettled(step)) continue;
       if (step.plan.isAtMostOnce && step.failure) continue; // the clean-up must learn that this step has started
       this.steps.giveUp(step);
       step.failure = { position: this.history.position("cancel:"), error, frozen: "" };
     }
-    return error;
   }
 
   checkMayStart(): void {
@@ -71,9 +88,11 @@ export class Cancellation {
     throw this.host.refuse(`the handler has caught its cancel ${MAX_REPEATS} times, and goes on; let Cancelled leave the loop`);
   }
 
-  /** Lets a clean-up ask only for outcomes from before the cancel, such as a booking. */
+  /** Lets a handler ask only for outcomes from before the cancel, such as a booking. */
   mayAwait(source: Source): boolean {
     if (this.isShielded || !this.isSticking || source.isKnown) return true;
+    const isSettled = this.host.rules.settles && (source instanceof Step || (source instanceof ChildTask && source.isOwned));
+    if (isSettled && this.history.has(source.entry) && this.history.position(source.entry) < this.history.position("cancelled:")) return true;
     const positions = ["", "failed:", "ended:"].map((it) => this.history.position(it + source.entry));
     return !(source instanceof NextSignal) && positions.some((it) => it >= 0 && it < this.history.position("cancel:"));
   }

@@ -1,12 +1,13 @@
 import { soon, type Soon } from "../../values/encoding.js";
-import { NotCompleted, type WrongVersion } from "../../workflow/errors.js";
+import { isOutcomeUnknown, NotCompleted, OutcomeUnknown, PermanentFailure, type WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
 import { thaw } from "../history/failures.js";
 import { HandlerValues } from "../history/handler-values.js";
 import type { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
-import { type Failure, NextSignal, type Source, Step } from "../history/sources.js";
+import { ChildTask, type Failure, NextSignal, type Source, Step, type Undo } from "../history/sources.js";
 import { EXACT, type Host } from "../host/host.js";
+import type { End } from "../host/run.js";
 import { Cancellation } from "./cancellation.js";
 import { Chunks } from "./chunks.js";
 import { Interception } from "./interception.js";
@@ -46,6 +47,16 @@ export class Flow {
   mismatch: WrongVersion | undefined;
   /** The note of the latest wait for signals that has timed out. */
   lapsed: string[] = [];
+  /** The steps and owned children in the order of their calls, until the handler has seen their results. */
+  readonly started = new Set<Source>();
+  /** The undos that have not run, in the order of their calls. */
+  readonly undos: Undo[] = [];
+  /** Why the handler gets no more turns, although the run goes on. */
+  halted: Error | undefined;
+  /** Returns the end of an exact run whose handler continues as new. */
+  sequel: (() => Promise<End>) | undefined;
+  isEnding = false;
+  isStuck = false;
   private readonly caught = new Map<string, Failure>();
   private readonly counts = new Map<string, number>();
 
@@ -102,18 +113,60 @@ export class Flow {
     return true;
   }
 
+  /** Notes that the handler starts a step or an owned child. */
+  addStarted(source: Source): void {
+    source.isShielded = this.cancels.isShielded;
+    source.undoing = this.host.scope?.undo;
+    if (source instanceof Step || this.host.rules.settles || source.undoing) this.started.add(source);
+  }
+
+  /** Returns the started calls that are no losers, and that the handler has not got. */
+  notGot(): Source[] {
+    return [...this.started].filter((it) => it.isWanted && !it.isSeen);
+  }
+
+  /** Stops the handler in a way that it cannot catch. Returns what to throw. */
+  halt(why = new Error("the ending has stopped the handler")): Error {
+    this.host.wake();
+    return (this.halted ??= why);
+  }
+
+  /** Halts the handler, and leaves the task stuck. */
+  stick(why: string, cause?: unknown): Error {
+    this.isStuck = true;
+    return this.halt(new PermanentFailure(why, { cause }));
+  }
+
+  stickAtUnknown({ entry }: Source, cause?: unknown): Error {
+    return this.stick(`OutcomeUnknown: '${entry}' may or may not have had its effect, so nothing is undone; supply its outcome, or terminate this task`, cause);
+  }
+
+  /** From now on, only undos can call the task. */
+  beginEnding(): void {
+    this.halted = this.cancels.refused = this.mismatch = undefined;
+    this.isEnding = this.cancels.isShielded = true;
+  }
+
+  /** Crosses the border, or throws a due cancel. */
   beginNew(call: string): void {
+    if (this.host.rules.settles && this.cancels.isDue) throw this.cancels.refuse(call);
+    this.cross(call);
+  }
+
+  /** Crosses the border. Only a clean-up gets its cancel here. */
+  cross(call: string): void {
+    if (this.history.isReplayed) this.history.markExact();
     this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`);
-    this.history.markExact();
     this.values.defaults.markNote();
     clear(this.history.waitAhead);
-    this.cancels.deliver(call);
+    if (!this.host.rules.settles) this.cancels.deliver(call);
   }
 
   /** Stops the run unless it has met the whole history. Then stores what it has seen. */
   checkReplayed(what: string): void {
     const { history } = this;
-    if (!history.isReplayed) throw this.host.wrongVersion(history.leftOut(what));
+    if (!history.isReplayed) throw history.isReplayedUpTo("unwind:") ? this.halt() : this.host.wrongVersion(history.leftOut(what));
+    this.keyState.save();
     history.addTags();
     this.names.store();
     this.values.defaults.store();
@@ -125,6 +178,7 @@ export class Flow {
     this.steps.storeUnseenFailures();
     for (const [mark, value] of this.marks) history.store(mark, value);
     clear(this.marks);
+    this.steps.lost.startTimers((it) => it.plan.hasUndo);
   }
 
   /** Gives a signal its number. The history gets the mark when the handler goes on. */
@@ -141,17 +195,42 @@ export class Flow {
     this.marks.set(mark, "");
   }
 
-  /** Returns the position of an outcome in the history; Infinity if there is none yet. */
+  /** Returns the position of an outcome in the history; Infinity if there is none that the call at hand may see. */
   position(source: Source): number {
-    const { history } = this;
-    const failed = history.entries.get(source.failedEntry);
-    if (failed) return failed.position;
-    const found = history.entries.get(source.entry)?.position ?? Infinity;
+    const position = this.positionOfOutcome(source);
+    if (this.cancels.isDue && !this.beatsCancel(source, position)) return Infinity;
+    const ending = this.isEnding ? undefined : this.history.entries.get("unwind:");
+    // Positions from `firstFresh` on belong to failures that no entry has, such as the cancel.
+    return ending && position > ending.position && position < this.history.firstFresh ? Infinity : position;
+  }
+
+  private beatsCancel(source: Source, position: number): boolean {
+    const { history, host: { rules } } = this;
+    const hasResult = history.has(source.entry);
+    if (history.has(source.failedEntry) || (rules.settles && this.isUnknown(source))) return true;
+    // A step that `unwind` has stopped has the same failure in every run.
+    if (source instanceof Step) return hasResult || source.failure?.frozen === "";
     // The cancel has caused the ends of the children that follow it.
-    if (this.cancels.isDue) return source instanceof Step || found < history.position("cancel:") ? found : Infinity;
-    if (found < Infinity) return found;
+    const isEarlier = position < history.position("cancel:");
+    return rules.settles ? isEarlier || (hasResult && source instanceof ChildTask) : isEarlier && hasResult;
+  }
+
+  hasEnded(source: Source): boolean {
+    return this.positionOfOutcome(source) < Infinity;
+  }
+
+  /** Returns whether nobody knows if a step that starts at most once, or a terminated child, has had its effect. */
+  isUnknown(source: Source): boolean {
+    if (["", "failed:", "supplied:"].some((it) => this.history.has(it + source.entry))) return false;
+    return source instanceof Step ? source.plan.isAtMostOnce && isOutcomeUnknown(source.failure?.error) : this.history.has(`unknown:${source.entry}`);
+  }
+
+  private positionOfOutcome(source: Source): number {
+    const { history } = this;
+    const found = history.entries.get(source.failedEntry) ?? history.entries.get(source.entry);
+    if (found) return found.position;
     if (source instanceof Step) return source.failure?.position ?? Infinity;
-    const ended = history.entries.get(`ended:${source.entry}`);
+    const ended = history.entries.get(`supplied:${source.entry}`) ?? history.entries.get(`ended:${source.entry}`);
     return ended?.value ? ended.position : Infinity;
   }
 
@@ -165,27 +244,28 @@ export class Flow {
   private errorOf(source: Source): Error | undefined {
     const { history } = this;
     const name = source.entry;
-    source.isKnown = true;
-    if (source instanceof Step) source.isSeen = true;
+    source.isKnown = source.isSeen = true;
     if (history.has(source.failedEntry)) {
       if (!this.stored.has(name)) this.stored.set(name, this.steps.thaw(name, history.text(source.failedEntry)));
       return this.stored.get(name);
     }
     if (history.has(name)) {
       if (source instanceof Step) this.steps.all.delete(source);
+      this.started.delete(source);
       return undefined;
     }
     // That task has succeeded, so the handler must not compensate.
     if (history.has(`unkept:${name}`) && !this.host.run.cancelsOnce) {
       throw this.host.refuse(history.text(`ended:${name}`));
     }
-    const failure = (source instanceof Step ? source.failure : this.caught.get(name)) ?? this.failureOfTask(name);
+    const failure = (source instanceof Step ? source.failure : this.caught.get(name)) ?? this.steps.suppliedFailure(name) ?? this.failureOfTask(name);
     if (failure.frozen) this.caught.set(name, failure);
     return failure.error;
   }
 
   private failureOfTask(name: string): Failure {
     const position = this.history.position(`ended:${name}`);
+    if (this.history.has(`unknown:${name}`)) return this.steps.failure(name, position, new OutcomeUnknown(this.history.text(`ended:${name}`)));
     const frozen = this.history.text(`cause:${name}`);
     try {
       if (frozen && this.history.position(`cause:${name}`) === position - 1) {
@@ -200,6 +280,7 @@ export class Flow {
 
   resultOf(source: Source): Soon<unknown> {
     const what = `the value of '${source.entry}'`;
+    source.hasGivenResult = true;
     this.host.run.noteRead?.(source.entry);
     const fresh = source instanceof Step ? source.fresh : undefined;
     if (source instanceof Step) source.fresh = undefined;

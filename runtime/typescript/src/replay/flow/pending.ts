@@ -38,19 +38,25 @@ export class Door {
         host.run.warn(host.end.waitFor ? OUT_OF_TURN : AFTER_END);
       }
       host.checkGoesOn();
+      if (this.flow.halted || (this.flow.isEnding && scope && !scope.undo)) return undefined;
       if (this.turns.isOutOfTurn) throw host.refuse(OUT_OF_TURN);
       host.branches.addCall();
-      cancels.isShielded = scope?.isShielded === true;
+      cancels.isShielded = scope?.isShielded === true || this.flow.isEnding;
       return body();
     } catch (error) {
       if (error instanceof Cancelled) throw error;
-      if (error !== LEFT) host.refuse(messageOf(error));
+      if (error !== LEFT && error !== this.flow.halted) host.refuse(messageOf(error));
       return undefined;
     }
   }
 
   async promise<T>(body: () => Promise<T>): Promise<T> {
-    return await (this.call(body) ?? this.park());
+    try {
+      return await (this.call(body) ?? this.park());
+    } catch (error) {
+      if (this.flow.cancels.refused) await this.turns.chore(ignore); // the run settles before this turn
+      throw error;
+    }
   }
 
   park(): Promise<never> {

@@ -1,6 +1,6 @@
 import { textOf } from "../../values/data.js";
 import { messageOf } from "../../values/errors.js";
-import { describe, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
+import { Cancelled, describe, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
 import { freeze, thaw, unknownOutcome } from "../history/failures.js";
 import type { HandlerValues } from "../history/handler-values.js";
@@ -10,6 +10,7 @@ import { stackOf } from "../history/stacks.js";
 import { unsent } from "../history/unsent-requests.js";
 import type { Host } from "../host/host.js";
 import type { Chunks } from "./chunks.js";
+import { LostTries } from "./lost-tries.js";
 import type { CallObserver } from "./plugins.js";
 import { type Outcome, Tries, type TryListener } from "./tries.js";
 
@@ -20,6 +21,9 @@ export class Steps implements TryListener {
   /** Without the steps whose results the handler has got, so that a long run does not keep their functions. */
   readonly all = new Set<Step>();
   readonly tries: Tries;
+  readonly lost: LostTries;
+  /** Whether a stopping worker has kept a due step from starting. */
+  isHeldBack = false;
   readonly running = new Set<Step>();
   /** Until the timer of a retry is over. */
   readonly paused = new Set<Step>();
@@ -39,6 +43,7 @@ export class Steps implements TryListener {
     observer: CallObserver,
   ) {
     this.tries = new Tries(host, history, values, chunks, observer, this);
+    this.lost = new LostTries(history);
   }
 
   add(step: Step): void {
@@ -61,7 +66,17 @@ export class Steps implements TryListener {
       const position = frozen === unknownOutcome(step.name) ? history.nextPosition() : unseen.position;
       step.failure = { position, error: this.thaw(step.name, frozen), frozen };
     }
+    if (this.host.rules.settles) {
+      this.lost.meet(step);
+      step.failure = this.suppliedFailure(step.name) ?? step.failure;
+    }
     this.want(step);
+  }
+
+  /** Returns the failure that an operator has given a step or a child. */
+  suppliedFailure(name: string): Failure | undefined {
+    const entry = this.history.entries.get(`supplied:${name}`);
+    return entry?.value ? this.failure(name, entry.position, new PermanentFailure(textOf(entry.value))) : undefined;
   }
 
   thaw(name: string, frozen: string): Error {
@@ -157,6 +172,24 @@ export class Steps implements TryListener {
     this.paused.delete(step);
   }
 
+  /** Fails the steps that a settling has left without an outcome. This failure is never stored. */
+  failOpen(error: Cancelled, applies: (step: Step) => boolean = () => true): void {
+    const position = this.history.nextPosition();
+    for (const step of this.all) {
+      if (step.failure || step.plan.isDraw || this.isSettled(step) || !applies(step)) continue;
+      this.giveUp(step);
+      step.failure = { position, error, frozen: "" };
+    }
+  }
+
+  /** Starts the timers of the timed-out tries with an undo that still work, because the run ends. */
+  leaveOverdue(): void {
+    if (!this.host.rules.settles) return;
+    const overdue = this.tries.overdue.filter((it) => it.plan.hasUndo && this.tries.overdueMillis((step) => step === it) > 0);
+    for (const step of overdue) this.lost.untimed.add(step);
+    this.lost.startTimers((it) => overdue.includes(it));
+  }
+
   takeDue(mayStart: (step: Step) => boolean): Step[] {
     for (const step of this.paused) {
       if (this.history.has(step.retryTimer()) && this.paused.delete(step)) this.enqueue(step);
@@ -165,6 +198,8 @@ export class Steps implements TryListener {
     for (const step of this.queued) {
       if (this.running.size === MAX_PARALLEL) break;
       if (!mayStart(step)) continue;
+      this.isHeldBack = this.host.rules.settles && this.host.run.orders?.isHandingOver === true;
+      if (this.isHeldBack) break;
       this.queued.delete(step);
       this.running.add(step);
       due.push(step);
@@ -172,17 +207,35 @@ export class Steps implements TryListener {
     return due;
   }
 
-  async start(due: Step[]): Promise<void> {
+  announce(due: readonly Step[]): void {
+    if (!this.host.rules.settles) return;
+    for (const { name, plan: { hasUndo, isAtMostOnce } } of due) {
+      if (!(hasUndo || isAtMostOnce) || this.history.has(`announced:${name}`)) continue;
+      this.history.store(`announced:${name}`, `${this.tries.keyOf(name)}${hasUndo ? " undo" : ""}${isAtMostOnce ? " once" : ""}`);
+    }
+  }
+
+  /** @param outlastsCancel whether a step still begins if the answer to its note tells of a cancel */
+  async start(due: Step[], outlastsCancel: (step: Step) => boolean): Promise<void> {
     for (const step of due) if (step.plan.isAtMostOnce) this.storeUnseen(step, unknownOutcome(step.name));
-    for (const step of due) if (step.plan.isShielded) this.history.markUncancellable(step.name);
+    for (const step of due) if (step.isShielded) this.history.markUncancellable(step.name);
     await this.history.flush();
     for (const step of due) {
       this.host.checkGoesOn();
+      if (this.history.lacksCancel && !outlastsCancel(step)) {
+        this.holdBack(step);
+        continue;
+      }
       this.host.hasRunStep = true;
       this.begun.add(step);
       const ended = this.tries.begin(step);
       if (this.host.run.isSerial) await ended;
     }
+  }
+
+  private holdBack(step: Step): void {
+    step.isInterrupted = !step.plan.isAtMostOnce;
+    this.finish(step, { error: new Cancelled(`the task was cancelled before step '${step.name}' began`) });
   }
 
   drop(step: Step): void {
@@ -197,8 +250,8 @@ export class Steps implements TryListener {
   /** Records the ends of steps. With `pollMillis`, waits only so long, and reads events first. */
   async awaitWork(pollMillis?: number): Promise<void> {
     if (this.done.length === 0) await this.history.flush();
-    if (this.done.length === 0) await this.host.pause(pollMillis);
-    if (pollMillis) await this.history.refresh();
+    if (this.done.length === 0 && !this.history.lacksCancel) await this.host.pause(pollMillis);
+    if (pollMillis || this.history.lacksCancel) await this.history.refresh();
     for (const [step, outcome] of this.done.splice(0)) this.record(step, outcome);
   }
 
@@ -221,6 +274,9 @@ export class Steps implements TryListener {
     const used = step.retried - step.forgiven;
     this.running.delete(step);
     this.begun.delete(step);
+    const { isInterrupted } = step;
+    step.isInterrupted = false;
+    if (isInterrupted && "error" in outcome) return;
     if ("result" in outcome) {
       if (!history.has(step.name)) history.append(step.name, outcome.result);
     } else if (used < step.plan.retries && !(outcome.error instanceof PermanentFailure || outcome.error instanceof WrongVersion)) {

@@ -2,7 +2,7 @@ import type { Data } from "../../values/data.js";
 import { soon, type Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { hasTags } from "../../values/tags.js";
-import { PermanentFailure, TimedOut } from "../../workflow/errors.js";
+import { Cancelled, PermanentFailure, TimedOut } from "../../workflow/errors.js";
 import type { Checkpoint, RunningStep, StepContext } from "../../workflow/task.js";
 import { Checkpoints } from "../history/checkpoints.js";
 import type { HandlerValues } from "../history/handler-values.js";
@@ -13,6 +13,7 @@ import { ADDITIONS, storing } from "../history/unsent-requests.js";
 import { type Host, LEFT } from "../host/host.js";
 import { scopes } from "../host/scope.js";
 import { type Chunks, Halves } from "./chunks.js";
+import { LOST_MILLIS } from "./lost-tries.js";
 import type { CallObserver } from "./plugins.js";
 
 export type Outcome = { readonly result: Data } | { readonly error: unknown };
@@ -72,11 +73,18 @@ class Try implements RunningStep {
   }
 }
 
+interface Working {
+  readonly source: Step;
+  readonly returned: Promise<unknown>;
+  /** By the monotonic clock. */
+  timedOutAt?: number;
+}
+
 /** Calls the work of steps, stores their results, and aborts them. `Steps` decides when a step gets a try. */
 export class Tries {
   readonly checkpoints: Checkpoints;
   /** The work that has not returned, also after a time-out. */
-  private readonly working = new Map<Try, Promise<unknown>>();
+  private readonly working = new Map<Try, Working>();
   /** The steps with late results, until those are kept. */
   private readonly ending = new Set<Promise<void>>();
 
@@ -103,8 +111,8 @@ export class Tries {
   }
 
   /** Returns whether the result of a step still reaches the clean-up after a stop. */
-  private mayEndLate({ plan }: Step): boolean {
-    return plan.isShielded && this.host.isAtLevel3;
+  private mayEndLate(step: Step): boolean {
+    return step.isShielded && this.host.isAtLevel3 && !this.host.rules.settles;
   }
 
   private work(source: Step): Promise<void> {
@@ -115,10 +123,9 @@ export class Tries {
     const noteLength = (): void => {
       if (rules.timesSteps) source.tookMillis = Math.floor(performance.now() - beganAt);
     };
-    let hasExpired = false;
     const expire = (): void => {
       const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
-      hasExpired = true;
+      working.timedOutAt = performance.now();
       noteLength();
       this.listener.finish(source, { error });
       step.abort(error);
@@ -129,14 +136,16 @@ export class Tries {
       step.isOver = true;
       this.working.delete(step);
       this.observer.endTry(name);
+      const hasExpired = working.timedOutAt !== undefined;
       if (!hasExpired) noteLength();
+      else if (rules.settles) this.host.wake();
       return !hasExpired;
     };
     const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
     const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step, onTaskCall }, call);
-    const working = context ? context.runInAsyncScope(inScope) : inScope();
+    const working: Working = { source, returned: context ? context.runInAsyncScope(inScope) : inScope() };
     this.working.set(step, working);
-    return working.then(
+    return working.returned.then(
       (result) => (leavesInTime() ? this.keep(source, result) : undefined),
       (error: unknown) => (leavesInTime() ? this.listener.finish(source, { error }) : undefined),
     );
@@ -171,6 +180,8 @@ export class Tries {
 
   /** Returns the idempotency key of a step. Fails the task for good if the mesh has sent no seed. */
   keyOf(step: string): string {
+    const [announced] = this.history.text(`announced:${step}`).split(" ");
+    if (announced) return announced;
     const { seed } = this.host.run.claimed;
     if (seed) return idempotencyKeyOf(seed, step);
     const why = `step '${step}' asks for its idempotency key, for which all peers need release 0.6; finish the upgrade, and retry this task`;
@@ -191,6 +202,26 @@ export class Tries {
     }
   }
 
+  /** Aborts the working tries of some steps. A result that one of them still returns is stored. */
+  interrupt(applies: (step: Step) => boolean): void {
+    for (const [step, { source }] of this.working) {
+      if (step.isOver || !applies(source)) continue;
+      source.isInterrupted = true;
+      scopes.run({ owner: this.host, step }, () => step.abort(new Cancelled("the task stops its work")));
+    }
+  }
+
+  /** The steps with a timed-out try that still works. */
+  get overdue(): Step[] {
+    return [...this.working.values()].filter((it) => it.timedOutAt !== undefined).map((it) => it.source);
+  }
+
+  /** Returns how much longer a settling waits for those tries of some steps; 0 if not at all. */
+  overdueMillis(applies: (step: Step) => boolean): number {
+    const ends = [...this.working.values()].filter((it) => applies(it.source)).map((it) => (it.timedOutAt ?? -Infinity) + LOST_MILLIS);
+    return Math.max(0, Math.ceil(Math.max(...ends) - performance.now()));
+  }
+
   get hasSparedWork(): boolean {
     return [...this.working.keys()].some((it) => it.isSpared && !it.isOver);
   }
@@ -201,7 +232,7 @@ export class Tries {
 
   /** Resolves when all work has returned, and its late results are sent. */
   async idle(): Promise<void> {
-    await Promise.allSettled([...this.working.values(), ...this.ending]);
+    await Promise.allSettled([...Array.from(this.working.values(), (it) => it.returned), ...this.ending]);
     await this.history.requests.late.sent;
   }
 }

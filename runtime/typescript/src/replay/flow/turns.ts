@@ -1,12 +1,14 @@
 import { dataOf, referenceIn, sizeOf } from "../../values/data.js";
 import type { Soon } from "../../values/encoding.js";
+import { Cancelled } from "../../workflow/errors.js";
 import { OLD_WAY } from "../history/history.js";
 import { NextSignal, type Source, Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
-import { type Host, ignore, RunEnded } from "../host/host.js";
+import { type Host, ignore, LEFT, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
-import { AllWait, EndWait, MAX_AWAITED, type Wait } from "./waits.js";
+import { Settling } from "./settling.js";
+import { AllWait, bounded, EndWait, MAX_AWAITED, type Wait } from "./waits.js";
 
 /** A cancelled task keeps no larger payload for a late report of its first step. */
 const MAX_KEPT_PAYLOAD = 1024;
@@ -48,6 +50,7 @@ interface Open extends Settler {
  * `unwind` is the one exception.
  */
 export class Turns {
+  readonly settling: Settling;
   private open: Open[] = [];
   /** Calls that wait for no outcome. They have their turns first. */
   private readonly chores: (Settler & { readonly work: () => unknown })[] = [];
@@ -64,7 +67,9 @@ export class Turns {
   private noted = "";
 
   /** @param leave ends the run for a wait. It throws, unless the run is kept and a claim resumes it. */
-  constructor(private readonly flow: Flow, private readonly leave: (end: End) => Promise<void>) {}
+  constructor(private readonly flow: Flow, private readonly leave: (end: End) => Promise<void>) {
+    this.settling = new Settling(flow, (entries) => this.suspend(entries));
+  }
 
   /** Whether something that the history does not know has woken the present code. */
   get isOutOfTurn(): boolean {
@@ -79,7 +84,7 @@ export class Turns {
     const { cancels, host } = this.flow;
     for (const source of wait.sources) this.checkNoRival(source);
     host.wake();
-    const { isShielded } = cancels;
+    const isShielded = cancels.isShielded || (wait.sources.length > 0 && wait.sources.every((it) => isStep(it) && it.plan.isDraw));
     return new Promise((resolve, reject) => this.open.push({ wait, isShielded, resolve, reject, position: Infinity, knownAt: -1 }));
   }
 
@@ -118,13 +123,22 @@ export class Turns {
     );
   }
 
-  /** Gets each started step that has not lost and that the handler has not got. */
-  async awaitStarted(isShielded: boolean): Promise<void> {
-    const { cancels, steps } = this.flow;
-    for (const step of steps.all) {
-      if (!step.isWanted || step.isSeen) continue;
-      cancels.isShielded = isShielded || cancels.isSticking; // after a cancel, these are steps of the clean-up
-      await this.wait(new AllWait(this.flow, step.entry, [step], () => undefined));
+  /** Gets each started call that has not lost and that the handler has not got. After a cancel, only those inside `uncancellable` are left. */
+  awaitStarted(isShielded: boolean): Promise<void> {
+    const { cancels, host } = this.flow;
+    const isCancelled = host.rules.settles && cancels.isSeen;
+    return this.getAll(() => this.flow.notGot().filter((it) => it.isShielded || !isCancelled), isShielded);
+  }
+
+  /** Gets calls one by one, until `left` returns no more. */
+  async getAll(left: () => Source[], isShielded: boolean): Promise<void> {
+    const { cancels } = this.flow;
+    for (let sources = left(); sources.length > 0; sources = left()) {
+      for (const it of sources) {
+        if (!it.isWanted || it.isSeen) continue;
+        cancels.isShielded = isShielded || cancels.isSticking;
+        await this.wait(new AllWait(this.flow, it.entry, [it], () => (it.hasGivenResult = true)));
+      }
     }
   }
 
@@ -138,6 +152,26 @@ export class Turns {
       await this.run(this.wait(new EndWait(this.flow, step)));
       if (!history.has(step.entry)) values.warnings.add(`step '${step.name}' inside uncancellable has failed, too; fix the cause, and retry this task`);
     }
+  }
+
+  /** Gives no more turns to the code that waits now. */
+  abandonAll(): void {
+    this.abandoned.push(...this.open.splice(0));
+    this.parked.push(...this.chores.splice(0));
+    this.isBetweenTurns = false;
+  }
+
+  /** Keeps the other branches from going on from work that `unwind` takes back. */
+  cancelWaitsForWork(): void {
+    const isCut = (it: Open): boolean => !it.isShielded && it.wait.sources.some((source) => this.flow.started.has(source));
+    const work = (): Promise<never> => Promise.reject(new Cancelled("another branch has unwound the work that this one waits for"));
+    for (const it of this.open.filter(isCut)) this.chores.push({ ...it, work });
+    this.open = this.open.filter((it) => !isCut(it));
+  }
+
+  private checkGoesOn(): void {
+    this.flow.host.checkGoesOn();
+    if (this.flow.halted) throw this.flow.halted;
   }
 
   /**
@@ -155,7 +189,8 @@ export class Turns {
     for (;;) {
       this.isBetweenTurns = false;
       await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW ? nextTick(resolve) : nextLoop(resolve)));
-      host.checkGoesOn();
+      this.checkGoesOn();
+      if (cancels.refused) await this.settling.settleRefused(cancels.refused);
       if (end && !cancels.isSticking) {
         const goesOn = (it: Open): boolean => it.isShielded || (end === "returned" && it.wait.sources.some(isStep));
         for (const it of this.open) if (!goesOn(it)) this.abandoned.push(it);
@@ -183,9 +218,9 @@ export class Turns {
 
   private async awaitTurn(): Promise<void> {
     for (let pollMillis = 20; ; pollMillis = Math.min(2 * pollMillis, 500)) {
-      await this.advance(pollMillis);
-      this.flow.host.checkGoesOn();
-      const next = this.choose();
+      const isSettled = await this.advance(pollMillis);
+      this.checkGoesOn();
+      const next = this.choose(isSettled);
       if (next) return this.endWait(next);
     }
   }
@@ -207,7 +242,7 @@ export class Turns {
   }
 
   private beginTurn(settler: Settler, list: Settler[], sources: readonly Source[], wakeHandler: () => void): void {
-    this.flow.host.checkGoesOn();
+    this.checkGoesOn();
     list.splice(list.indexOf(settler), 1);
     this.isBetweenTurns = false;
     this.flow.host.branches.beginTurn(sources.filter(isTakenSignal).map((it) => it.signal));
@@ -228,9 +263,9 @@ export class Turns {
     return history.has(atLevel1) || !(host.takesNotes || history.has(usual)) ? atLevel1 : usual;
   }
 
-  /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does. */
-  private choose(): Open | undefined {
-    const { cancels, history } = this.flow;
+  /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does, and an exact run has settled. */
+  private choose(isSettled = false): Open | undefined {
+    const { cancels, history, host } = this.flow;
     const candidates = this.candidates();
     let best: Open | undefined;
     let lowest = Infinity;
@@ -238,7 +273,8 @@ export class Turns {
       const position = it.knownAt === history.length ? it.position : this.position(it);
       if (position < lowest) [best, lowest] = [it, position];
     }
-    return best ?? (cancels.isPending ? candidates.find((it) => !it.isShielded) : undefined);
+    const mayCancel = cancels.isPending && (isSettled || !host.rules.settles || history.has("cancelled:"));
+    return best ?? (mayCancel ? candidates.find((it) => !it.isShielded) : undefined);
   }
 
   private position(open: Open): number {
@@ -272,6 +308,7 @@ export class Turns {
       if (history.waitAhead.size >= MAX_AWAITED) history.waitAhead.clear(); // a full note may lack this wait
     }
     if (wait.isBarred()) cancels.checkMayStart();
+    if (this.flow.host.rules.settles && (cancels.hasHit(wait.call) || wait.position() === Infinity)) throw this.settling.storeCancel(wait.call);
     cancels.replay(wait.call);
     if (wait.position() === Infinity) {
       this.missing();
@@ -299,35 +336,71 @@ export class Turns {
     return sources;
   }
 
-  /** Returns when something may have changed, or ends the run for a wait. */
-  private async advance(pollMillis: number): Promise<void> {
-    const { cancels, history, steps } = this.flow;
+  /** Returns when something may have changed, or ends the run for a wait. Returns true if the run has settled for its cancel. */
+  private async advance(pollMillis: number): Promise<boolean> {
+    const { cancels, history, host } = this.flow;
     const awaited = this.missing();
+    const cancelled = host.rules.settles && cancels.isPending && this.open.find((it) => !it.isShielded);
+    if (cancelled) return this.settleFor(cancelled);
+    await (history.lacksCancel ? history.refresh() : this.work(awaited, pollMillis));
+    return false;
+  }
+
+  /** The branches inside `uncancellable` get their turns during the settling, because that may depend on them. */
+  private async settleFor(cancelled: Open): Promise<boolean> {
+    const stand = { awaited: this.open.flatMap((it) => it.wait.sources), spared: this.spared() };
+    this.settling.crossForCancel(cancelled.wait.call);
+    for (const step of stand.spared.filter(isStep)) this.flow.steps.want(step);
+    if (stand.spared.length > 0) return this.settling.advance(stand);
+    await this.settling.settle(stand);
+    return true;
+  }
+
+  private spared(): Source[] {
+    return this.open.flatMap((it) => (it.isShielded ? this.enter(it).missing() : []));
+  }
+
+  private async work(awaited: Source[], pollMillis: number): Promise<void> {
+    const { cancels, history, steps } = this.flow;
     const { call } = this.enter(this.open[0] as Open);
     this.flow.beginNew(call);
     const own = awaited.filter(isStep);
     const events = awaited.filter((it) => !isStep(it)).map((it) => it.entry);
     for (const step of own) steps.want(step);
-    const due = steps.takeDue((it) => !cancels.isPending || it.plan.isShielded || own.includes(it));
+    const due = steps.takeDue((it) => !cancels.isPending || it.isShielded || own.includes(it));
     if (steps.running.size === 0) {
       this.flow.observer.checkWait(this.open.flatMap((it) => (it.wait instanceof AllWait ? this.enter(it).missing() : [])));
-      return this.leave({ waitFor: bounded([...new Set([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())])]) });
+      if (steps.isHeldBack) history.awaited = bounded(awaited.map((it) => it.entry));
+      return this.suspend([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())]);
     }
+    steps.announce(due);
     const stand = `${call} ${this.contested}`;
     if (due.length > 0 || stand !== this.noted) {
       this.noted = stand;
       history.awaited = bounded(awaited.map((it) => it.entry));
       this.note();
     }
-    if (due.length > 0) await steps.start(due);
+    if (due.length > 0) await steps.start(due, (it) => it.isShielded || this.spared().includes(it));
     await steps.awaitWork(events.length + steps.paused.size > 0 ? pollMillis : undefined);
+  }
+
+  /** Ends the run for a wait, or gives the task back if only the stop of the worker keeps a step from starting. */
+  private async suspend(entries: string[]): Promise<void> {
+    const { history, host, steps } = this.flow;
+    steps.leaveOverdue();
+    if (!steps.isHeldBack) return this.leave({ waitFor: bounded([...new Set(entries)]) });
+    history.note([]);
+    await history.flush();
+    host.lose(new Error("the worker stops"));
+    throw LEFT;
   }
 
   /** Notes where the handler stands. The very first steps do not wait for that, which saves a commit. */
   private note(): void {
     const { history, host, steps } = this.flow;
     const payload = host.hasRunStep ? "" : dataOf(host.run.claimed, "payload");
-    if (host.hasRunStep || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
+    const mustWait = host.hasRunStep || (host.rules.settles && [...steps.running].some((it) => it.isShielded));
+    if (mustWait || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
       if (!host.hasRunStep && !host.isBegunStored && !host.rules.marksHistory) history.store("begun:");
       history.note(steps.running);
     } else if (host.rules.marksHistory) {
@@ -344,11 +417,4 @@ function isStep(source: Source): source is Step {
 
 function isTakenSignal(source: Source): source is NextSignal {
   return source instanceof NextSignal && source.number > 0;
-}
-
-/** Keeps as many entries as the mesh takes. Children come last, so that a fan-out cannot hide its time-out. */
-function bounded(entries: string[]): string[] {
-  if (entries.length <= MAX_AWAITED) return entries;
-  const isChild = (entry: string): boolean => entry.startsWith("child:");
-  return [...entries.filter((it) => !isChild(it)), ...entries.filter(isChild)].slice(0, MAX_AWAITED);
 }

@@ -67,10 +67,10 @@ export class AllWait<T> implements Wait<T> {
   }
 }
 
-/** Waits for the end of a step, whose failure the handler does not get. */
+/** Waits for an outcome without getting it. */
 export class EndWait extends AllWait<void> {
-  constructor(flow: Flow, step: Step) {
-    super(flow, step.entry, [step], () => undefined);
+  constructor(flow: Flow, source: Source) {
+    super(flow, source.entry, [source], () => undefined);
   }
 
   override finish(): void {
@@ -105,8 +105,7 @@ export class FirstWait implements Wait<number> {
     flow.take(winner);
     flow.checkPlace(winner);
     for (const it of this.sources) {
-      if (!(it instanceof Step)) continue;
-      if (it.isGivenUp) flow.steps.want(it); // as the run did that has waited here
+      if (it instanceof Step && it.isGivenUp) flow.steps.want(it); // as the run did that has waited here
       it.isWanted = it === winner;
     }
     winner.isKnown = true;
@@ -127,7 +126,7 @@ export class FirstWait implements Wait<number> {
     flow.history.meetWait(sources);
     // The decision crosses the border, and a wrong version stores nothing.
     for (const it of sources) if (flow.history.has(it.entry)) flow.checkPlace(it);
-    flow.beginNew(this.call);
+    flow.cross(this.call);
     flow.mismatch = undefined;
     const winner = sources.reduce((best, it) => (flow.position(it) < flow.position(best) ? it : best));
     flow.history.reach(flow.position(winner));
@@ -135,4 +134,11 @@ export class FirstWait implements Wait<number> {
     const signals = sources.filter((it) => it instanceof NextSignal).map((it) => it.entry);
     if (TIMER.test(winner.entry) && signals.length > 0) flow.lapsed = [this.call, winner.entry, ...signals];
   }
+}
+
+/** Keeps as many entries as the mesh takes. Children come last, so that a fan-out cannot hide its time-out. */
+export function bounded(entries: string[]): string[] {
+  if (entries.length <= MAX_AWAITED) return entries;
+  const isChild = (entry: string): boolean => entry.startsWith("child:");
+  return [...entries.filter((it) => !isChild(it)), ...entries.filter(isChild)].slice(0, MAX_AWAITED);
 }

@@ -7,8 +7,8 @@ import { STACK_NOTE } from "./stacks.js";
 import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, UnsentRequests } from "./unsent-requests.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
-export const TIMER = /^(sleep|timer|retry):/;
-const OF_A_CALL = /^((taken|first|version|reply|cancelled):|start:(?!retry:))/;
+export const TIMER = /^(sleep|timer|retry|lost):/;
+const OF_A_CALL = /^((taken|first|version|reply|cancelled|stop|send|unwind):|start:(?!retry:|lost:))/;
 const OF_A_BEGUN_TASK = ["begun:", "cancel:", "upgraded:"];
 
 export interface Entry {
@@ -22,7 +22,11 @@ export class History {
   readonly entries = new Map<string, Entry>();
   /** The steps that an earlier run was in, and that this run has yet to meet. */
   readonly openSteps = new Set<string>();
+  /** All steps that the loaded note lists as working. */
+  readonly notedSteps = new Set<string>();
   readonly waitAhead = new Set<string>();
+  /** Whether the run has started or asked for an entry of the wait ahead. */
+  hasAskedAhead = false;
   /** Set by the handler, and not yet requested. */
   readonly tags = new Map<string, string>();
   state: Data | undefined;
@@ -46,6 +50,7 @@ export class History {
   private hasAdditions = false;
   private hasRequestedExact = false;
   private hasSentStack = false;
+  private hasReadCancel = false;
 
   constructor(private readonly host: Host) {
     this.requests = new UnsentRequests(host);
@@ -100,6 +105,7 @@ export class History {
       if (word.startsWith("start:")) this.openSteps.add(word.slice("start:".length));
       else if (word && !word.startsWith("first:")) this.waitAhead.add(word);
     }
+    for (const step of this.openSteps) this.notedSteps.add(step);
   }
 
   /** Takes what has happened while a kept run was parked. */
@@ -113,6 +119,7 @@ export class History {
 
   /** Reads the events that have happened during this run. */
   async refresh(): Promise<void> {
+    this.hasReadCancel = this.host.run.orders?.isCancelled === true;
     while (this.addPage(await this.host.ask(() => this.host.run.read(this.raw.length))));
   }
 
@@ -143,6 +150,21 @@ export class History {
     return this.unmet.size + this.openSteps.size + this.moved.size === 0;
   }
 
+  /** Returns whether this entry is the oldest one that the run has yet to meet. */
+  isReplayedUpTo(entry: string): boolean {
+    return this.unmet.values().next().value === entry;
+  }
+
+  /** Whether the history has `mesh.exact`, or the run has requested it. */
+  get isExact(): boolean {
+    return this.host.rules.marksHistory && (this.hasRequestedExact || this.has(EXACT));
+  }
+
+  /** Whether the mesh has told of a cancel that the run has yet to read. */
+  get lacksCancel(): boolean {
+    return this.host.run.orders?.isCancelled === true && this.host.rules.settles && !this.hasReadCancel && !this.has("cancel:");
+  }
+
   /** Whether no earlier run has come further than this one. */
   get isAtEnd(): boolean {
     return this.isReplayed && this.waitAhead.size === 0;
@@ -154,13 +176,18 @@ export class History {
     const [missing] = this.unmet.size > 0 ? this.unmet : this.openSteps;
     const [signal] = this.moved.keys();
     return missing
-      ? `the handler ${what}, but has left out '${missing.replace(/^start:/, "")}' of an earlier run; ${OLD_WAY}`
+      ? `the handler ${what}, but has left out '${missing.replace(/^(start|announced):/, "")}' of an earlier run; ${OLD_WAY}`
       : `the handler ${what}, but takes the signal '${signal}' at another point than an earlier run did; ${OLD_WAY}`;
   }
 
   meet(name: string): void {
-    if (this.unmet.size > 0) for (const prefix of ["", "start:", "failed:"]) this.unmet.delete(prefix + name);
+    if (this.unmet.size > 0) for (const prefix of ["", "start:", "failed:", "announced:"]) this.unmet.delete(prefix + name);
     this.openSteps.delete(name);
+    this.noteAsked(name);
+  }
+
+  noteAsked(entry: string): void {
+    this.hasAskedAhead ||= this.waitAhead.has(entry);
   }
 
   meetCall(name: string): void {
@@ -268,7 +295,7 @@ export class History {
 
   /** Marks a step or a child that begins inside `uncancellable`, for later repairs. */
   markUncancellable(call: string): void {
-    if (this.host.isAtLevel3) this.requests.add(storing("note:uncancellable", call));
+    if (this.host.isAtLevel3 && !this.host.rules.settles) this.requests.add(storing("note:uncancellable", call));
   }
 
   /** Adds the latest value of each tag, but none that a replay has only passed through. */

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { bytesOf, type Data, MAX_VALUE_BYTES } from "../../values/data.js";
+import { bytesOf, type Data, field, MAX_VALUE_BYTES } from "../../values/data.js";
 import type { Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { Origins, type Trace } from "../../values/origins.js";
@@ -9,6 +9,7 @@ import { keepUnknownFields, UncertainField } from "../../values/unknown-fields.j
 import { type Host, ignore } from "../host/host.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { History } from "./history.js";
+import { NEEDLESS, unsent } from "./unsent-requests.js";
 
 const KEY_STATE = "the state of the key";
 
@@ -41,6 +42,8 @@ export class KeyState {
   private readSchema: Schema<unknown> | undefined;
   private readonly origins = new Origins();
   private keyWrites = 0;
+  /** The state that `save` has requested last. */
+  private saved: { readonly written: Written | undefined; readonly state: Promise<Data> } | undefined;
 
   constructor(
     private readonly host: Host,
@@ -76,13 +79,29 @@ export class KeyState {
     if (cancels.isSeen || cancels.isShielded) this.writtenDespiteCancel = this.written;
   }
 
-  /** Chooses the state that goes with the end of the run. See "Cancels" in docs/histories.md. */
+  /** Requests the state of an exact workflow, if it differs from the one that the mesh has last written. */
+  save(): void {
+    const { history, saved, written } = this;
+    if (!history.isExact || (saved ? saved.written === written : !written && !history.has("note:key"))) return;
+    const last = saved?.state ?? history.value(history.has("note:key") ? "note:key" : "key:");
+    const state = written ? this.withUnknownFields(written) : Promise.resolve(history.value("key:"));
+    this.saved = { written, state };
+    const request = Promise.all([last, state]).then(([before, now]) => (isSame(before, now) ? NEEDLESS : { name: "note:key", ...field("value", now) }));
+    history.requests.add(unsent("note:key", request));
+  }
+
+  /** Chooses the state that goes with the end of the run. See "Clean-ups" in docs/histories.md. */
   async finish(cancels: CancelStatus): Promise<void> {
+    if (this.history.isExact) {
+      this.save();
+      this.next = await this.saved?.state;
+      return;
+    }
     const isAfterCancel = cancels.isSeen && this.host.isAtLevel3;
     const written = isAfterCancel ? this.writtenDespiteCancel : this.written;
     if (!written || (isAfterCancel && this.host.isAs04)) return;
     const state = await this.withUnknownFields(written);
-    if (Buffer.compare(bytesOf(state), bytesOf(this.history.value("key:"))) === 0) return;
+    if (isSame(state, this.history.value("key:"))) return;
     if (isAfterCancel && !written.isAfterCancel && cancels.hasStartedSince) {
       return this.values.warnings.add(
         "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work;" +
@@ -95,7 +114,7 @@ export class KeyState {
 
   async warnOfFailure(): Promise<void> {
     const state = await this.writtenDespiteCancel?.data;
-    if (state === undefined || Buffer.compare(bytesOf(state), bytesOf(this.history.value("key:"))) === 0) return;
+    if (state === undefined || isSame(state, this.history.value("key:"))) return;
     this.values.warnings.add(
       "the state that the handler has set inside uncancellable is not stored, because the task has failed;" +
         " compare the state of its key with its effects, and make the kind exact",
@@ -108,6 +127,7 @@ export class KeyState {
     try {
       return await keepUnknownFields(KEY_STATE, stored, next, this.matchParts, { ...this.values.rules, log: this.values.warnings.log, maxBytes: MAX_VALUE_BYTES });
     } catch (error) {
+      this.host.withdrawSuccess();
       if (error instanceof UncertainField) throw this.host.wrongVersion(error.message);
       throw this.host.refuse(messageOf(error));
     }
@@ -116,4 +136,8 @@ export class KeyState {
   private requireKey(): void {
     if (!this.history.has("key:")) throw this.host.refuse("the handler uses the state of a key, but its task has no key; submit the task with one");
   }
+}
+
+function isSame(one: Data, other: Data): boolean {
+  return Buffer.compare(bytesOf(one), bytesOf(other)) === 0;
 }

@@ -3,12 +3,21 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { Data } from "../../values/data.js";
 import type { Schema } from "../../values/schema.js";
-import type { RunningStep } from "../../workflow/task.js";
+import type { CallId, RunningStep, Undone } from "../../workflow/task.js";
 
-/** A timer, a child or a predecessor, and the base of steps and signals. */
+/** A timer or a predecessor, and the base of steps, children and signals. */
 export class Source {
   /** Whether the handler has got the outcome, or has seen it come first. */
   isKnown = false;
+  /** Whether the handler has got the outcome, perhaps only as the failure of an `all`. */
+  isSeen = false;
+  hasGivenResult = false;
+  /** Whether the task waits for this step or child; not for a loser. */
+  isWanted = true;
+  /** Whether this step or child was started inside `uncancellable`. */
+  isShielded = false;
+  /** The undo that has started this step or child. */
+  undoing: object | undefined;
   /** Whether this timer may be that of a call which the code has lost. */
   isLate = false;
   readonly failedEntry: string;
@@ -20,6 +29,20 @@ export class Source {
   get entry(): string {
     return this.name;
   }
+}
+
+export class ChildTask extends Source {
+  /** @param isOwned whether the handler has not asked to detach the child */
+  constructor(entry: string, schema: Schema<unknown> | undefined, readonly isOwned: boolean) {
+    super(entry, schema);
+  }
+}
+
+/** The undo of a step or a child. */
+export interface Undo {
+  readonly source: Source;
+  readonly id: CallId | undefined;
+  run(was: Undone<unknown>): unknown;
 }
 
 export function signalEntry(name: string, number: number): string {
@@ -58,7 +81,9 @@ export interface StepPlan {
   readonly firstPauseMillis: number;
   readonly longestPauseMillis: number;
   readonly timeoutMillis: number | undefined;
-  readonly isShielded: boolean;
+  /** Whether this is `now`, `uuid` or `random` in an exact run, which no cancel stops. */
+  readonly isDraw: boolean;
+  readonly hasUndo: boolean;
   readonly isFinal: boolean;
   readonly isAtMostOnce: boolean;
   readonly onTaskCall?: () => void;
@@ -69,11 +94,12 @@ export interface StepPlan {
 }
 
 export class Step extends Source {
-  /** Whether the task waits for the step; not after it has lost in `first`. */
-  isWanted = true;
   /** Whether the step may neither start nor be retried, until the handler waits for it. */
   isGivenUp = false;
-  isSeen = false;
+  /** Whether a settling has aborted the working try. */
+  isInterrupted = false;
+  /** The number of its timers `lost:`. */
+  lost = 0;
   retried = 0;
   /** The retries before the latest manual retry, which no longer count. */
   forgiven = 0;
@@ -94,6 +120,10 @@ export class Step extends Source {
 
   retryTimer(later = 0): string {
     return `retry:${this.name}:${this.retried + later}`;
+  }
+
+  lostTimer(later = 0): string {
+    return `lost:${this.name}:${this.lost + later}`;
   }
 
   unseenEntry(later = 0): string {

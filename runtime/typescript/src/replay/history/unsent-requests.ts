@@ -12,7 +12,9 @@ const CHUNK_LINGER_MILLIS = 20;
 
 /** The step in front of the first result with tags. A worker of release 0.4 would skip the tags, but cannot meet this step. */
 export const ADDITIONS = "mesh.additions";
-export const BY_HANDLER = /^([^:]+$|(failed|unseen|taken|first|version|reply|cancelled|start):)/;
+export const BY_HANDLER = /^([^:]+$|(failed|unseen|taken|first|version|reply|cancelled|start|announced|unwind|undone|stop|send):)/;
+/** The body of a promised request that has turned out to be needless. */
+export const NEEDLESS: StepRequest = { name: "" };
 
 export interface Unsent {
   readonly entry: string;
@@ -59,7 +61,7 @@ function batchLength(requests: Unsent[]): number {
 async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
   const bodies: StepRequest[] = [];
   for (const { body } of requests) bodies.push(body instanceof Promise ? await body : body);
-  return bodies;
+  return bodies.filter((it) => it !== NEEDLESS);
 }
 
 /**
@@ -79,6 +81,7 @@ export class UnsentRequests {
   private sending: Promise<void> | undefined;
   private lingerMillis = Infinity;
   private stopLinger = ignore;
+  private stopStandby = ignore;
   private chunks = 0;
   private chunkBytes = 0;
   private room: Promise<void> | undefined;
@@ -124,6 +127,10 @@ export class UnsentRequests {
 
   addStart(requests: Unsent[]): void {
     this.start = requests;
+    this.stopStandby();
+    // The note stays out, because it could arrive after a newer one.
+    const begun = [this.host.begunRequest, ...(this.host.takesNotes ? [{ name: "note:working" }] : [])];
+    this.stopStandby = this.host.run.storeIfBlocked?.(begun) ?? ignore;
     this.linger(START_LINGER_MILLIS);
   }
 
@@ -183,6 +190,7 @@ export class UnsentRequests {
       if (batch[0] === this.opening[0]) this.opening = [];
       for (const { entry } of own) this.late.confirm(entry);
       host.isBegunStored ||= batch.some((it) => showsSteps(it.entry));
+      if (host.isBegunStored) this.stopStandby();
       if (host.isBegunStored || batch.some((it) => it.entry === "note:")) this.start = [];
     }
     if (this.start.length > 0) this.linger(START_LINGER_MILLIS);
@@ -200,6 +208,7 @@ export class UnsentRequests {
     // A refused end would let the clean-up begin without these results.
     if (this.late.isPending) await this.send(false).catch(ignore);
     this.isClosed = true;
+    this.stopStandby();
     if (this.sending) await this.sending;
     const left = [...this.ahead, ...this.others];
     if (left.some(isPromised)) await sized(left);
@@ -214,7 +223,8 @@ export class UnsentRequests {
       bodies.push(ready);
     }
     const isKnown = this.host.isBegunStored || rest.slice(0, bodies.length).some((it) => showsSteps(it.entry));
-    return this.host.hasRunStep && !isKnown ? [{ name: "begun:", value: "" }, ...bodies] : bodies;
+    const needed = bodies.filter((it) => it !== NEEDLESS);
+    return this.host.hasRunStep && !isKnown ? [{ name: "begun:", value: "" }, ...needed] : needed;
   }
 
   /** Forgets the requests that `close` has returned. */

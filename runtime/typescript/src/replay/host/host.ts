@@ -57,6 +57,7 @@ export class Host implements Owner {
     this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
     this.isAs04 = run.isAs04 === true && !kind.exact;
     this.headers = Object.freeze({ ...run.claimed.taskHeaders });
+    this.followOrders();
   }
 
   /** Lets a kept run go on under another claim. */
@@ -65,7 +66,12 @@ export class Host implements Owner {
     this.run = run;
     this.end = undefined;
     this.hasRunStep = false;
+    this.followOrders();
     this.onResume();
+  }
+
+  private followOrders(): void {
+    if (this.run.orders) this.run.orders.onCancel = () => this.wake();
   }
 
   /** The request that tells the mesh that the handler uses steps. */
@@ -146,7 +152,7 @@ export class Host implements Owner {
     try {
       return await scopes.run(undefined, request);
     } catch (error) {
-      if (this.end?.error === undefined) this.end = undefined; // a result or a wait may rest on this value
+      this.withdrawSuccess();
       throw this.leave({ error: `${trouble}: ${messageOf(error)}` });
     }
   }
@@ -175,6 +181,11 @@ export class Host implements Owner {
 
   wrongVersion(why: string): Error {
     return this.leave({ error: why, wrongVersion: true });
+  }
+
+  /** Takes back a result or a wait that rests on a value which cannot be stored or read. */
+  withdrawSuccess(): void {
+    if (this.end?.error === undefined) this.end = undefined;
   }
 
   /** Fails the task for good, because the handler does what cannot work. */

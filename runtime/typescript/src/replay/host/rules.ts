@@ -2,6 +2,8 @@
 export interface RunRules {
   /** Whether the run may guess what its handler means. If not, a call is known only by its name and its id. */
   readonly guesses: boolean;
+  /** Whether the task stays open after a cancel, and ends only when its work has stopped. */
+  readonly settles: boolean;
   /** Whether nothing beyond its schema is stored of a value. */
   readonly projectsValues: boolean;
   /** Whether the history begins with `mesh.exact`, which stands for `begun:` and `mesh.additions`. */
@@ -18,6 +20,7 @@ export interface RunRules {
 
 export const EXACT_RULES: RunRules = {
   guesses: false,
+  settles: true,
   projectsValues: true,
   marksHistory: true,
   timesSteps: true,
@@ -28,6 +31,7 @@ export const EXACT_RULES: RunRules = {
 
 export const RULES_OF_05: RunRules = {
   guesses: true,
+  settles: false,
   projectsValues: false,
   marksHistory: false,
   timesSteps: false,

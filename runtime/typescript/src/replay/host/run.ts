@@ -4,6 +4,7 @@ import type { Data } from "../../values/data.js";
 import type { Schema } from "../../values/schema.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import type { Interceptors } from "../../workflow/interceptors.js";
+import type { Orders } from "./orders.js";
 import type { WaitingTasks } from "./waiting-tasks.js";
 
 /** An entry of a history. */
@@ -42,6 +43,10 @@ export interface Claimed extends HistoryPage {
   readonly level?: number;
   /** The base of the steps' idempotency keys, from level 4 on. */
   readonly seed?: string;
+  /** The failed attempts since the last manual retry, from level 4 on. */
+  readonly failures?: number;
+  /** The task's own retries, which replace those of its kind. */
+  readonly ownRetries?: number;
   readonly serialKey?: string;
   readonly fairTenant?: string;
   readonly traceparent?: string;
@@ -80,6 +85,7 @@ export interface Report extends End {
 export interface Run {
   readonly claimed: Claimed;
   readonly interceptors?: Interceptors;
+  readonly orders?: Orders;
   /** Whether MESH_COMPAT asks for the behaviour of release 0.4. */
   readonly isAs04?: boolean;
   /** Without this, each wait leads to a replay of a history that comes from the mesh. */
@@ -91,6 +97,8 @@ export interface Run {
   /** Asks the mesh whether the run still holds its task, and aborts the run if not. Never rejects. */
   confirm?(): Promise<void>;
   store(steps: readonly StepRequest[]): Promise<void>;
+  /** Stores requests even if a step blocks the event loop, unless the returned function is called first. */
+  storeIfBlocked?(steps: readonly StepRequest[]): () => void;
   read(from: number): Promise<HistoryPage>;
   /** Stores a large value, and returns its name: SHA256-LENGTH. */
   upload(data: Uint8Array): Promise<string>;

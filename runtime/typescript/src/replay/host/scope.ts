@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { PermanentFailure } from "../../workflow/errors.js";
-import type { StepContext } from "../../workflow/task.js";
+import type { CallId, StepContext } from "../../workflow/task.js";
 import type { BranchObserver } from "./branch-observer.js";
 
 /** The run that owns a scope. */
@@ -17,6 +17,8 @@ export interface Owner {
 export interface Scope {
   readonly owner: Owner;
   readonly isShielded?: boolean;
+  /** The undo that runs, with the id of its call. */
+  readonly undo?: { readonly id: CallId | undefined };
   readonly step?: StepContext;
   readonly onTaskCall?: () => void;
 }

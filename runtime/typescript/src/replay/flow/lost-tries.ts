@@ -1,0 +1,36 @@
+import type { History } from "../history/history.js";
+import type { Step } from "../history/sources.js";
+import { unsent } from "../history/unsent-requests.js";
+
+/** How long a try that has timed out, or has lost its run, may still work. */
+export const LOST_MILLIS = 30_000;
+
+/** Starts and finds the timers of tries that may still work elsewhere. See "Lost tries" in docs/histories.md. */
+export class LostTries {
+  /** The steps with a lost try that has no timer yet. */
+  readonly untimed = new Set<Step>();
+
+  constructor(private readonly history: History) {}
+
+  meet(step: Step): void {
+    const { history } = this;
+    for (; history.has(`start:${step.lostTimer(1)}`); step.lost++) history.meet(step.lostTimer(1));
+    if (history.notedSteps.has(step.name) && !history.has(step.name)) this.untimed.add(step);
+  }
+
+  startTimers(isNeeded: (step: Step) => boolean): void {
+    for (const step of this.untimed) {
+      if (!isNeeded(step)) continue;
+      this.untimed.delete(step);
+      if (this.history.has(step.name)) continue;
+      step.lost++;
+      this.history.add(unsent(`start:${step.lostTimer()}`, { name: step.lostTimer(), timerMillis: LOST_MILLIS }));
+    }
+  }
+
+  /** Returns the timers that are not over, unless the step has a result. */
+  openTimers(step: Step): string[] {
+    if (this.history.has(step.name)) return [];
+    return Array.from({ length: step.lost }, (_, index) => step.lostTimer(index + 1 - step.lost)).filter((it) => !this.history.has(it));
+  }
+}

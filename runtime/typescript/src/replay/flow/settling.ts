@@ -1,0 +1,118 @@
+import { Cancelled } from "../../workflow/errors.js";
+import { OLD_WAY } from "../history/history.js";
+import { type Source, Step } from "../history/sources.js";
+import type { Flow } from "./flow.js";
+import { LOST_MILLIS } from "./lost-tries.js";
+import { bounded } from "./waits.js";
+
+const POLL_MILLIS = 100;
+
+/** Where the handler stands during a settling. */
+interface Stand {
+  /** The sources of its open waits. */
+  readonly awaited?: readonly Source[];
+  /** The sources that its waits inside `uncancellable` lack. */
+  readonly spared?: readonly Source[];
+  readonly hasReturned?: boolean;
+}
+
+/** Stops the work of a run, and waits for the true outcome of all that the run has started. See "Settling" in docs/histories.md. */
+export class Settling {
+  /** @param suspend ends the run for a wait. It throws, unless the run is kept and a claim resumes it. */
+  constructor(private readonly flow: Flow, private readonly suspend: (entries: string[]) => Promise<void>) {}
+
+  async settle(stand: Stand = {}): Promise<void> {
+    while (!(await this.advance(stand)));
+  }
+
+  /** Settles for `unwind` or for an ending. All calls so far are then losers. */
+  async stopAll(hasReturned = false): Promise<void> {
+    const { history, host, started, steps } = this.flow;
+    // An earlier run that has stored more has finished this settling.
+    if (host.rules.settles && history.isReplayed) await this.settle({ hasReturned });
+    while (steps.running.size > 0) await steps.awaitWork();
+    steps.failOpen(new Cancelled("the handler has unwound before this step had an outcome"));
+    for (const it of started) it.isWanted = false;
+  }
+
+  /** Crosses the border for a call to which the cancel is due. */
+  crossForCancel(call: string): void {
+    const { history, host } = this.flow;
+    const [ahead] = history.waitAhead;
+    if (ahead && history.isReplayed && !history.hasAskedAhead && !host.hasAskedForAttempt) {
+      throw host.wrongVersion(`the handler would get its cancel at '${call}', but an earlier run has gone on to '${ahead}'; ${OLD_WAY}`);
+    }
+    this.flow.cross(call);
+  }
+
+  /** Settles for a call that was refused at once because it cannot wait. The handler gets no turn meanwhile. */
+  async settleRefused(call: string): Promise<void> {
+    if (this.flow.history.text("cancelled:") !== call) {
+      this.crossForCancel(call);
+      await this.settle();
+    }
+    this.storeCancel(call);
+  }
+
+  /** Stores or meets `cancelled:` after its settling, and returns the error for the handler. */
+  storeCancel(call: string): Cancelled {
+    const { cancels, history } = this.flow;
+    if (history.text("cancelled:") === call) history.meetCall("cancelled:");
+    else {
+      this.flow.cross(call);
+      history.store("cancelled:", call);
+    }
+    return cancels.cancel();
+  }
+
+  /** Returns true if the settling is over, and otherwise false as soon as something may have changed. */
+  async advance({ awaited = [], spared = [], hasReturned = false }: Stand): Promise<boolean> {
+    const { history, host, started, steps } = this.flow;
+    const goesOn = (it: Step): boolean => it.isShielded || spared.includes(it);
+    const counts = (it: Step): boolean => !hasReturned || it.plan.hasUndo;
+    host.checkGoesOn();
+    steps.tries.interrupt((it) => !goesOn(it) && !it.plan.isAtMostOnce);
+    if ([...steps.lost.untimed].some((it) => counts(it) && !history.has(it.name))) {
+      this.flow.checkReplayed("settles");
+      steps.lost.startTimers(counts);
+    }
+    const due = steps.takeDue(goesOn);
+    const open = (nameOf: (step: Step) => string): string[] => [...started].flatMap((it) => {
+      if (!(it instanceof Step)) return this.flow.hasEnded(it) ? [] : [it.entry];
+      const isOpen = steps.running.has(it) || (goesOn(it) && steps.paused.has(it));
+      return [...(isOpen ? [nameOf(it)] : []), ...(counts(it) ? steps.lost.openTimers(it) : [])];
+    });
+    if (due.length > 0) await this.start(due, open((it) => it.name), goesOn);
+    const events = spared.filter((it) => !(it instanceof Step)).map((it) => it.entry);
+    const overdueMillis = steps.tries.overdueMillis(counts);
+    if (steps.running.size > 0 || overdueMillis > 0) {
+      await steps.awaitWork(events.length > 0 || [...steps.paused].some(goesOn) ? POLL_MILLIS : overdueMillis || undefined);
+      return false;
+    }
+    const left = open((it) => it.retryTimer());
+    if (left.length === 0 && !steps.isHeldBack) return this.finish(awaited, counts);
+    this.flow.checkReplayed("settles");
+    await this.suspend([...left, ...events]);
+    return false;
+  }
+
+  private async start(due: Step[], awaited: string[], goesOn: (step: Step) => boolean): Promise<void> {
+    const { history, steps } = this.flow;
+    this.flow.checkReplayed("settles");
+    steps.announce(due);
+    history.awaited = bounded(awaited);
+    history.note(steps.running);
+    await steps.start(due, goesOn);
+  }
+
+  private finish(awaited: readonly Source[], counts: (step: Step) => boolean): true {
+    const { history, started, steps, values } = this.flow;
+    for (const it of steps.all) {
+      if (history.has(it.name) || !counts(it) || !(it.lost > 0 || steps.tries.overdue.includes(it))) continue;
+      values.warnings.add(`a try of step '${it.name}' has not told its outcome within ${LOST_MILLIS / 1000} s, and may still act; let the other system refuse undone keys`);
+    }
+    const unknown = [...started].find((it) => !it.isSeen && !awaited.includes(it) && this.flow.isUnknown(it));
+    if (unknown) throw this.flow.stickAtUnknown(unknown);
+    return true;
+  }
+}
