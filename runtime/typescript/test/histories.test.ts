@@ -9,7 +9,7 @@ import { Started } from "../src/replay/flow/pending.js";
 import { freeze, thaw, unknownOutcome } from "../src/replay/history/failures.js";
 import type { End, Run, StepRequest, WireEntry } from "../src/replay/host/run.js";
 import { Cancelled, kind, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, TimedOut } from "../src/workflow/index.js";
-import type { Child, Pending, Request, RunningStep, TaskContext } from "../src/workflow/index.js";
+import type { Child, ExactContext, Pending, Request, RunningStep } from "../src/workflow/index.js";
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);
@@ -36,6 +36,9 @@ interface Given {
   exact?: boolean;
   level?: number;
   seed?: string;
+  failures?: number;
+  ownRetries?: number;
+  warns?: boolean;
   notes?: boolean;
   sticky?: boolean;
   values?: Record<string, string>;
@@ -82,10 +85,11 @@ class Interpreter {
   readonly seen: string[] = [];
   private latest = "";
   private winner = "";
+  private was = "";
   private readonly started = new Map<string, Pending<unknown>>();
   private readonly requests = new Map<string, Request<unknown, unknown>>();
 
-  constructor(private readonly task: TaskContext, private readonly given: Given, private readonly trace: string[]) {}
+  constructor(private readonly task: ExactContext, private readonly given: Given, private readonly trace: string[]) {}
 
   async block(ops: Op[] = []): Promise<void> {
     for (const op of ops) await (this.actions[op.op] ?? this.get)(op);
@@ -132,7 +136,11 @@ class Interpreter {
     KEY_STATE: () => this.see(async () => (await this.task.keyState()) ?? "none"),
     SET_KEY_STATE: (op) => this.task.setKeyState(op.name),
     GIVE_UP: (op) => this.task.giveUp(this.started.get(op.name)!),
-    CHILD_ID: (op) => this.see(() => (this.started.get(op.name) as Child<unknown>).id()),
+    CANCEL: (op) => this.guarded(() => this.child(op).cancel()),
+    SEND: (op) => this.guarded(() => this.child(op).signal("go", op.id)),
+    UNWIND: () => this.task.unwind(),
+    WAS: () => this.trace.push(this.was),
+    CHILD_ID: (op) => this.see(() => this.child(op).id()),
     RESULT_OF: (op) => this.see(() => this.task.resultOf(op.name)),
     WINNER: () => this.see(() => this.task.winner(program, this.winner)),
     ATTEMPT: () => this.task.attempt,
@@ -178,15 +186,25 @@ class Interpreter {
     return pending;
   }
 
+  private child(op: Op): Child<unknown> {
+    return this.started.get(op.name) as Child<unknown>;
+  }
+
+  private undo(op: Op, was: { key: string; result?: unknown }): Promise<void> {
+    this.was = `was ${was.key} ${textOf(was.result ?? "none")}`;
+    return this.block(op.other);
+  }
+
   private start(op: Op): Pending<unknown> {
     const { task } = this;
     const span = spanOf(op);
     const [name, id] = nameAndId(op);
+    const undo = op.other ? { undo: this.undo.bind(this, op) } : {};
     if (op.op === "STEP") {
       const retries = op.retries === -1 ? {} : { retries: op.retries ?? 0, backoff: { first: span, longest: span } };
-      return task.step(name, (step) => this.step(op, step), { ...id, ...retries, finalFailure: op.flag === "FINAL", atMostOnce: op.flag === "ONCE" });
+      return task.step(name, (step) => this.step(op, step), { ...id, ...undo, ...retries, finalFailure: op.flag === "FINAL", atMostOnce: op.flag === "ONCE" });
     }
-    if (op.op === "CHILD") return task.child(name, program, paddedId(op), { ...id, detached: op.flag === "DETACHED" });
+    if (op.op === "CHILD") return task.child(name, program, paddedId(op), { ...id, ...undo, detached: op.flag === "DETACHED" });
     if (op.op === "VOTE") return task.vote(name, { question: op.id, voters: ["ada", "bob", "eve"], needed: 2, within: span }, id);
     if (op.op === "TIMER") return task.timer(name, span, id);
     assert.equal(op.op, "SIGNAL");
@@ -225,6 +243,7 @@ function lineOf({ name, value = "", timerMillis, task, detached }: StepRequest):
   if (timerMillis !== undefined) return `timer ${name} ${timerMillis}`;
   if (task) return ["child", name, task["kind"], task["payload"], detached ? "detached" : "attached"].map(String).join(" ");
   if (/^mesh\.(now|uuid|random)/.test(name)) return `${name}=?`;
+  if (name === "unwind:") return `${name}=${value.split(" ")[0]}`;
   if (!isFailure(name, value)) return `${name}=${value}`;
   const error = thaw(value, program);
   return `${name}=${textOfFailure(error).replace("declined", error instanceof PermanentFailure ? "permanent" : "declined")}`;
@@ -239,11 +258,12 @@ function lineOfEnd({ waitFor, continueAsNew, result, wrongVersion, permanent }: 
 async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end: string }> {
   const trace: string[] = [];
   const values = new Map<string, Uint8Array>(Object.entries(given.values ?? {}).map(([name, it]) => [name, Buffer.from(it.replace("*", PADDING))]));
-  const { history = [], arrives = [], level, seed, notes = level !== undefined } = given;
+  const { history = [], arrives = [], level, seed, failures, ownRetries, notes = level !== undefined } = given;
   const serialKey = history.some((it) => it.startsWith("key:")) ? "k" : undefined;
-  const isTraced = (name: string): boolean => (name === "note:calls" ? [...history, ...trace].includes("mesh.exact=true") : !UNTRACED.includes(name));
+  const untraced = given.warns ? [...UNTRACED, "note:warnings"] : UNTRACED;
+  const isTraced = (name: string): boolean => (name === "note:calls" ? [...history, ...trace].includes("mesh.exact=true") : !untraced.includes(name));
   const run: Run = {
-    claimed: { id: "t", kind: "program", token: 1, attempt: 1, payload: JSON.stringify(given.part), notes, level, seed, serialKey, steps: history.map(entryOf) },
+    claimed: { id: "t", kind: "program", token: 1, attempt: 1, payload: JSON.stringify(given.part), notes, level, seed, failures, ownRetries, serialKey, steps: history.map(entryOf) },
     isSerial: true,
     cancelsOnce: !given.sticky && !given.exact,
     store: async (requests) => requests.forEach((it) => isTraced(it.name) && trace.push(lineOf(it))),
@@ -257,7 +277,7 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
     download: async (name) => values.get(name)!,
     later: () => () => {},
     progress: () => {},
-    warn: (message) => /^peers of 0.3 ignore|has 0 retries|has no promise hooks|needs feature level 4, so/.test(message) || trace.push(message),
+    warn: (message) => given.warns || /^peers of 0.3 ignore|has 0 retries|has no promise hooks|needs feature level 4, so/.test(message) || trace.push(message),
   };
   const report = await execute(run, given.exact ? exactProgram : program, async (part, task) => {
     const interpreter = new Interpreter(task, given, trace);
