@@ -9,7 +9,7 @@ import { Started } from "../src/replay/flow/pending.js";
 import { freeze, thaw, unknownOutcome } from "../src/replay/history/failures.js";
 import type { End, Run, StepRequest, WireEntry } from "../src/replay/host/run.js";
 import { Cancelled, kind, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, TimedOut } from "../src/workflow/index.js";
-import type { Child, ExactContext, Pending, Request, RunningStep } from "../src/workflow/index.js";
+import type { ChildHandle, ExactContext, Pending, Request, RunningStep } from "../src/workflow/index.js";
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);
@@ -186,8 +186,8 @@ class Interpreter {
     return pending;
   }
 
-  private child(op: Op): Child<unknown> {
-    return this.started.get(op.name) as Child<unknown>;
+  private child(op: Op): ChildHandle<unknown> {
+    return this.started.get(op.name) as ChildHandle<unknown>;
   }
 
   private undo(op: Op, was: { key: string; result?: unknown }): Promise<void> {

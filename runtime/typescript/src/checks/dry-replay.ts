@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { ignore } from "../replay/host/host.js";
 import type { Claimed, Execution, Report, Run, StepRequest, WireEntry } from "../replay/host/run.js";
+import { dataOf, textOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
 import { variable } from "../workflow/compat.js";
 import { inputsOf } from "./inputs.js";
@@ -99,7 +100,8 @@ export class DryReplay {
   async check(end: Report, later = (work: () => Promise<Trace>) => work()): Promise<string | undefined> {
     const steps = end.error === undefined ? await this.#historyAfter(end).catch(() => []) : [];
     if (!steps.some((it) => OWN_CALL.test(it.name))) return undefined;
-    const trace = { calls: this.#calls, end };
+    if (end.continueAsNew && steps.some((it) => it.name === "cancel:")) return undefined; // only the replay would see this cancel
+    const trace = { calls: this.#calls, end: withoutStoredState(end, steps) };
     const history = { steps, moreSteps: false };
     const findUnder = async (claim: Claimed): Promise<string | undefined> => {
       const again = (): Promise<Trace> => replay({ ...claim, ...history }, this.begin, (name) => this.#load(name));
@@ -127,6 +129,13 @@ export class DryReplay {
     // The run has gone on from the noted wait.
     return [...entries.filter((it) => it.name !== "note:"), ...end.steps.filter((it) => !/^(note|state):/.test(it.name)).map(entryOf)];
   }
+}
+
+/** Drops the states of a run that has come back to the stored one, because a replay requests none of them. */
+function withoutStoredState(end: Report, history: readonly WireEntry[]): Report {
+  const isState = (it: WireEntry): boolean => it.name === "note:key";
+  const [left, stored] = [end.steps.findLast(isState), history.find(isState) ?? history.find((it) => it.name === "key:")];
+  return left && stored && textOf(dataOf(left, "value")) === textOf(dataOf(stored, "value")) ? { ...end, steps: end.steps.filter((it) => !isState(it)) } : end;
 }
 
 function entryOf(request: StepRequest): WireEntry {

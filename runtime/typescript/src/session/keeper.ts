@@ -1,4 +1,4 @@
-/** The thread that renews sessions while the event loop of their owner is blocked. */
+/** The thread that renews sessions, and tells of first steps, while the event loop of their owner is blocked. */
 
 import { Worker as Thread } from "node:worker_threads";
 import type { Access } from "../http/peers.js";
@@ -9,6 +9,20 @@ export interface Kept extends Pick<Lease, "session" | "timeoutMillis" | "cells">
   readonly access: Access;
 }
 
+export interface StandbyRequest {
+  readonly access: Access;
+  readonly path: string;
+  readonly body: string;
+}
+
+/** A message that leaves a request with the thread under a number, or takes that request back. Each one shows that the event loop turns. */
+export interface StandbyNews {
+  readonly standby: number;
+  readonly request?: StandbyRequest;
+}
+
+/** After so long without such a message, the thread sends those requests. */
+export const BLOCKED_MILLIS = 50;
 /** An endless loop must not hold tasks and locks for ever. */
 const LONGEST_BLOCK_MILLIS = 600_000;
 /** The part of the time-out after which the owner's own renewal is overdue. */
@@ -17,14 +31,38 @@ const OVERDUE = 0.35;
 /** A text without imports of the package, because a bundler would leave a file behind, and would rewrite a function. */
 const PROGRAM = String.raw`
 const now = () => [process.hrtime.bigint() / 1000000n, BigInt(Date.now())];
+const standbys = new Map();
 let heardAt = 0;
+let blockTimer;
 
-function put(address, { session, timeoutMillis, access: { token, ca } }) {
-  const url = new URL(address.replace(/\/*$/, "/v1/sessions/") + encodeURIComponent(session));
+function send(method, address, path, { token, ca }, millis, body) {
+  const url = new URL(address.replace(/\/*$/, "") + path);
   const headers = { "content-type": "application/json", ...(token && { authorization: "Bearer " + token }) };
-  const options = { method: "PUT", headers, ca, agent: false, signal: AbortSignal.timeout(Math.ceil(Math.min(timeoutMillis / 4, 3000))) };
+  const options = { method, headers, ca, agent: false, signal: AbortSignal.timeout(millis) };
   const { request } = require("node:" + url.protocol.slice(0, -1));
-  return new Promise((resolve) => request(url, options, (it) => resolve(it.resume().statusCode)).on("error", () => resolve(0)).end());
+  return new Promise((resolve) => request(url, options, (it) => resolve(it.resume().statusCode)).on("error", () => resolve(0)).end(body));
+}
+
+function put(address, { session, timeoutMillis, access }) {
+  return send("PUT", address, "/v1/sessions/" + encodeURIComponent(session), access, Math.ceil(Math.min(timeoutMillis / 4, 3000)));
+}
+
+async function post({ access, path, body }) {
+  for (const address of access.urls) {
+    const status = await send("POST", address, path, access, 3000, body);
+    if (status > 0 && status < 500) return;
+  }
+}
+
+function standBy({ standby, request }) {
+  if (request) standbys.set(standby, request);
+  else standbys.delete(standby);
+  clearTimeout(blockTimer);
+  if (standbys.size === 0) return;
+  blockTimer = setTimeout(() => {
+    standbys.forEach(post);
+    standbys.clear();
+  }, ${BLOCKED_MILLIS});
 }
 
 async function keep(kept) {
@@ -47,9 +85,9 @@ async function keep(kept) {
   Atomics.store(cells, ${IS_OVER}, 1n);
 }
 
-require("node:worker_threads").parentPort.on("message", (kept) => {
+require("node:worker_threads").parentPort.on("message", (message) => {
   heardAt = performance.now();
-  if (kept) keep(kept);
+  if (message) ("standby" in message ? standBy : keep)(message);
 });
 `;
 

@@ -7,6 +7,7 @@ import { messageOf } from "../values/errors.js";
 import { MeshError } from "../workflow/errors.js";
 import { type Kept, startKeeper } from "./keeper.js";
 import { Lease, now } from "./lease.js";
+import { leaveWith } from "./standby.js";
 
 const CHECK_MILLIS = 100;
 const ANSWER_MILLIS = 3_000;
@@ -49,6 +50,12 @@ export class Session {
 
   get isAlive(): boolean {
     return this.lease.isValid;
+  }
+
+  /** Posts a request from another thread if the event loop is blocked, unless the returned function is called first. */
+  postIfBlocked(path: string, body: string): (() => void) | undefined {
+    const { transport } = this.api;
+    return keeper && transport instanceof Peers ? leaveWith(keeper, { access: transport.access, path, body }) : undefined;
   }
 
   checkAlive(): void {

@@ -2,10 +2,12 @@
 
 import { Buffer } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
+import type { Repair } from "../client/repairs.js";
 import type { Answer, Call, Transport } from "../http/transport.js";
 import { bytesOf, type Data, dataOf, field, textOf } from "../values/data.js";
 import { parseJson } from "../values/json.js";
 import { stringifyJson } from "../values/writer.js";
+import { repair } from "./endings.js";
 import type { Ledger } from "./ledger.js";
 import { replace, unusedSignals } from "./next-tasks.js";
 import { type Fields, TaskRecord } from "./record.js";
@@ -27,10 +29,11 @@ export class Door implements Transport {
   /** Each with the parameters that are modelled. */
   readonly #routes: Record<string, [route: (asked: Asked) => unknown, parameters?: string]> = {
     "POST /v1/tasks": [(it) => this.#submit(it), "wait tagged withHeaders"],
-    "GET /v1/tasks": [(it) => this.#list(it), "kind status tag idPrefix withState newestFirst"],
+    "GET /v1/tasks": [(it) => this.#list(it), "kind status tag idPrefix withState newestFirst stuck"],
     "GET /v1/tasks/*": [(it) => this.#get(it), "wait"],
     "DELETE /v1/tasks/*": [(it) => this.#change(it, (task) => this.#cancel(task, it.query)), "ifOpen"],
     "POST /v1/tasks/*/retry": [(it) => this.#change(it, (task) => this.ledger.retry(task))],
+    "POST /v1/tasks/*/repairs": [(it) => this.#repair(it)],
     "POST /v1/tasks/*/skip": [(it) => this.#change(it, (task) => this.#skip(task))],
     "POST /v1/tasks/*/signals/*": [(it) => this.#signal(it), "id wait"],
     "POST /v1/tasks/*/signals/*/start": [(it) => this.#signalOrStart(it), "id withHeaders"],
@@ -91,8 +94,10 @@ export class Door implements Transport {
   }
 
   async #get(asked: Asked): Promise<object> {
-    const task = this.ledger.find(asked.id);
-    await this.#wait(asked, task);
+    const found = this.ledger.find(asked.id);
+    await this.#wait(asked, found);
+    // An exact task stands for its clean-up only until it has ended.
+    const task = found.id === asked.id ? found : this.ledger.find(asked.id);
     return { ...view(task), ...task.context(), ...field("payload", task.payload), ...(task.end === "completed" && field("result", task.result)) };
   }
 
@@ -102,13 +107,14 @@ export class Door implements Transport {
     const found = [...this.ledger.tasks.values()]
       .filter((task) => query.getAll("tag").every((tag) => [...task.tags].some((it) => it.join("=") === tag)))
       .filter((it) => it.id.startsWith(idPrefix) && (kind ?? it.kind) === it.kind && (!status || status === statusOf(it)))
+      .filter((it) => it.isStuck || query.get("stuck") !== "true")
       .map((it) => view(it, withState === "true"));
     return newestFirst === "true" ? found.reverse() : found;
   }
 
   #change(asked: Asked, change: (task: TaskRecord) => unknown): Promise<object> {
     change(this.ledger.find(asked.id));
-    this.scheduler.abortLostRun();
+    this.scheduler.informRun();
     return this.#get(asked);
   }
 
@@ -116,7 +122,14 @@ export class Door implements Transport {
     if (!task.end || query.get("ifOpen") !== "true") this.ledger.stop(task, "cancelled");
   }
 
+  #repair({ id, body }: Asked): object {
+    const plan = repair(this.ledger, this.ledger.find(id), JSON.parse(textOf(body)) as Repair);
+    this.scheduler.informRun();
+    return plan;
+  }
+
   #skip(task: TaskRecord): void {
+    if (task.isStuck) throw new Refusal(`task '${task.id}' is stuck, so its work is neither finished nor undone; retry it, or terminate it`);
     if (task.end !== "failed" || !task.key) throw new Refusal(`task '${task.id}' blocks no key; skip the failed head of a key`);
     this.ledger.releaseKey(task);
   }
@@ -202,6 +215,8 @@ function view(task: TaskRecord, withState = true): object {
   return {
     ...task.summary(),
     status: statusOf(task),
+    stopping: task.isStopping || undefined,
+    stuck: task.isStuck || undefined,
     state: withState && task.text("state:") ? parseJson(task.text("state:")) : undefined,
     warnings: task.text("note:warnings") ? task.text("note:warnings").split("\n") : undefined,
     stack: (task.end !== "completed" && task.text("note:stack")) || undefined,

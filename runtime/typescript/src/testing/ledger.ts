@@ -1,9 +1,10 @@
-/** The rules of a ledger, in memory. They follow the Java packages in dev.mesh.protocols.tasks. */
+/** The rules of a ledger, in memory. They follow the Java packages in dev.mesh.protocols.tasks. Those for the end of an exact task are in endings.ts. */
 
 import { createHash } from "node:crypto";
 import type { End, StepRequest } from "../replay/host/run.js";
 import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
+import { applyEntry, cancelExact, checkRetry } from "./endings.js";
 import { awaitedChildren, findDeadlock, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { passSignalsOn } from "./next-tasks.js";
 import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
@@ -39,7 +40,8 @@ export class Ledger {
     const task = this.tasks.get(id);
     if (task) return task;
     const stopped = this.tasks.get(id.replace(/:cleanup$/, ""));
-    if (stopped?.end !== "cancelled" && stopped?.end !== "expired") {
+    if (stopped?.isExact && stopped.history.has("cancel:") && (!stopped.end || stopped.isStuck)) return stopped;
+    if (!stopped || !(stopped.history.has("cancel:") || stopped.end === "cancelled" || stopped.end === "expired")) {
       throw new Refusal(`there is no task '${id}'; submit it, or let its parent run`, 404, "not-found");
     }
     const needless = new TaskRecord({ id, kind: stopped.kind }, this.now);
@@ -59,7 +61,10 @@ export class Ledger {
     }
     if (mode) this.#rivals.set(place, task);
     this.#open(task);
-    if (mode === "debounce" && rival && !rival.end && rival.attempt === 0) this.#supersede(rival, task);
+    if (mode === "debounce" && rival && !rival.end && rival.attempt === 0) {
+      task.hasReplaced = true;
+      this.#supersede(rival, task);
+    }
     return task;
   }
 
@@ -109,7 +114,8 @@ export class Ledger {
   #update(task: TaskRecord): void {
     task.endTimers(this.now);
     if (task.deadline <= this.now) this.stop(task, "expired");
-    else if (task.kind === VOTE_KIND && task.timers.size === 0) this.#decide(task, "expired");
+    if (task.end) return;
+    if (task.kind === VOTE_KIND && task.timers.size === 0) this.#decide(task, "expired");
     else if (task.key && task.notBefore <= this.now) {
       const queue = this.queueOf(task.key);
       if (!queue.includes(task)) {
@@ -178,8 +184,9 @@ export class Ledger {
     this.open.add(task);
     [task.token, task.awaited, task.cleansAfter, task.givesUpAt] = [++this.#numbers, [], [], Infinity];
     task.attempt++;
-    task.isLastAttempt = false;
-    for (const note of ["note:key", "note:counts", "note:failure"]) task.history.delete(note);
+    [task.isLastAttempt, task.hasUnseenCancel, task.settled] = [false, false, undefined];
+    if (!task.isExact) task.history.delete("note:key");
+    for (const note of ["note:counts", "note:failure"]) task.history.delete(note);
     if (task.key && !task.history.has("key:")) task.append("key:", this.states.get(task.key));
   }
 
@@ -191,6 +198,7 @@ export class Ledger {
       else if (name.startsWith("note:chunk:")) task.stream.emit(task.token, partOf(name, 3), value);
       else if (name.startsWith("note:tag:")) task.tag(partOf(name, 2), textOf(value));
       else if (name === "note:last") task.isLastAttempt = true;
+      else if (name === "note:settled") task.settled = textOf(value);
       else if (name === "note:undo") task.undo(textOf(value));
       else if (request.timerMillis !== undefined) {
         task.store(`start:${name}`);
@@ -203,7 +211,7 @@ export class Ledger {
       } else {
         if (name === "note:checkpoints" && !this.isAs04(task)) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
         else if (name.startsWith("failed:") && !this.isAs04(task)) task.stream.finish(undefined, name.slice("failed:".length));
-        task.store(name, value);
+        task.store(name, task.isExact ? applyEntry(this, task, name, value) : value);
         task.stream.complete(task.token, name);
       }
     }
@@ -232,6 +240,8 @@ export class Ledger {
       // The task runs again.
     } else if (end.error !== undefined) {
       this.fail(task, end);
+    } else if (task.settled === "cancelled") {
+      this.endStopped(task, task.stopsAs);
     } else {
       const isStateless = !task.history.has("note:key") && !this.isAs04(task);
       const hasOutrunCancel = (this.#commit(task) || isStateless) && !task.history.has("cancelled:");
@@ -243,14 +253,14 @@ export class Ledger {
 
   /** Returns whether the key has got a new state. */
   #commit(task: TaskRecord): boolean {
-    const [{ key = "" }, state] = [task, task.history.get("note:key")];
+    const [{ key = "" }, state] = [task, task.isExact ? undefined : task.history.get("note:key")];
     const counts = state !== undefined && stateCounts(task, this.states.get(key));
     if (counts) this.states.set(key, state);
     else if (state !== undefined && !this.isAs04(task)) {
       const warning =
         `the state that the handler has set for the key '${key}' is not stored, because the cancelled task had passed its key on,` +
         " or its parent hears only of the cancel; compare that state with the effects of the task";
-      task.store("note:warnings", `${task.text("note:warnings")}\n${warning}`.trim());
+      task.warn(warning);
     }
     if (this.isAs04(task)) task.stream.finish(task.token, "");
     else task.stream.conclude(task.token);
@@ -261,12 +271,21 @@ export class Ledger {
   fail(task: TaskRecord, end: End): void {
     const { retries, first, longest } = task.policy();
     [task.token, task.error] = [0, end.error?.slice(0, MAX_ERROR_LENGTH)];
+    if (task.hasUnseenCancel && !task.history.has("unwind:") && !task.history.has("cancelled:")) return;
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;
     }
+    task.end = "failed";
+    if (task.isStuck) return void this.open.delete(task);
     if (end.permanent || task.isAttached) this.releaseKey(task);
     this.#end(task, "failed");
+  }
+
+  /** Ends a task that needs no clean-up. */
+  endStopped(task: TaskRecord, status: "cancelled" | "expired"): void {
+    this.releaseKey(task);
+    this.#end(task, status);
   }
 
   /** The parent of a stopped child with a key hears of it after its clean-up, which may do all of the child's work. */
@@ -275,19 +294,26 @@ export class Ledger {
     [task.end, task.result, task.token] = [status, result, 0];
     this.open.delete(task);
     this.#followers.delete(task);
-    if (stopped && hasOutrunCancel && (stopped.key || stopped.parent?.attempt === 0)) tellResult(stopped, result);
-    else if (stopped?.key) tellEnd(stopped);
+    if (stopped && hasOutrunCancel && (stopped.key || stopped.parent?.isExact || stopped.parent?.attempt === 0)) tellResult(stopped, result);
+    else if (stopped?.parent?.isExact) {
+      if (status !== "failed") tellEnd(stopped); // a failed clean-up keeps an exact parent waiting
+    } else if (stopped?.key) tellEnd(stopped);
     else if (status === "completed") tellResult(task, result);
-    else if (!task.key || !task.cleanup) tellEnd(task);
+    else if (!(task.key ?? task.parent?.isExact) || !task.cleanup) tellEnd(task);
     for (const follower of [...this.#followers]) if (follower.awaited[0] === task.id && !follower.end) this.#follow(follower);
   }
 
   retry(task: TaskRecord): void {
     if (task.end !== "failed") return;
-    if (task.key && task.isAttached) throw new NotModelled("the retry of a child with a key");
+    checkRetry(task);
+    if (task.key && task.isAttached && !task.isStuck) throw new NotModelled("the retry of a child with a key");
     if (task.key && !this.queueOf(task.key).includes(task)) {
       throw new Refusal(`task '${task.id}' has passed its key on; submit a new task`);
     }
+    this.reopen(task);
+  }
+
+  reopen(task: TaskRecord): void {
     [task.end, task.error, task.failures] = [undefined, undefined, 0];
     task.append("retried:");
     tellParent(task, "ended:", "");
@@ -306,6 +332,7 @@ export class Ledger {
     parent.store(`start:${child.entry}`, `${id} ${request.check} ${child.isAttached ? "attached" : "detached"}`);
     if (child.kind === VOTE_KIND) this.#openVote(child);
     parent.children.push(this.accept(child));
+    if (child.isAttached && parent.isStopping) this.stopChild(child);
   }
 
   /** Returns the tasks of a key. The first is the head. */
@@ -324,6 +351,10 @@ export class Ledger {
 
   /** Ends a task and its attached children. Returns the clean-ups that the parent's must wait for. */
   stop(task: TaskRecord, status: "cancelled" | "expired"): TaskRecord[] {
+    if (task.isExact) {
+      cancelExact(this, task, status, true);
+      return [task];
+    }
     const needsCleanup = task.hasBegun && !task.history.has("cancel:");
     if (task.end && !(task.end === "failed" && needsCleanup)) return task.cleanup ? [task.cleanup] : [];
     const own = needsCleanup ? [this.#cleanupOf(task)] : [];
@@ -336,6 +367,16 @@ export class Ledger {
       this.#open(cleanup);
     }
     return [...own, ...below];
+  }
+
+  /** Cancels the child of an exact parent. A debounce winner still runs for those that it has replaced. */
+  stopChild(child: TaskRecord): void {
+    if (child.end && !child.isStuck) return;
+    if (child.hasReplaced) {
+      tellParent(child, "ended:", `task '${child.id}' has ended as cancelled`);
+      [child.parent, child.isAttached] = [undefined, false];
+    } else if (child.isExact) cancelExact(this, child, "cancelled", false);
+    else this.stop(child, "cancelled");
   }
 
   #cleanupOf(task: TaskRecord): TaskRecord {
@@ -411,6 +452,7 @@ function tellEnd(task: TaskRecord): void {
   const { id, end, error, supersededBy } = task;
   const cause = task.text("note:failure").replace(/^\d+ /, "");
   if (end === "failed" && cause) tellParent(task, "cause:", cause);
+  if (task.history.has("terminated:")) tellParent(task, "unknown:", "");
   if (supersededBy) tellParent(task, "winner:", supersededBy);
   const detail = end === "failed" ? ` (${error}); retry that task first` : supersededBy ? `, because task '${supersededBy}' runs in its place` : "";
   tellParent(task, "ended:", `task '${id}' has ended as ${end}${detail}`);

@@ -9,8 +9,8 @@ import { checkHeaders, type TaskHeaders } from "../workflow/headers.js";
 import { check, checkModelled, checkName, Refusal } from "./refusals.js";
 
 export const MONTH_MILLIS = millis("30d");
-export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|first|version|reply|cancelled|start):/;
-const OF_A_CALL = /^(taken|first|version|reply|cancelled):|^start:(?!retry:)/;
+export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|first|version|reply|cancelled|start|announced|unwind|undone|stop|send):/;
+const OF_A_CALL = /^(taken|first|version|reply|cancelled|stop|send|unwind):|^start:(?!retry:|lost:)/;
 const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags taskHeaders traceparent tracestate";
 
 export interface Fields {
@@ -127,6 +127,14 @@ export class TaskRecord {
   failures = 0;
   /** Whether the run has asked that its failure ends the task. */
   isLastAttempt = false;
+  /** How an exact task with `cancel:` ends. */
+  stopsAs: "cancelled" | "expired" = "cancelled";
+  /** Whether the cancel has come during the present run. */
+  hasUnseenCancel = false;
+  /** The value of the latest run's `note:settled`. */
+  settled?: string;
+  /** Whether this debounced task runs in the place of others. */
+  hasReplaced = false;
   /** Never empty, so that a run announces its very first steps, too. */
   history = new Map<string, Data>([["note:", ""]]);
   /** The base of the steps' idempotency keys. */
@@ -186,6 +194,34 @@ export class TaskRecord {
     for (const [name, value] of Object.entries(tags)) this.tag(name, value);
   }
 
+  get isExact(): boolean {
+    return this.history.has("mesh.exact");
+  }
+
+  get isStopping(): boolean {
+    return !this.end && this.isExact && this.history.has("cancel:");
+  }
+
+  get isUnwound(): boolean {
+    return this.settled !== undefined && this.history.has("unwind:");
+  }
+
+  /** Whether the task has failed without an ending, although something is at stake. */
+  get isStuck(): boolean {
+    if (this.end !== "failed" || !this.isExact || this.settled !== undefined) return false;
+    return [...this.history.keys()].some((it) => /^(announced:|cancel:|unwind:$|note:key)/.test(it) || (it.startsWith("start:") && this.text(it).endsWith(" attached")));
+  }
+
+  /** The retries that replace those of the kind. */
+  get ownRetries(): number | undefined {
+    const { retries = 0, backoff } = this.fields;
+    return retries || backoff ? retries : undefined;
+  }
+
+  warn(warning: string): void {
+    this.store("note:warnings", `${this.text("note:warnings")}\n${warning}`.trim());
+  }
+
   tag(name: string, value: string): void {
     checkName("the name of a tag", name);
     checkName(`the tag '${name}'`, value, /^.{1,200}$/su);
@@ -211,9 +247,9 @@ export class TaskRecord {
     const [retries = 0, ofKind = 0, first = 200, longest = 30_000] = this.text("note:policy").split(" ").map(Number);
     const own = this.fields;
     const timeout = millis(own.timeout ?? ofKind);
-    if (!own.retries && !own.backoff) return { retries, timeout, first, longest };
+    if (this.ownRetries === undefined) return { retries, timeout, first, longest };
     const pauses = own.backoff ?? { first: 200, longest: 30_000 };
-    return { retries: own.retries ?? 0, timeout, first: millis(pauses.first), longest: millis(pauses.longest) };
+    return { retries: this.ownRetries, timeout, first: millis(pauses.first), longest: millis(pauses.longest) };
   }
 
   // -- the history
@@ -243,9 +279,11 @@ export class TaskRecord {
   }
 
   waitFor(entries: readonly string[]): void {
-    this.awaited = entries;
+    this.awaited = this.hasUnseenCancel ? [] : entries;
     this.hasBegun = true;
-    this.store("note:", entries.map((it) => (it.startsWith("retry:") ? partOf(it) : it)).join(" "));
+    const keepsWords = this.isStopping && !this.history.has("cancelled:");
+    const words = keepsWords ? this.text("note:").split(" ").filter((it) => !it.startsWith("start:")) : entries;
+    this.store("note:", words.map((it) => (/^(retry|lost):/.test(it) ? partOf(it) : it)).join(" "));
   }
 
   isWaiting(): boolean {
@@ -313,7 +351,7 @@ export class TaskRecord {
     [this.payload, this.error, this.failures, this.hasBegun] = [payload, undefined, 0, true];
     for (const [entry, value] of history) {
       const sender = senders.get(entry);
-      if (entry === "state:" || entry === "note:warnings") this.store(entry, value);
+      if (["mesh.exact", "cancel:", "state:", "note:warnings"].includes(entry)) this.store(entry, value);
       else if (lastTaken.includes(entry)) taking.delete(partOf(entry));
       else if (sender && !taking.has(partOf(entry))) this.addSignal(partOf(entry), value, sender);
     }

@@ -6,7 +6,7 @@ import { unknownOutcome } from "../replay/history/failures.js";
 import type { End, StepRequest } from "../replay/host/run.js";
 import { BY_HANDLER, partOf, type TaskRecord } from "./record.js";
 
-const EVENT = /^(signal|sleep|timer|retry|child|ended):/;
+const EVENT = /^(signal|sleep|timer|retry|lost|child|ended|cancel):/;
 
 /**
  * Decides when a handler runs again from its top, and checks that it then makes the same move.
@@ -51,7 +51,11 @@ export class Replays {
       this.isDue = this.#lastStep !== "" && this.#working.size === 0 && end?.error === undefined;
       this.#expected = this.isDue ? { move, after: this.#lastStep } : undefined;
     }
-    if (this.isDue) return kept.filter((it) => it.name !== "note:" && it.name !== "note:key" && !isMark(it));
+    if (this.isDue) {
+      const stored = kept.filter((it) => !/^note:(|key|settled)$/.test(it.name) && !isMark(it));
+      // No step works, so the replay must not take a failed try for a lost one.
+      return this.task.isExact ? [...stored, { name: "note:", value: "" }] : stored;
+    }
     for (const step of steps) this.#working.add(step);
     return kept;
   }

@@ -3,6 +3,7 @@
 import { AssertionError, fail } from "node:assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { nextLoop } from "../replay/flow/turns.js";
+import { Orders } from "../replay/host/orders.js";
 import type { End, Execution, Run, StepRequest } from "../replay/host/run.js";
 import { field } from "../values/data.js";
 import { outsideCaller } from "../workflow/contexts.js";
@@ -21,6 +22,7 @@ interface Running {
   readonly task: TaskRecord;
   readonly beganAt: number;
   readonly replays: Replays | undefined;
+  readonly orders: Orders;
   execution?: Execution;
   /** Thrown after the run, because a handler could catch it. */
   fault?: Error;
@@ -70,7 +72,7 @@ export class Scheduler {
         const why = "The kit's clock stands still during a step, so no timer ends it; let the step call kit.runFor() and return, or wait longer";
         console.warn(`mesh: task '${this.#running.task.id}' still runs at the time-out of a wait. ${why}`);
         this.ledger.fail(this.#running.task, { error: why, permanent: true });
-        this.abortLostRun();
+        this.informRun();
         reject(reason);
       };
       signal?.addEventListener("abort", giveUp);
@@ -87,11 +89,13 @@ export class Scheduler {
     if (inside && timeout && timeout <= ledger.now - inside.beganAt) {
       ledger.fail(inside.task, { error: `the attempt has timed out after ${timeout} ms` });
     }
-    this.abortLostRun();
+    this.informRun();
   }
 
-  abortLostRun(): void {
+  /** Aborts a run that has lost its task, or tells an exact one of its cancel. */
+  informRun(): void {
     if (this.#running?.task.token === 0) this.#running.execution?.abort();
+    else if (this.#running?.task.isStopping) this.#running.orders.noteCancel();
   }
 
   async #takeTurns(end: number, isOver: () => boolean): Promise<void> {
@@ -117,6 +121,7 @@ export class Scheduler {
   }
 
   #explain(task: TaskRecord): string[] {
+    if (task.isStuck) return [`  task '${task.id}' is stuck: ${task.error}`];
     if (task.end) return [];
     const why = this.ledger.obstacle(task) ?? `a handler for the kind '${task.kind}'`;
     const below = [...task.children, ...task.cleansAfter].flatMap((it) => this.#explain(it));
@@ -127,7 +132,7 @@ export class Scheduler {
     const replays = this.replaysEveryStep ? new Replays(task) : undefined;
     this.ledger.claim(task);
     while (task.token) {
-      const running: Running = (this.#running = { task, replays, beganAt: this.ledger.now });
+      const running: Running = (this.#running = { task, replays, orders: new Orders(), beganAt: this.ledger.now });
       replays?.begin();
       const onFinding = (message: string): void => void (running.fault ??= new AssertionError({ message }));
       const execute = (): KitRun | undefined => caller.run(running, () => this.handlerOf(task.kind)?.(this.#routesOf(running), onFinding));
@@ -146,9 +151,11 @@ export class Scheduler {
   }
 
   #routesOf(running: Running): Run {
-    const { task } = running;
+    const { task, orders } = running;
+    const { seed, failures, ownRetries } = task;
     return {
-      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, seed: task.seed, steps: task.page() },
+      orders,
+      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, seed, failures, ownRetries, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");
       },

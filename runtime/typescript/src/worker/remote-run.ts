@@ -7,6 +7,7 @@ import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
 import { execute } from "../replay/execution.js";
 import { CACHED } from "../replay/host/history-cache.js";
+import { Orders } from "../replay/host/orders.js";
 import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../replay/host/run.js";
 import type { WaitingTasks } from "../replay/host/waiting-tasks.js";
 import { BATCH, type Head, withBatch } from "../replay/key-batch.js";
@@ -17,7 +18,7 @@ import { describe, MeshError } from "../workflow/errors.js";
 import type { Interceptors } from "../workflow/interceptors.js";
 import type { Kind } from "../workflow/kinds.js";
 import type { Handler } from "../workflow/task.js";
-import type { Reports } from "./reports.js";
+import { type Reports, stoppingIn } from "./reports.js";
 
 /** The tries of an upload, a second apart, while the kind's share of the disk is full. */
 const ROOM_TRIES = 30;
@@ -58,6 +59,7 @@ class Caller implements CallingRun {
 /** One run of a claimed task, and its requests. */
 export class RemoteRun implements Run, Head {
   readonly startedAt = performance.now();
+  readonly orders = new Orders();
   readonly execution: Execution;
   /** The last report, with the results of a key's batch; undefined if the run is lost. */
   readonly report: Promise<Report | undefined>;
@@ -111,6 +113,10 @@ export class RemoteRun implements Run, Head {
     });
   }
 
+  storeIfBlocked(steps: readonly StepRequest[]): (() => void) | undefined {
+    return this.session.postIfBlocked(this.#path("steps"), JSON.stringify({ token: this.claimed.token, steps }));
+  }
+
   read(from: number): Promise<HistoryPage> {
     return this.#repeat(() => this.host.api.get(`${this.#path("steps")}?token=${this.claimed.token}&from=${from}`, this.host.signal));
   }
@@ -133,7 +139,8 @@ export class RemoteRun implements Run, Head {
   async confirm(): Promise<void> {
     const body = JSON.stringify({ token: this.claimed.token });
     try {
-      await this.host.api.send({ method: "POST", path: this.#path("progress"), headers: BRIEFLY, body, timeoutMillis: 5_000, patienceMillis: 0 });
+      const answer = await this.host.api.send({ method: "POST", path: this.#path("progress"), headers: BRIEFLY, body, timeoutMillis: 5_000, patienceMillis: 0 });
+      if (stoppingIn(answer)) this.orders.noteCancel();
     } catch (error) {
       if (isRunOver(error)) this.execution.abort();
     }
@@ -195,7 +202,7 @@ export class RemoteRun implements Run, Head {
   /** Evicts a run whose end the mesh may lack. Returns the requests that count without that end. */
   #withoutEnd({ steps }: Report): StepRequest[] {
     this.execution.evict?.();
-    return steps.filter((it) => it.name !== CACHED && !it.name.startsWith(BATCH));
+    return steps.filter((it) => it.name !== CACHED && it.name !== "note:settled" && !it.name.startsWith(BATCH));
   }
 
   /** Releases the locks that the handler has left, because a run may end without its `finally`. */
@@ -219,11 +226,12 @@ export class RemoteRun implements Run, Head {
     this.isDropped = !(this.claimed.notes && (await this.#tell("return", {})));
   }
 
-  #report(to: "steps" | "result", fields: object): Promise<void> {
+  async #report(to: "steps" | "result", fields: object): Promise<void> {
     const { api, reports, signal } = this.host;
     const body = JSON.stringify({ token: this.claimed.token, ...fields });
-    const sendSingly = async (): Promise<void> => void (await this.#repeat(() => api.send({ method: "POST", path: this.#path(to), body, signal })));
-    return reports.send(to === "steps" ? "running" : "results", this.claimed.id, body, sendSingly);
+    const sendSingly = async (): Promise<boolean> => stoppingIn(await this.#repeat(() => api.send({ method: "POST", path: this.#path(to), body, signal }))) === true;
+    const isStopping = await reports.send(to === "steps" ? "running" : "results", this.claimed.id, body, sendSingly);
+    if (isStopping && to === "steps") this.orders.noteCancel();
   }
 
   /** Repeats a request while a gateway refuses it, so that a brief refusal does not cost the result of a step. */

@@ -1,5 +1,5 @@
 import type { Api } from "../http/api.js";
-import { problemOf } from "../http/transport.js";
+import { type Answer, problemOf } from "../http/transport.js";
 
 const MAX_BATCH = 100;
 /** A full batch of such reports fits into one body. */
@@ -13,7 +13,12 @@ interface Waiting {
   readonly list: "running" | "results";
   readonly id: string;
   readonly json: string;
-  readonly resolve: (isRecorded: boolean) => void;
+  readonly resolve: (isRecorded: boolean, isStopping: boolean) => void;
+}
+
+/** Returns whether the task of a report has a cancel; for a batch, the ids of those that have one. */
+export function stoppingIn(answer: Answer): boolean | readonly string[] | undefined {
+  return answer.body.includes("stopping") ? (problemOf(answer) as { stopping?: boolean | string[] }).stopping : undefined;
 }
 
 /** Sends the reports of a worker's runs together: those that come during one request go with the next. */
@@ -25,11 +30,11 @@ export class Reports {
 
   constructor(private readonly api: Api, private readonly signal: AbortSignal) {}
 
-  /** Sends a report with others. If the mesh has not recorded it, the run repeats it singly, and so gets its own answer. */
-  send(list: Waiting["list"], id: string, json: string, sendSingly: () => Promise<void>): Promise<void> {
+  /** Sends a report with others, and returns whether its task has a cancel. If the mesh has not recorded the report, the run repeats it singly, and so gets its own answer. */
+  send(list: Waiting["list"], id: string, json: string, sendSingly: () => Promise<boolean>): Promise<boolean> {
     if (Buffer.byteLength(json) > MAX_REPORT_BYTES || performance.now() < this.#pausedUntil) return sendSingly();
     return new Promise((settle) => {
-      const resolve = (isRecorded: boolean): void => settle(isRecorded ? undefined : sendSingly());
+      const resolve = (isRecorded: boolean, isStopping: boolean): void => settle(isRecorded ? isStopping : sendSingly());
       if (this.#waiting.push({ list, id, json, resolve }) > 1) return;
       if (this.#underWay === 0) setImmediate(this.#flush);
       else this.#timer = setTimeout(this.#flush, PATIENCE_MILLIS);
@@ -52,7 +57,8 @@ export class Reports {
     this.#underWay--;
     const refused = answer?.status === 200 ? [] : answer && problemOf(answer).refused;
     if (!refused) this.#pausedUntil = performance.now() + PAUSE_MILLIS;
-    for (const { id, resolve } of batch) resolve(refused?.every((it) => it.id !== id) ?? false);
+    const stopping = answer && stoppingIn(answer);
+    for (const { id, resolve } of batch) resolve(refused?.every((it) => it.id !== id) ?? false, Array.isArray(stopping) && stopping.includes(id));
     if (this.#waiting.length > 0) setImmediate(this.#flush);
   }
 }

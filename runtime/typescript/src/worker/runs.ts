@@ -28,6 +28,7 @@ export class Runs {
   readonly #blocks = new Set<{ readonly run: RemoteRun; readonly kind: string }>();
   #wake: (() => void) | undefined;
   #jamTimer: NodeJS.Timeout | undefined;
+  #isDraining = false;
 
   constructor(private readonly api: Api, private readonly slots: number, private readonly onJam: () => void) {}
 
@@ -81,6 +82,7 @@ export class Runs {
   /** Sees a run through to its end. */
   async follow(run: RemoteRun): Promise<void> {
     for (const set of [this.#all, this.#withSlot, this.unreported]) set.add(run);
+    run.orders.isHandingOver = this.#isDraining;
     this.#watchForJam();
     const report = await run.report;
     const delivery = report && run.deliver(report);
@@ -133,13 +135,16 @@ export class Runs {
       for (const [index, run] of runs.entries()) {
         const reason = whyUnwanted(run.claimed, tasks[index] ?? {});
         if (reason) run.execution.abort(reason);
+        else if (tasks[index]?.stopping) run.orders.noteCancel();
       }
       await Promise.all(runs.map((it) => it.sendProgress()));
     }
   }
 
-  /** Waits for the runs, then aborts the rest and gives their tasks back. */
+  /** Waits for the runs, then aborts the rest and gives their tasks back. An exact run ends before its next step. */
   async drain(graceMillis: number): Promise<void> {
+    this.#isDraining = true;
+    for (const run of this.unreported) run.orders.isHandingOver = true;
     await this.#awaitReported(graceMillis);
     for (const run of this.unreported) run.execution.abortAll(new Error("the worker stops"));
     await this.#awaitReported(ABORT_MILLIS);

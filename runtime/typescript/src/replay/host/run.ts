@@ -98,7 +98,7 @@ export interface Run {
   confirm?(): Promise<void>;
   store(steps: readonly StepRequest[]): Promise<void>;
   /** Stores requests even if a step blocks the event loop, unless the returned function is called first. */
-  storeIfBlocked?(steps: readonly StepRequest[]): () => void;
+  storeIfBlocked?(steps: readonly StepRequest[]): (() => void) | undefined;
   read(from: number): Promise<HistoryPage>;
   /** Stores a large value, and returns its name: SHA256-LENGTH. */
   upload(data: Uint8Array): Promise<string>;

@@ -1,0 +1,79 @@
+/** The kit's rules for exact tasks, which stay open until their work is undone. See "Endings" in docs/histories.md. */
+
+import type { Repair, RepairPlan } from "../client/repairs.js";
+import { type Data, dataOf } from "../values/data.js";
+import type { Ledger } from "./ledger.js";
+import { partOf, type TaskRecord } from "./record.js";
+import { check, NotModelled, Refusal } from "./refusals.js";
+
+/** Stores `cancel:`, unless the ending has begun. A stuck task goes on only after its own cancel. */
+export function cancelExact(ledger: Ledger, task: TaskRecord, status: "cancelled" | "expired", isOwn: boolean): void {
+  if (task.end && (task.end !== "failed" || task.isUnwound)) return;
+  if (task.end && isOwn) ledger.reopen(task);
+  if (task.history.has("cancel:") || task.history.has("unwind:")) return;
+  task.append("cancel:", task.id);
+  [task.stopsAs, task.awaited, task.notBefore, task.hasUnseenCancel] = [status, [], ledger.now, task.token > 0];
+  cancelChildren(ledger, task);
+}
+
+export function cancelChildren(ledger: Ledger, parent: TaskRecord): void {
+  for (const child of parent.children) if (child.isAttached) ledger.stopChild(child);
+}
+
+/** Does what a new entry asks for besides being stored. Returns the value for the history. */
+export function applyEntry(ledger: Ledger, task: TaskRecord, name: string, value: Data): Data {
+  if (name === "note:key" && task.key) ledger.states.set(task.key, value);
+  if (task.history.has(name)) return value;
+  if (name.startsWith("unwind:")) cancelChildren(ledger, task);
+  const child = /^(stop|send):/.test(name) && task.children.findLast((it) => it.entry === `child:${partOf(name, 2)}`);
+  if (!child) return value;
+  if (name.startsWith("stop:")) ledger.stopChild(child);
+  else if (!child.end || child.end === "failed") child.addSignal(partOf(name, 3), value, `${partOf(name, 3)}:${name}`);
+  else task.warn(`the signal '${partOf(name, 3)}' has not reached task '${child.id}', which has ended`);
+  return "";
+}
+
+export function checkRetry(task: TaskRecord): void {
+  const { id, parent, entry } = task;
+  if (task.isUnwound) throw new Refusal(`task '${id}' has undone its work, so it cannot go on; submit a new task`);
+  if (task.isStuck || !task.isAttached || !parent?.isExact) return;
+  if (parent.history.has(`failed:${entry}`) || parent.history.has("unwind:") || parent.history.has("cancel:") || (parent.end && parent.end !== "failed")) {
+    throw new Refusal(`task '${parent.id}' has gone on from the failure of its child '${id}'; submit a new task`);
+  }
+}
+
+export function repair(ledger: Ledger, task: TaskRecord, asked: Repair & { readonly preview?: boolean }): RepairPlan {
+  const plan = { task: task.id, again: [], cancels: [], unlisted: 0, stopsRun: task.token > 0, check: "", done: true };
+  if (asked.preview) throw new NotModelled("the plan of a repair");
+  if (asked.action !== "terminate" && asked.action !== "supply") throw new NotModelled(`the repair '${asked.action}'`);
+  if (task.end && !task.isStuck) throw new Refusal(`task '${task.id}' has ended as ${task.end}; name an open or a stuck task`);
+  if (asked.action === "terminate") return { ...plan, skips: terminate(ledger, task, "") };
+  supply(ledger, task, asked);
+  return plan;
+}
+
+/** Returns the calls whose undos never run. */
+function terminate(ledger: Ledger, task: TaskRecord, prefix: string): string[] {
+  const announced = [...task.history.keys()].filter((it) => it.startsWith("announced:") && task.text(it).includes(" undo"));
+  const skipped = announced.map((it) => it.slice("announced:".length)).filter((it) => !task.history.has(`undone:${it}`) && (!it.startsWith("child:") || task.history.has(it)));
+  task.append("terminated:", skipped.join(" "));
+  ledger.endStopped(task, "cancelled");
+  const below = task.children.filter((it) => it.isAttached && (!it.end || it.isStuck)).flatMap((it) => terminate(ledger, it, `${it.id}/`));
+  return [...skipped.map((it) => prefix + it), ...below];
+}
+
+function supply(ledger: Ledger, task: TaskRecord, asked: Repair): void {
+  const { history } = task;
+  const { entry: given = "", failure } = asked;
+  const entry = history.has(`unknown:child:${given}`) ? `child:${given}` : given;
+  const traces = [`announced:${entry}`, `unseen:${entry}:1`, `start:retry:${entry}:1`];
+  const hasBegun = entry.includes(":") ? history.has(`unknown:${entry}`) : traces.some((it) => history.has(it)) || task.text("note:").split(" ").includes(entry);
+  if (!hasBegun || history.has(entry) || history.has(`supplied:${entry}`)) {
+    throw new Refusal(`task '${task.id}' lacks no outcome of '${given}'; name a begun step without a result, or a terminated child`);
+  }
+  check(("result" in asked || "resultBase64" in asked) !== Boolean(failure), "the failure", failure, "either a result or the message of a failure");
+  if (!failure) task.append(entry, dataOf(asked, "result"));
+  task.append(`supplied:${entry}`, failure);
+  [task.awaited, task.token] = [[], 0];
+  if (task.end) ledger.reopen(task);
+}
