@@ -8,9 +8,9 @@ import { check, NotModelled, Refusal } from "./refusals.js";
 
 /** Stores `cancel:`, unless the ending has begun. A stuck task goes on only after its own cancel. */
 export function cancelExact(ledger: Ledger, task: TaskRecord, status: "cancelled" | "expired", isOwn: boolean): void {
-  if (task.end && (task.end !== "failed" || task.isUnwound)) return;
+  if ((task.end && task.end !== "failed") || task.history.has("unwind:")) return;
   if (task.end && isOwn) ledger.reopen(task);
-  if (task.history.has("cancel:") || task.history.has("unwind:")) return;
+  if (task.history.has("cancel:")) return;
   task.append("cancel:", task.id);
   [task.stopsAs, task.awaited, task.notBefore, task.hasUnseenCancel] = [status, [], ledger.now, task.token > 0];
   cancelChildren(ledger, task);
