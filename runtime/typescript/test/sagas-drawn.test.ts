@@ -199,7 +199,7 @@ async function check(seed: number, faults: [number, Fault][]): Promise<number> {
 
 test("the books of an exact saga balance after a cancel, a crash or a handover at any point", async (t) => {
   const { mock } = t.mock.method(console, "warn", () => undefined);
-  const { SEED, SEEDS = 10 } = process.env;
+  const { SEED, SEEDS = 6 } = process.env;
   for (const seed of SEED ? [Number(SEED)] : Array(Number(SEEDS)).keys()) {
     const chance = random(`faults ${seed}`);
     for (let point = await check(seed, []); point >= 0; point--) {

@@ -65,6 +65,7 @@ export async function continueAsNew(door: Door, payload?: unknown): Promise<neve
       await untilRejectionsAreKnown(host);
       for (const error of host.unhandled.values()) throw error;
       if (!kind.exact) throw host.leave(await sequel());
+      if (door.flow.openUnwinds > 0) throw host.refuse("the handler continues as new while another branch unwinds; await unwind() first");
       door.flow.sequel = sequel;
       throw door.flow.halt();
     });

@@ -95,7 +95,8 @@ export class Unwinds {
       const { history, host, mismatch } = door.flow;
       checkMayUndo(door.flow, "the handler calls unwind");
       if (mismatch && history.isReplayed) throw host.wrongVersion(mismatch.message);
-      return (this.latest = this.latest?.then(begin) ?? begin());
+      door.flow.openUnwinds++;
+      return (this.latest = (this.latest?.then(begin) ?? begin()).finally(() => door.flow.openUnwinds--));
     });
   }
 

@@ -5,7 +5,8 @@ import type { Flow } from "./flow.js";
 import { LOST_MILLIS } from "./lost-tries.js";
 import { bounded } from "./waits.js";
 
-const POLL_MILLIS = 100;
+/** Between two looks at events, retry timers and timed-out tries, while steps work. */
+const POLL_MILLIS = 200;
 
 /** Where the handler stands during a settling. */
 interface Stand {
@@ -84,9 +85,9 @@ export class Settling {
     });
     if (due.length > 0) await this.start(due, open((it) => it.name), goesOn);
     const events = spared.filter((it) => !(it instanceof Step)).map((it) => it.entry);
-    const overdueMillis = steps.tries.overdueMillis(counts);
-    if (steps.running.size > 0 || overdueMillis > 0) {
-      await steps.awaitWork(events.length > 0 || [...steps.paused].some(goesOn) ? POLL_MILLIS : overdueMillis || undefined);
+    const isOverdue = steps.tries.awaitedOverdue.some(counts);
+    if (steps.running.size > 0 || isOverdue) {
+      await steps.awaitWork(isOverdue || events.length > 0 || [...steps.paused].some(goesOn) ? POLL_MILLIS : undefined);
       return false;
     }
     const left = open((it) => it.retryTimer());

@@ -185,7 +185,7 @@ export class Steps implements TryListener {
   /** Starts the timers of the timed-out tries with an undo that still work, because the run ends. */
   leaveOverdue(): void {
     if (!this.host.rules.settles) return;
-    const overdue = this.tries.overdue.filter((it) => it.plan.hasUndo && this.tries.overdueMillis((step) => step === it) > 0);
+    const overdue = this.tries.awaitedOverdue.filter((it) => it.plan.hasUndo);
     for (const step of overdue) this.lost.untimed.add(step);
     this.lost.startTimers((it) => overdue.includes(it));
   }

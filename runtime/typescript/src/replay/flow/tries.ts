@@ -216,10 +216,9 @@ export class Tries {
     return [...this.working.values()].filter((it) => it.timedOutAt !== undefined).map((it) => it.source);
   }
 
-  /** Returns how much longer a settling waits for those tries of some steps; 0 if not at all. */
-  overdueMillis(applies: (step: Step) => boolean): number {
-    const ends = [...this.working.values()].filter((it) => applies(it.source)).map((it) => (it.timedOutAt ?? -Infinity) + LOST_MILLIS);
-    return Math.max(0, Math.ceil(Math.max(...ends) - performance.now()));
+  /** The steps with such a try for which a settling still waits. */
+  get awaitedOverdue(): Step[] {
+    return [...this.working.values()].filter(({ timedOutAt = -Infinity }) => performance.now() - timedOutAt < LOST_MILLIS).map((it) => it.source);
   }
 
   get hasSparedWork(): boolean {

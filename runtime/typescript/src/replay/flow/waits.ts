@@ -60,7 +60,12 @@ export class AllWait<T> implements Wait<T> {
       flow.take(source);
       flow.checkPlace(source);
     }
-    const failure = this.sources.map((it) => flow.failureOf(it)).find((it) => it);
+    let failure: Error | undefined;
+    for (const source of this.sources) {
+      // The handler does not get an unknown outcome that an earlier failure hides.
+      const own = failure && flow.host.rules.settles && flow.isUnknown(source) ? undefined : flow.failureOf(source);
+      failure ??= own;
+    }
     if (failure instanceof WrongVersion) flow.mismatch = failure;
     if (failure) throw failure;
     return this.result();
