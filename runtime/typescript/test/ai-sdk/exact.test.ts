@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { generateText, isStepCount, tool } from "ai";
 import { durable, inHandler, stepOf, taskOf } from "../../src/ai-sdk/index.js";
 import { inputSchema, limit, start, WAYS } from "./kit.js";
@@ -30,3 +31,18 @@ test("callbacks repeat their steps in an exact kind, and nothing watches a conte
   })).text, { exact: true });
   assert.deepEqual([await task.result(), (await task.describe()).warnings], ["paid,paid,over,paid,paid,over", undefined]);
 });
+
+for (const [name, way] of WAYS) {
+  test(`a cancel aborts a tool of ${name} in an exact kind, and undoes the work of another`, limit, async (t) => {
+    const { model, requests } = await provider(t, (it) => ({ calls: [[turnOf(it) === 0 ? "book" : "search", {}]] }));
+    const released: unknown[] = [];
+    const book = inHandler(tool({
+      inputSchema,
+      execute: (_, call) => taskOf(call).step("book", () => "seat", { undo: (was) => taskOf(call).step("release", () => released.push(was.result)) }),
+    }));
+    const search = tool({ inputSchema, execute: (_, call): Promise<unknown> => Promise.all([task.cancel(), setTimeout(60_000, 0, { signal: call.abortSignal })]) });
+    const { task } = await start((_, it) => way(it, { model, tools: { book, search } }), { exact: true });
+    await assert.rejects(task.result(), /cancelled/);
+    assert.deepEqual([released, requests.length], [["seat"], 2]);
+  });
+}
