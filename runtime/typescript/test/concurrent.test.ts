@@ -274,7 +274,7 @@ async function check(seed: number, exactFrom: number): Promise<void> {
       continue;
     }
     if (report?.error) assert.match(report.error, /^(Error: n|NotCompleted: n|AggregateError)/);
-    if (report?.result || report?.permanent || (report?.error && --attempts === 0)) break;
+    if (report?.result !== undefined || report?.permanent || (report?.error && --attempts === 0)) break;
     while (report?.waitFor?.every((it) => !ledger.has(it) && !ledger.has(`ended:${it}`))) {
       assert.ok(ledger.coming.length > 0, "the task waits for something that can happen");
       happen();
@@ -286,11 +286,14 @@ async function check(seed: number, exactFrom: number): Promise<void> {
     for (const it of trails) assert.equal(it, user + letters + letters);
     for (const it of ledger.children.values()) assert.deepEqual(it["taskHeaders"], { path: user + letters + letters });
   }
+  // A settling warns of a try that a crash has cut off, and of nothing else.
+  const isOfLostTry = (warning: string): boolean => ledger.has(`lost:${/^a try of step '(.*?)'/.exec(warning)?.[1]}:1`);
+  if (ledger.has("mesh.exact")) assert.deepEqual(ledger.notes.get("note:warnings")?.split("\n").filter((it) => !isOfLostTry(it) && !it.startsWith("more warnings")) ?? [], []);
   if (exactFrom === 0) assert.ok(ledger.has("mesh.exact"));
-  if (ledger.has("mesh.exact")) assert.deepEqual(ledger.requests.filter((it) => /^(begun:|note:calls|note:warnings|work$|work\.)/.test(it)), []);
+  if (ledger.has("mesh.exact")) assert.deepEqual(ledger.requests.filter((it) => /^(begun:|note:calls|work$|work\.)/.test(it)), []);
   else assert.deepEqual(ledger.requests.filter((it) => it.includes("~n")), []);
   const hasRace = nodesOf(program).some((it) => ["race", "any"].includes(it.op) || it.fails); // a failure ends Promise.all early
-  assert.deepEqual([repeated, ledger.warnings.filter((it) => !/has 0 retries|end of the run: Error: refused/.test(it) && !(hasRace && it.includes("had lost a race")))], [[], []]);
+  assert.deepEqual([repeated, ledger.warnings.filter((it) => !isOfLostTry(it) && !/has 0 retries|end of the run: Error: refused/.test(it) && !(hasRace && it.includes("had lost a race")))], [[], []]);
   for (const earlier of actedOn) assert.deepEqual(log.slice(0, earlier.length), earlier);
   if (!ledger.has("cancelled:")) return assert.deepEqual(log, await oracle(program, log));
   // A handler that has returned before its cancel has dropped the branches that wait for events.

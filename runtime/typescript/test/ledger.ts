@@ -121,7 +121,7 @@ export class Ledger {
       if (task) this.children.set(name, task);
       if (check === "fail") this.coming.push({ name: `ended:${name}`, value: JSON.parse(task?.["payload"] as string) as string });
       else if (entry !== name) this.coming.push({ name, value: task?.["payload"] as string | undefined });
-      if (/^(start:(?!retry:)|(taken|first|version|reply|cancelled):)/.test(entry)) {
+      if (/^(start:(?!retry:|lost:)|(taken|first|version|reply|cancelled|stop|send|unwind):)/.test(entry)) {
         this.note = this.note.split(" ").filter((it) => it.startsWith("start:")).join(" ");
       }
     }

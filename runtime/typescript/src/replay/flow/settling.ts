@@ -60,6 +60,7 @@ export class Settling {
     const { cancels, history } = this.flow;
     if (history.text("cancelled:") === call) history.meetCall("cancelled:");
     else {
+      this.checkKnown([]);
       this.flow.cross(call);
       history.store("cancelled:", call);
     }
@@ -107,13 +108,18 @@ export class Settling {
   }
 
   private finish(awaited: readonly Source[], counts: (step: Step) => boolean): true {
-    const { history, started, steps, values } = this.flow;
+    const { history, steps, values } = this.flow;
     for (const it of steps.all) {
       if (history.has(it.name) || !counts(it) || !(it.lost > 0 || steps.tries.overdue.includes(it))) continue;
       values.warnings.add(`a try of step '${it.name}' has not told its outcome within ${LOST_MILLIS / 1000} s, and may still act; let the other system refuse undone keys`);
     }
-    const unknown = [...started].find((it) => !it.isSeen && !awaited.includes(it) && this.flow.isUnknown(it));
-    if (unknown) throw this.flow.stickAtUnknown(unknown);
+    this.checkKnown(awaited);
     return true;
+  }
+
+  /** Leaves the task stuck at an unknown outcome that the handler has not got and does not wait for. */
+  private checkKnown(awaited: readonly Source[]): void {
+    const unknown = [...this.flow.started].find((it) => !it.isSeen && !awaited.includes(it) && this.flow.isUnknown(it));
+    if (unknown) throw this.flow.stickAtUnknown(unknown);
   }
 }

@@ -75,7 +75,7 @@ class Try implements RunningStep {
 
 interface Working {
   readonly source: Step;
-  readonly returned: Promise<unknown>;
+  returned?: Promise<unknown>;
   /** By the monotonic clock. */
   timedOutAt?: number;
 }
@@ -123,6 +123,7 @@ export class Tries {
     const noteLength = (): void => {
       if (rules.timesSteps) source.tookMillis = Math.floor(performance.now() - beganAt);
     };
+    const working: Working = { source };
     const expire = (): void => {
       const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
       working.timedOutAt = performance.now();
@@ -143,8 +144,8 @@ export class Tries {
     };
     const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
     const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step, onTaskCall }, call);
-    const working: Working = { source, returned: context ? context.runInAsyncScope(inScope) : inScope() };
-    this.working.set(step, working);
+    this.working.set(step, working); // the work may end its own run at once
+    working.returned = context ? context.runInAsyncScope(inScope) : inScope();
     return working.returned.then(
       (result) => (leavesInTime() ? this.keep(source, result) : undefined),
       (error: unknown) => (leavesInTime() ? this.listener.finish(source, { error }) : undefined),
@@ -231,7 +232,7 @@ export class Tries {
 
   /** Resolves when all work has returned, and its late results are sent. */
   async idle(): Promise<void> {
-    await Promise.allSettled([...Array.from(this.working.values(), (it) => it.returned), ...this.ending]);
+    await Promise.allSettled([...Array.from(this.working.values(), async (it) => it.returned), ...this.ending]);
     await this.history.requests.late.sent;
   }
 }
