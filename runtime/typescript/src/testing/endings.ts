@@ -64,6 +64,7 @@ function terminate(ledger: Ledger, task: TaskRecord, prefix: string): string[] {
 
 function supply(ledger: Ledger, task: TaskRecord, asked: Repair): void {
   const { history } = task;
+  if (task.token) throw new Refusal(`task '${task.id}' runs now; supply the outcome when it waits or is stuck`);
   const { entry: given = "", failure } = asked;
   const entry = history.has(`unknown:child:${given}`) ? `child:${given}` : given;
   const traces = [`announced:${entry}`, `unseen:${entry}:1`, `start:retry:${entry}:1`];
@@ -74,6 +75,6 @@ function supply(ledger: Ledger, task: TaskRecord, asked: Repair): void {
   check(("result" in asked || "resultBase64" in asked) !== Boolean(failure), "the failure", failure, "either a result or the message of a failure");
   if (!failure) task.append(entry, dataOf(asked, "result"));
   task.append(`supplied:${entry}`, failure);
-  [task.awaited, task.token] = [[], 0];
+  task.awaited = [];
   if (task.end) ledger.reopen(task);
 }
