@@ -173,7 +173,7 @@ export class TaskHandle<R = unknown> {
     checkOptions("a repair", repair, ["action", "entry", "copy", "reason", "check", "force", "result", "failure"]);
     const { result, ...others } = repair;
     const hasResult = result !== undefined || ("result" in repair && repair.failure === undefined);
-    const supplied = hasResult && field("result", await encode("the supplied result", result, undefined, this.#api.rules(this.#receiver)));
+    const supplied = hasResult && field("result", encode("the supplied result", result, undefined, this.#api.rules(this.#receiver)));
     return this.#api.json({ method: "POST", path: `${this.#path}/repairs`, body: JSON.stringify({ ...others, ...supplied, preview }), once: !preview, signal });
   }
 }
