@@ -5,10 +5,9 @@ from __future__ import annotations
 from typing import Any, Awaitable, Callable
 
 from .._codec._packing import _Place
-from .._core._errors import _is_cancel, _Left, _with_causes
+from .._core._errors import _is_cancel, _Left
 from .._core._values import Json, _field
 from .._core._waiting import _Outcome
-from .._http._transport import OutcomeUnknown
 from .._stored._entries import _EntryKind, _Reason
 from ._failed_attempts import _AttemptFailure
 from .calls._undos import _due_undos, _run_undos
@@ -85,9 +84,9 @@ class _Ending:
                 return
             reason = _Reason.FAILURE + text
             await self._await_shielded()
-            if self._is_unknown(error):
+            if self._history.is_exact and flow.failures.has_unknown_outcome(error):
                 await flow.drain()
-                raise flow.steps.get_stuck(text, error)
+                raise flow.steps.get_stuck(f"{text}. Then supply that outcome, or terminate this task", error)
         if end := await self._finish(reason):
             flow.steps.thrown = error
             raise run.leave(end)
@@ -99,13 +98,6 @@ class _Ending:
         for effect in self._flow.steps.effects:
             if effect.is_shielded and effect.is_wanted and not effect.is_seen:
                 await self._flow.host.wait(_Wait(effect._name, [effect], 1))
-
-    def _is_unknown(self, error: BaseException) -> bool:
-        """Returns whether an exception has an unknown outcome that no operator has supplied since."""
-        supplied = [it for name, it in self._flow.failures.stored.items()
-                    if _EntryKind.SUPPLIED.entry(name) in self._history]
-        return self._history.is_exact and any(
-            isinstance(it, OutcomeUnknown) and it not in supplied for it in _with_causes(error))
 
     async def _finish(self, reason: str) -> Json | None:
         """Returns the last report, unless that is the handler's own."""

@@ -88,7 +88,7 @@ class _Cancellation:
         self.is_seen = True
         cancelled = Cancelled(self.MESSAGE)
         if self._history.is_exact:
-            self._steps.stop_unfinished(self._history.position(_EntryKind.CANCELLED.entry()))
+            self._steps.stop_unfinished(self._history.position(_EntryKind.CANCELLED.entry()), spares_shielded=True)
             return cancelled
         for step in self._steps.all:
             if not (step.is_shielded or step in self._steps.running or self._steps.is_settled(step)):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from ..._core._errors import Cancelled, NotCompleted, _log
+from ..._core._errors import Cancelled, NotCompleted, _log, _with_causes
 from ..._http._transport import OutcomeUnknown
 from ..._stored._entries import _EntryKind, _kind_of
 from ..._stored._failures import _thaw
@@ -40,6 +40,14 @@ class _CaughtFailures:
     def is_of_child(self, error: BaseException) -> bool:
         """Returns whether an exception is the failure of a child that the handler has not gone on from."""
         return any(it.error is error and _kind_of(name) is _EntryKind.CHILD for name, it in self._caught.items())
+
+    def has_unknown_outcome(self, error: BaseException) -> bool:
+        """Leaves out an outcome that an operator has supplied, and the exception of a child whose end is known."""
+        history, got = self._history, {**self.stored, **{name: it.error for name, it in self._caught.items()}}
+        known = {id(it) for name, failure in got.items() for it in _with_causes(failure)
+                 if _EntryKind.SUPPLIED.entry(name) in history
+                 or (_kind_of(name) is _EntryKind.CHILD and _EntryKind.UNKNOWN.entry(name) not in history)}
+        return any(isinstance(it, OutcomeUnknown) and id(it) not in known for it in _with_causes(error))
 
     def catch(self, pending: Pending[Any]) -> Exception | None:
         """Returns the failure of an outcome, and notes that the handler sees it."""

@@ -220,10 +220,11 @@ class _Steps:
         for step in self.running:
             step.interrupt()
 
-    def stop_unfinished(self, position: int) -> None:
+    def stop_unfinished(self, position: int, spares_shielded: bool = False) -> None:
         """Lets each step without an outcome fail with the cancel, after a settling."""
         for step in self.all:
-            if self.is_open(step) and not (step in self.running or step.ignores_cancel):
+            if self.is_open(step) and not (step in self.running or step.ignores_cancel or (
+                    spares_shielded and step.is_shielded and not step.is_given_up)):
                 self.give_up(step)
                 step.is_stopped = True
                 step.failure = _Failure(position, Cancelled(f"step '{step.name}' was stopped"), b"")
