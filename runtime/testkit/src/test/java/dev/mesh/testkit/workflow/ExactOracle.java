@@ -8,7 +8,8 @@ import dev.mesh.testkit.workflow.Story.Work;
 import java.util.List;
 
 /**
- * Checks which runs are exact, that these get no warning, and the keys and numbers of all tries.
+ * Checks which runs are exact, that these warn only of lost tries, and the keys and numbers of all
+ * tries.
  */
 record ExactOracle(Story story, Plan plan) {
 
@@ -21,7 +22,14 @@ record ExactOracle(Story story, Plan plan) {
   }
 
   private void checkRun(Run run) {
-    require(!run.isExact || run.warnings.isEmpty(), "an exact run has a warning", run.warnings);
+    boolean hasLostTry = story.runsOf(run.part).stream().anyMatch(Run::isStopped);
+    require(
+        !run.isExact
+            || run.warnings
+                .lines()
+                .allMatch(it -> hasLostTry && it.contains("has not told its outcome")),
+        "an exact run has a warning",
+        run.warnings);
     require(run.isExact || plan.exactness() != Exactness.ALWAYS, "a run is not exact", run.part);
     boolean keepsRules =
         story.runsOf(run.part).stream()

@@ -58,7 +58,7 @@ final class Oracle {
 
   /** Returns the events of a run up to its last effect, or up to an end that counts. */
   static List<Event> actedOn(Run run) {
-    if (run.hasEnded(End.COMPLETED, End.WAITS, End.CONTINUED)) {
+    if (run.hasEnded(End.COMPLETED, End.CANCELLED, End.WAITS, End.CONTINUED)) {
       return run.events;
     }
     int end = run.events.size();
@@ -111,12 +111,17 @@ final class Oracle {
               story,
               plan,
               run,
-              run.isCleanup && lacksEarlySignals()
+              run.isCleanup && story.cancel.isPresent() && lacksEarlySignals()
                   ? signalsBeforeCancel()
                   : signalsTakenBefore(part));
       events.forEach(process::follow);
       if (hasNotes && (hasFailed || run.hasEnded(End.COMPLETED)) && events.equals(run.events)) {
-        process.checkNoSignalIsDropped(it -> known.containsKey(it) || timedOut.contains(it));
+        // A cancelled task takes no further signal, even if it outruns its cancel.
+        boolean isCancelled =
+            run.isExact
+                && story.cancel.filter(it -> it.isBefore(run.confirmed.orElseThrow())).isPresent();
+        process.checkNoSignalIsDropped(
+            it -> isCancelled || known.containsKey(it) || timedOut.contains(it));
         process.lastTimeOut().ifPresent(timedOut::add);
       }
       checkAgreement(run, known);
@@ -214,9 +219,22 @@ final class Oracle {
           run.result.equals("\"" + seen + "\"") || (run.isCleanup && run.result.isEmpty()),
           "the result is not the handler's",
           run.result);
-    } else if (run.hasEnded(End.WAITS) && !run.isCleanup) {
+    } else if (run.hasEnded(End.CANCELLED)) {
+      require(
+          story.mayBeCancelled(run.task),
+          "a task has ended with a cancel that nobody sent",
+          run.task);
+    } else if (run.hasEnded(End.WAITS) && !run.isCleanup && !maySettle(run)) {
       process.checkStartedStepsHaveBegun();
     }
+  }
+
+  /** A run that settles waits without beginning its steps. */
+  private boolean maySettle(Run run) {
+    return run.isExact
+        && (run.thrown.isPresent()
+            || story.unwinding.contains(run.task)
+            || story.mayBeCancelled(run.task));
   }
 
   /** A step's failure that the handler throws after nothing but timers is tried again. */
@@ -348,10 +366,16 @@ final class Oracle {
       if (stopped.contains(work.run.part)
           && !work.run.isCleanup
           && !work.run.task.contains(":cleanup")) {
-        require(work.at.isBefore(cancel), "a step has begun after the cancel", work);
+        require(
+            work.at.isBefore(cancel) || (work.run.isExact && isShielded(work)),
+            "a step has begun after the cancel",
+            work);
         boolean isOwnFirst = work.run.task.equals(Play.TASK) && !isOnRecord(work);
         require(
-            !cleanups.isEmpty() || !work.run.task.equals(Play.TASK) || isOwnFirst,
+            !cleanups.isEmpty()
+                || !work.run.task.equals(Play.TASK)
+                || isOwnFirst
+                || work.run.isExact,
             "a cancelled task has had no clean-up",
             work);
         // The mesh has given up on a run that was stopped earlier, as it does for a retry.
@@ -368,6 +392,19 @@ final class Oracle {
                         work));
       }
     }
+  }
+
+  /** Returns whether a step was started, or is awaited, inside {@code uncancellable}. */
+  private static boolean isShielded(Work work) {
+    boolean isShielded = false;
+    for (Event event : work.run.events.subList(0, work.run.events.indexOf(work))) {
+      if (event instanceof Entered it) {
+        isShielded = it.isShielded();
+      } else if (isShielded && event instanceof Started it && it.op().equals(work.step)) {
+        return true;
+      }
+    }
+    return isShielded;
   }
 
   private static List<String> attachedChildren(Run run) {

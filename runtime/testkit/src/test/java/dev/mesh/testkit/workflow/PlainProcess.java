@@ -100,7 +100,7 @@ final class PlainProcess {
     Start start = starts.get(work.step.id());
     boolean isCleanupStep =
         start.isShielded() || isShielded || (start.isAfterCancel() && !promises.isCancelSticky());
-    require(!run.isCleanup || isCleanupStep, "a cancelled task goes on", work);
+    require(!(run.isCleanup || hasSeenCancel) || isCleanupStep, "a cancelled task goes on", work);
   }
 
   private void see(Saw saw) {
@@ -159,7 +159,7 @@ final class PlainProcess {
 
   private void seeCancel(Saw saw) {
     require(
-        run.isCleanup && story.cancel.isPresent(),
+        (run.isCleanup || run.isExact) && story.mayBeCancelled(run.task),
         "a task has seen a cancel that nobody sent",
         saw.call());
     boolean isOfEarlierStep =
@@ -318,7 +318,8 @@ final class PlainProcess {
   private Optional<Outcome> outcomeOfVote(Op vote, When now) {
     When end = story.closedVotes.get(vote.id());
     if (end == null || !end.isBefore(now)) {
-      return story.cancel.map(any -> new Outcome(NOT_COMPLETED, 0, true));
+      return Optional.of(new Outcome(NOT_COMPLETED, 0, true))
+          .filter(any -> story.mayBeCancelled(run.task));
     }
     List<Boolean> votes =
         story.ballots.stream()
@@ -360,7 +361,7 @@ final class PlainProcess {
             && (runs.get(runs.size() - 1).isStopped()
                 || runs.get(runs.size() - 1).hasEnded(End.FAILED, End.FAILED_FOR_GOOD));
     return Optional.of(new Outcome(NOT_COMPLETED, 0, true))
-        .filter(any -> hasFailed || story.cancel.isPresent());
+        .filter(any -> hasFailed || story.mayBeCancelled(run.task));
   }
 
   /** Returns whether a child's clean-up has returned in time for the clean-up of its parent. */

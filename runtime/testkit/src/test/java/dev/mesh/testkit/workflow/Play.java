@@ -133,6 +133,9 @@ final class Play extends KitLedger {
     begin();
     int retries = random.nextInt(3);
     for (int round = 0; round == 0 || state().kinds().openTasks() > 0; round++) {
+      if (round == MAX_ROUNDS && hasStuckChild()) {
+        break; // only the plays of sagas have an operator for that
+      }
       assertTrue(round < MAX_ROUNDS, "the tasks do not end");
       kit.runFor(Duration.ZERO);
       audience.vote(kit, random);
@@ -144,6 +147,7 @@ final class Play extends KitLedger {
       Optional<String> failed =
           Stream.of(TASK, TASK + ":cleanup")
               .filter(it -> statusOf(it).equals(Optional.of(TaskStatus.FAILED)))
+              .filter(it -> !story.unwinding.contains(TASK) || kit.view(it).isStuck())
               .reduce((one, later) -> later);
       if (failed.isPresent() && (disturber.rollBack() || retries-- > 0)) {
         story.retries.add(now());
@@ -160,6 +164,15 @@ final class Play extends KitLedger {
     interception.ifPresent(Interception::check);
     replays.check();
     return story;
+  }
+
+  private boolean hasStuckChild() {
+    return story.runs.stream()
+        .map(Run::id)
+        .distinct()
+        .filter(it -> !it.equals(TASK))
+        .flatMap(it -> state().findBrief(it).stream())
+        .anyMatch(it -> it.record().isStuck());
   }
 
   private Stream<String> kinds() {

@@ -158,6 +158,9 @@ final class RunTracker {
       return; // text outside steps, and notes about the code, leave no trace of the run
     }
     run.confirmed = Optional.of(play.now());
+    if (result.commands().stream().anyMatch(it -> it.name().equals(EntryKind.UNWIND.entry()))) {
+      play.story.unwinding.add(run.task);
+    }
     if (result.outcome() == Outcome.STEP) {
       return;
     }
@@ -177,7 +180,12 @@ final class RunTracker {
           case SUSPENDED -> Optional.of(End.WAITS);
           case CONTINUED -> Optional.of(End.CONTINUED);
           case WRONG_VERSION -> Optional.of(End.WRONG_VERSION);
-          case SUCCESS -> Optional.of(End.COMPLETED).filter(any -> !isWithdrawn);
+          case SUCCESS ->
+              Optional.of(
+                      result.commands().contains(StepCommand.Store.SETTLED_CANCEL)
+                          ? End.CANCELLED
+                          : End.COMPLETED)
+                  .filter(any -> !isWithdrawn);
           case FAILURE -> Optional.of(End.FAILED).filter(any -> !isWithdrawn);
           default -> Optional.of(End.FAILED_FOR_GOOD).filter(any -> !isWithdrawn);
         };

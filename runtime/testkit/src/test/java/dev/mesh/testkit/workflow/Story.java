@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,8 @@ final class Story {
   /** How a run has ended, if the mesh has accepted that end. */
   enum End {
     COMPLETED,
+    /** An exact run has ended its task after the cancel. */
+    CANCELLED,
     FAILED,
     FAILED_FOR_GOOD,
     WAITS,
@@ -204,6 +207,9 @@ final class Story {
   /** When the first task was cancelled or has expired. */
   Optional<When> cancel = Optional.empty();
 
+  /** The exact tasks whose ending has cancelled their open children. */
+  final Set<String> unwinding = new HashSet<>();
+
   /** What has disturbed the play, for the report of a failure. */
   final List<String> disturbances = new ArrayList<>();
 
@@ -211,6 +217,11 @@ final class Story {
     return works.stream()
         .filter(it -> it.run.part.equals(part) && it.step.id().equals(step.id()))
         .toList();
+  }
+
+  /** Returns whether a task may be cancelled: from outside, or by the ending of an ancestor. */
+  boolean mayBeCancelled(String task) {
+    return cancel.isPresent() || unwinding.stream().anyMatch(it -> task.startsWith(it + ":"));
   }
 
   List<Run> runsOf(String part) {
