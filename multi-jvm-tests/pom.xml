@@ -21,6 +21,7 @@
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <!-- Makes Maven build both starters before the package, and adds nothing to a class path. -->
     <dependency>
       <groupId>dev.mesh</groupId><artifactId>mesh-spring-boot-starter</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>

@@ -248,7 +248,9 @@ public final class TaskMachine implements StateMachine {
       lookup = TaskLists.list(state, list, view);
     } else if (call instanceof ListCall.FindTasks find) {
       lookup = TaskLists.list(state, find, view);
-    } else if (call instanceof ListCall.ListStuck stuck) { lookup = TaskLists.list(state, stuck); } else if (call instanceof Call.Get get) {
+    } else if (call instanceof ListCall.ListStuck stuck) {
+      lookup = TaskLists.list(state, stuck);
+    } else if (call instanceof Call.Get get) {
       lookup = Lookup.find(state, get, get.id(), view);
     } else {
       throw new IllegalArgumentException("not a read-only call: " + call);

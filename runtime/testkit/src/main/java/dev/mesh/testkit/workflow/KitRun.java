@@ -48,6 +48,7 @@ final class KitRun implements RunHost {
 
   private Optional<Throwable> failure = Optional.empty();
   private boolean isCutShort;
+  private boolean isHandingOver;
 
   KitRun(
       AwardedTask task,
@@ -90,7 +91,7 @@ final class KitRun implements RunHost {
     if (isCutShort && history().isExact()) {
       noteThatNoStepWorks();
     }
-    if (run.isStopped() && held().isEmpty()) {
+    if (run.isStopped() && (isHandingOver || held().isEmpty())) {
       ledger.call(number -> new WorkerCall.GiveBack(number, task.id(), task.token()));
     }
     check.throwIfDifferent();
@@ -153,6 +154,11 @@ final class KitRun implements RunHost {
     while (!lingering.isEmpty()) {
       lingering.remove().run();
     }
+  }
+
+  void handOver() {
+    isHandingOver = true;
+    run.handOver();
   }
 
   void stopIfRevoked() {

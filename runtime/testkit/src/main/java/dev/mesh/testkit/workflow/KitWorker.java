@@ -171,6 +171,13 @@ final class KitWorker {
     Optional.ofNullable(runs.peek()).ifPresent(KitRun::sendLingering);
   }
 
+  /**
+   * Ends the exact runs between two steps, as a stopping worker does. Tests of the kit need that.
+   */
+  void handOver() {
+    runs.forEach(KitRun::handOver);
+  }
+
   /** Stops the handler that has called the kit, if the ledger no longer wants its result. */
   void stopIfRevoked() {
     Optional.ofNullable(runs.peek()).ifPresent(KitRun::stopIfRevoked);

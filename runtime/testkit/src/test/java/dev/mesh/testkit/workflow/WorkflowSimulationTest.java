@@ -101,7 +101,7 @@ class WorkflowSimulationTest {
     assertEquals(1 + PLAYS, plays(seed, true).size());
   }
 
-  private static LongStream seeds(int usual) {
+  static LongStream seeds(int usual) {
     Long only = Long.getLong("mesh.sim.seed");
     long first = Long.getLong("mesh.sim.first", 1);
     long count = Long.getLong("mesh.sim.seeds", usual * Long.getLong("mesh.sim.factor", 1));
