@@ -1,5 +1,5 @@
 // Two orders, one of them declined. In a project that has installed the package: node order.mjs URL
-import { Cancelled, Client, kind, PermanentFailure, Worker } from "mesh-coordinator";
+import { Client, kind, PermanentFailure, Worker } from "mesh-coordinator";
 
 /** The bank has refused the payment. */
 class Declined extends PermanentFailure {}
@@ -15,14 +15,19 @@ const client = new Client(process.argv[2]);
 const worker = new Worker(client).handle(order, async ({ item, cents }, task) => {
   let receipt;
   try {
-    await task.step("reserve", () => console.log("reserving the", item));
-    receipt = await task.step("charge", () => charge(cents), { retries: 3 });
-    await task.sleep("100ms"); // time to cancel, which could be days: a waiting order needs no slot
+    await task.step("reserve", () => console.log("reserving the", item), {
+      undo: () => task.step("release", () => console.log("releasing the", item)),
+    });
+    receipt = await task.step("charge", () => charge(cents), {
+      retries: 3,
+      undo: () => task.step("refund", () => console.log("refunding any payment")),
+    });
   } catch (why) {
-    if (!(why instanceof Declined || why instanceof Cancelled)) throw why;
-    await task.uncancellable(() => task.step("undo", () => console.log("releasing the", item, "and refunding any payment")));
+    if (!(why instanceof Declined)) throw why;
+    await task.unwind(); // runs both undos, as a cancel does
     return `not shipped: ${why.message}`;
   }
+  await task.sleep("100ms"); // time to cancel, which could be days: a waiting order needs no slot
   await task.uncancellable(() => task.step("ship", () => console.log("shipping the", item)));
   return receipt;
 });

@@ -30,13 +30,14 @@ async def charge(cents: int) -> str:
 @worker.handle(ORDER)
 async def fulfil(task: mesh.AsyncTask, order: Order) -> str:
     try:
-        await task.step("reserve", print, "reserving the", order.item)
-        receipt = await task.step("charge", charge, order.cents, retries=3)
-        await task.sleep(0.1)  # time to cancel, which could be days: a waiting order needs no thread
-    except (Declined, mesh.Cancelled) as why:
-        with task.uncancellable():
-            await task.step("undo", print, "releasing the", order.item, "and refunding any payment")
+        await task.step("reserve", print, "reserving the", order.item,
+                        undo=lambda was: task.step("release", print, "releasing the", order.item))
+        receipt = await task.step("charge", charge, order.cents, retries=3,
+                                  undo=lambda was: task.step("refund", print, "refunding any payment"))
+    except Declined as why:
+        await task.unwind()  # runs both undos, as a cancel does
         return f"not shipped: {why}"
+    await task.sleep(0.1)  # time to cancel, which could be days: a waiting order needs no thread
     with task.uncancellable():
         await task.step("ship", print, "shipping the", order.item)
     return receipt

@@ -474,7 +474,7 @@ class Workers(Case):
         example = self.python(str(EXAMPLES / "order.py"), URL)
         self.assertEqual(
             ["reserving the book", "shipping the book", "paid 1200 cents", "reserving the piano",
-             "releasing the piano and refunding any payment", "not shipped: 900000 cents are too much"],
+             "refunding any payment", "releasing the piano", "not shipped: 900000 cents are too much"],
             example.communicate(timeout=PATIENCE)[0].splitlines())
 
     def in_second_step(self, seconds):

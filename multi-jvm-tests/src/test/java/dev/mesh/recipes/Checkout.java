@@ -1,23 +1,21 @@
 package dev.mesh.recipes;
 
-import dev.mesh.task.DurableSteps;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Workflows;
-import java.util.ArrayDeque;
-import java.util.Deque;
 
 /** The recipe "Saga". */
 class Checkout {
   record Order(String item, long cents) {}
 
   interface Shop {
-    void reserve(String id, String item);
+    String reserve(String key, String item);
 
-    void release(String id);
+    void release(String key);
 
-    String charge(String id, long cents);
+    String charge(String key, long cents);
 
-    void refund(String id);
+    void refund(String key);
   }
 
   static final Kind<Order, String> BUY = Kind.of("buy", Order.class, String.class).exact();
@@ -26,19 +24,18 @@ class Checkout {
     workflows.handle(
         BUY,
         (order, steps) -> {
-          String id = steps.id() + "/" + steps.uuid();
-          Deque<DurableSteps.Action> undo = new ArrayDeque<>();
-          try {
-            undo.push(() -> steps.step("release", () -> shop.release(id)));
-            steps.step("reserve", () -> shop.reserve(id, order.item()));
-            undo.push(() -> steps.step("refund", () -> shop.refund(id)));
-            return steps.step("charge", String.class, () -> shop.charge(id, order.cents()));
-          } catch (Exception failedOrCancelled) {
-            for (var compensation : undo) {
-              steps.uncancellable(compensation);
-            }
-            throw failedOrCancelled;
-          }
+          steps.step(
+              Step.of(
+                      "reserve",
+                      String.class,
+                      () -> shop.reserve(steps.idempotencyKey(), order.item()))
+                  .undo(was -> steps.step("release", () -> shop.release(was.key()))));
+          return steps.step(
+              Step.of(
+                      "charge",
+                      String.class,
+                      () -> shop.charge(steps.idempotencyKey(), order.cents()))
+                  .undo(was -> steps.step("refund", () -> shop.refund(was.key()))));
         });
   }
 }

@@ -7,7 +7,6 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.testkit.workflow.WorkflowKit;
 import dev.mesh.workflow.TaskHandle;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,83 +23,86 @@ class CheckoutTest {
   }
 
   @Test
-  void repeatsAChargeUnderTheSameId() {
-    calls.failOnce("charge o 42");
+  void repeatsAChargeUnderTheSameKey() {
+    calls.failOnce("charge k2 42");
     assertEquals("receipt", order.result());
-    calls.assertMade("reserve o book", "charge o 42", "charge o 42");
+    calls.assertMade("reserve k1 book", "charge k2 42", "charge k2 42");
   }
 
   @Test
   void undoesOnlyTheStepsThatHaveBegun() {
-    calls.refuse("reserve o book");
+    calls.refuse("reserve k1 book");
     assertThrows(TasksException.class, order::result);
-    calls.assertMade("reserve o book", "release o");
+    calls.assertMade("reserve k1 book", "release k1");
   }
 
   @Test
   void undoesInReverseOrderAndRetriesACompensation() {
-    calls.refuse("charge o 42");
-    calls.failOnce("refund o");
+    calls.refuse("charge k2 42");
+    calls.failOnce("refund k2");
     assertThrows(TasksException.class, order::result);
-    calls.assertMade("reserve o book", "charge o 42", "refund o", "refund o", "release o");
+    calls.assertMade("reserve k1 book", "charge k2 42", "refund k2", "refund k2", "release k1");
   }
 
   @Test
   void refundsAChargeThatACancelHasInterrupted() {
-    calls.during("charge o 42", () -> kit.cancel("o"));
+    interruptTheCharge();
     kit.runUntilIdle();
-    calls.assertMade("reserve o book", "charge o 42", "refund o", "release o");
+    calls.assertMade("reserve k1 book", "charge k2 42", "refund k2", "release k1");
   }
 
   @Test
-  void anUndoneOrderRunsAgainUnderAnotherId() {
-    calls.during("charge o 42", () -> kit.cancel("o"));
+  void anUndoneOrderRunsAgainUnderOtherKeys() {
+    interruptTheCharge();
     kit.runUntilIdle();
     assertEquals(List.of(), order.repair(TaskRepair.rerunFrom("")).warnings());
     assertEquals("receipt", order.result());
     calls.assertMade(
-        "reserve o book",
-        "charge o 42",
-        "refund o",
-        "release o",
-        "reserve o' book",
-        "charge o' 42");
+        "reserve k1 book",
+        "charge k2 42",
+        "refund k2",
+        "release k1",
+        "reserve k3 book",
+        "charge k4 42");
   }
 
-  private static final class Ids {
-    private final List<String> seen = new ArrayList<>();
+  @Test
+  void aChargeThatOutrunsTheCancelCompletesTheOrder() {
+    calls.during("charge k2 42", () -> kit.cancel("o"));
+    assertEquals("receipt", order.result());
+    calls.assertMade("reserve k1 book", "charge k2 42");
+  }
 
-    /** Returns the task's id, with one more stroke for each new random part. */
-    String nameOf(String id) {
-      if (!seen.contains(id)) {
-        seen.add(id);
-      }
-      return id.substring(0, id.indexOf('/')) + "'".repeat(seen.indexOf(id));
-    }
+  private void interruptTheCharge() {
+    calls.during(
+        "charge k2 42",
+        () -> {
+          kit.cancel("o");
+          throw new IllegalStateException("interrupted");
+        });
   }
 
   private final class Shop implements Checkout.Shop {
-    private final Ids ids = new Ids();
-
     @Override
-    public void reserve(String id, String item) {
-      calls.make("reserve " + ids.nameOf(id) + " " + item);
+    public String reserve(String key, String item) {
+      calls.make("reserve " + calls.nameOf(key) + " " + item);
+      return "reservation";
     }
 
     @Override
-    public void release(String id) {
-      calls.make("release " + ids.nameOf(id));
+    public void release(String key) {
+      calls.make("release " + calls.nameOf(key));
     }
 
     @Override
-    public String charge(String id, long cents) {
-      calls.make("charge " + ids.nameOf(id) + " " + cents);
+    public String charge(String key, long cents) {
+      calls.make("charge " + calls.nameOf(key) + " " + cents);
       return "receipt";
     }
 
     @Override
-    public void refund(String id) {
-      calls.make("refund " + ids.nameOf(id));
+    public void refund(String key) {
+      calls.make("refund " + calls.nameOf(key));
     }
   }
 }

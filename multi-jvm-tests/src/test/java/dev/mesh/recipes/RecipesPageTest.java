@@ -10,15 +10,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RecipesPageTest {
   private static final Path SOURCES = Path.of("src/test/java/dev/mesh/recipes");
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```java\n(.*?)^```$");
   private static final Pattern HANDLER = Pattern.compile("(?ms)throws Exception \\{$(.*?)^  }$");
 
-  @Test
-  void showsTheTestedClassesInUnderFortyLinesEach() throws IOException {
-    List<String> blocks = javaBlocks("runtime/docs/recipes.md");
+  @ParameterizedTest
+  @ValueSource(strings = {"recipes.md", "sagas.md"})
+  void showsTheTestedClassesInUnderFortyLinesEach(String page) throws IOException {
+    List<String> blocks = javaBlocks("runtime/docs/" + page);
     assertFalse(blocks.isEmpty());
     for (String block : blocks) {
       String name = block.split(" ", 3)[1];

@@ -57,6 +57,8 @@ class InstallsIT {
 
   private static void assertOrdersHaveEnded(String output) {
     assertHas("shipping the book\npaid 1200 cents", output);
-    assertHas("refunding any payment\nnot shipped: 900000 cents are too much", output);
+    assertHas(
+        "refunding any payment\nreleasing the piano\nnot shipped: 900000 cents are too much",
+        output);
   }
 }

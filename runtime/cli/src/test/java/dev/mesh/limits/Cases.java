@@ -193,6 +193,10 @@ final class Cases {
               "CleanupsTest#waitsNoLongerThanItsBounds",
               SLOW),
           new HeldBy(
+              "the wait of an ending for a try that is lost or has timed out",
+              "HistorySuiteTest#eachRunHasItsTraceAndItsEnd",
+              SLOW),
+          new HeldBy(
               "ids of signals that a task remembers",
               "SignalIdsTest#knowsTheLatestIdsInBoundedSpace",
               "the bound is a constant of the ledger"),
