@@ -393,7 +393,7 @@ public final class ChildProxies {
   /** Returns whether the answer for a stopped child waits until nothing of that child works. */
   private boolean isOwed(String id) {
     KeyQueue key = keyRows.read(Serial.keyOf(id).orElseThrow());
-    return key.owed().filter(it -> it.task().equals(id)).isPresent();
+    return rules.owedEnds.isOwed(id) || key.owed().filter(it -> it.task().equals(id)).isPresent();
   }
 
   private void fail(String id, String caller, String error) {

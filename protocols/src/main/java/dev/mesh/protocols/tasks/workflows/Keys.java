@@ -269,7 +269,7 @@ public final class Keys {
       if (task.seat().stage() == Seat.Stage.QUEUED) {
         leave(task);
       }
-      answer.ifPresent(rules.proxies::send);
+      answer.filter(any -> !rules.owedEnds.isOwed(task.id())).ifPresent(rules.proxies::send);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -21,7 +22,7 @@ import java.util.Optional;
 /**
  * The ends of stopped children that are not exact, and whose parents are. Such a child ends at
  * once, but its parent must not undo anything while the child's run or clean-up works. {@link Keys}
- * holds the answer of a child with a key back in the same way.
+ * holds the answer of the head of a key back in the same way.
  *
  * <table>
  *   <caption>When the parent hears of the end</caption>
@@ -36,6 +37,7 @@ public final class OwedEnds {
   /**
    * An end that a parent has yet to hear.
    *
+   * @param parent empty for a child with a key, whose end goes to its proxy
    * @param child the ended child, without its payload and its history
    */
   private record Owed(String parent, String step, TaskRecord child, boolean hasCleanup) {
@@ -83,6 +85,12 @@ public final class OwedEnds {
         || task.history().has(EntryKind.TERMINATED)
         || !(task.isHeld() || rules.cleanups.needsCleanup(child))) {
       return false;
+    } else if (child.spec().serial().filter(Serial::hasExactCaller).isPresent()
+        && !child.isHead()
+        && !child.hasPassed()) {
+      // The child has continued as new, so its clean-up must wait for the key.
+      owed.put(child.id(), new Owed("", "", task.brief().ended(end), false).toBytes());
+      return true;
     }
     Optional<TaskRow.Owner> owner = child.ties().owner().filter(it -> awaits(it, child.id()));
     owner.ifPresent(
@@ -145,7 +153,14 @@ public final class OwedEnds {
 
   private void tell(Owed end, TaskRecord child) {
     owed.remove(child.id());
-    if (tasks.findBrief(child.id()).isEmpty()) { // a repair may have opened the child again
+    if (tasks.findBrief(child.id()).isPresent()) {
+      return; // a repair has opened the child again
+    } else if (end.parent().isEmpty()) {
+      Letter.Returned answer =
+          rules.proxies.answerOf(child, child.end().orElseThrow()).orElseThrow();
+      rules.proxies.sendMarks(child.history(), answer);
+      rules.proxies.send(answer);
+    } else {
       entry.charge(tasks.findBrief(end.parent()).map(TaskRow::weight).orElse(0));
       rules.workflows.tellEnd(new TaskRow.Owner(end.parent(), end.step(), false), child);
     }

@@ -155,6 +155,20 @@ class StopsTest {
   }
 
   @Test
+  void aParentAwaitsACleanupThatWaitsForItsKey() {
+    begin("p", spec(), DeskFixture.child("c", spec().key("k"), 0));
+    String keyed = desk.state.keys().head("k").orElseThrow();
+    desk.submit("k~other", spec().key("k").build(), "");
+    program.continueAsNew(program.claim(keyed), List.of());
+    program.cancel("p");
+    assertFalse(history("p").hasOutcome("child:c"));
+
+    program.cancel("k~other");
+    program.report(program.claim(keyed + ":cleanup"), Outcome.SUCCESS, CANCELLED);
+    assertTrue(history("p").has("ended:child:c"));
+  }
+
+  @Test
   void aParentAwaitsTheRunOfAChildWithoutSteps() {
     begin("p", spec(), child("c"));
     AwardedTask run = program.claim("p:c");

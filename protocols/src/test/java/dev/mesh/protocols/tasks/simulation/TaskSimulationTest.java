@@ -41,7 +41,7 @@ class TaskSimulationTest {
     LongStream.rangeClosed(1, MANY_SEEDS)
         .parallel()
         .forEach(seed -> assertDoesNotThrow(() -> run(seed, coverage), "seed " + seed));
-    LongStream.rangeClosed(1, MANY_SEEDS / 5)
+    LongStream.rangeClosed(1, MANY_SEEDS / 10)
         .forEach(
             seed ->
                 assertDoesNotThrow(

@@ -92,6 +92,32 @@ class ReportChecksTest {
     assertRefused(waitingFor("signal:add:1"), true);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "announced:pay,key undo once,announced:pay,undo",
+    "unwind:,failure no seat,unwind:,because",
+    "unwind:2,'',unwind:0,''",
+    "undone:child:ship,'',undone:signal:go,''",
+    "stop:run:1,'',stop:pay,''",
+    "send:child:ship~7:go:1,1,send:child:ship:go,1",
+    "note:settled,cancelled,note:settled,''"
+  })
+  void takesTheEntriesOfEndingsInTheirFormsAtLevel4(
+      String name, String value, String wrongName, String wrongValue) {
+    RunOutput report = completedWith(name, value);
+
+    assertEquals(report, ReportChecks.check(report, 4));
+    assertThrows(InvalidTaskException.class, () -> ReportChecks.check(report, 3));
+    assertThrows(
+        InvalidTaskException.class,
+        () -> ReportChecks.check(completedWith(wrongName, wrongValue), 4));
+  }
+
+  private static RunOutput completedWith(String name, String value) {
+    return new RunOutput(
+        Outcome.SUCCESS, Bytes.EMPTY, List.of(UnsentRequests.store(name, Bytes.utf8(value))));
+  }
+
   private static RunOutput storing(String name, int bytes, int times) {
     return new RunOutput(
         Outcome.STEP,
