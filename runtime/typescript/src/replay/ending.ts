@@ -4,7 +4,7 @@ import { hasEffect, runUndos } from "./calls/undos.js";
 import type { Flow } from "./flow/flow.js";
 import type { Door } from "./flow/pending.js";
 import { EndWait } from "./flow/waits.js";
-import { ChildTask, type Undo } from "./history/sources.js";
+import { ChildTask, Step, type Undo } from "./history/sources.js";
 import { errorText, type RunReport } from "./run-report.js";
 
 const FAILURE = "failure ";
@@ -60,7 +60,8 @@ export class Ending {
     if (host.rules.settles && !history.isExact) return;
     for (const it of withCauses(error)) {
       const source = flow.failedSources.get(it);
-      if (source && withCauses(it).some(isOutcomeUnknown) && !history.has(`supplied:${source.entry}`)) throw flow.stickAtUnknown(source, error);
+      const isUnknown = source instanceof Step ? withCauses(it).some(isOutcomeUnknown) : history.has(`unknown:${source?.entry}`);
+      if (source && isUnknown && !history.has(`supplied:${source.entry}`)) throw flow.stickAtUnknown(source, error);
     }
     await this.unwind(FAILURE + errorText(error));
   }

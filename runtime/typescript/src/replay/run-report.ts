@@ -139,7 +139,7 @@ export class RunReport {
     const positionOf = (name: string): number => history.position(`failed:${name}`);
     const step = names.reduce((oldest, it) => (positionOf(it) < positionOf(oldest) ? it : oldest));
     const since = [...history.entries.keys()].filter(
-      (it) => history.position(it) >= positionOf(step) && BY_HANDLER.test(it) && !/^start:(sleep|timer|lost):/.test(it),
+      (it) => history.position(it) >= positionOf(step) && BY_HANDLER.test(it) && !/^start:(sleep|timer):/.test(it),
     );
     if (!this.flow.host.takesNotes || marks.size > 0 || !since.every((it) => /^failed:[^:]*$/.test(it))) return undefined;
     return { step, since };

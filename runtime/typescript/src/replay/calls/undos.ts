@@ -6,7 +6,7 @@ import type { CallId, Undone } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
-import { type Source, Step, type Undo } from "../history/sources.js";
+import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
 import { scopes } from "../host/scope.js";
 
 /** Returns the id of a call. Inside an undo, that of the undone call is the default. */
@@ -58,7 +58,9 @@ async function runUndo(door: Door, undo: Undo): Promise<void> {
   } catch (cause) {
     await door.promise(() => {
       if (cause instanceof WrongVersion) throw flow.host.wrongVersion(cause.message);
-      throw flow.stick(`the undo of '${entry}' has failed (${describe(cause)}); remove the cause and retry this task, or terminate it`, cause);
+      const failed = flow.failedSources.get(cause);
+      const first = failed instanceof ChildTask ? `its '${failed.entry}' and then ` : "";
+      throw flow.stick(`the undo of '${entry}' has failed (${describe(cause)}); remove the cause and retry ${first}this task, or terminate it`, cause);
     });
   }
   if (flow.host.rules.settles) await door.promise(() => Promise.resolve(meetOrStore(flow, `undone:${entry}`)));

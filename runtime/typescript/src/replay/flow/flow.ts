@@ -156,16 +156,16 @@ export class Flow {
   }
 
   /** Crosses the border. Only a clean-up gets its cancel here. */
-  cross(call: string): void {
+  cross(call: string, storesUnseen = true): void {
     if (this.history.isReplayed) this.history.markExact();
-    this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`);
+    this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`, storesUnseen);
     this.values.defaults.markNote();
     clear(this.history.waitAhead);
     if (!this.host.rules.settles) this.cancels.deliver(call);
   }
 
   /** Stops the run unless it has met the whole history. Then stores what it has seen. */
-  checkReplayed(what: string): void {
+  checkReplayed(what: string, storesUnseen = true): void {
     const { history } = this;
     if (!history.isReplayed) throw history.isReplayedUpTo("unwind:") ? this.halt() : this.host.wrongVersion(history.leftOut(what));
     this.keyState.save();
@@ -177,7 +177,7 @@ export class Flow {
       this.stored.set(name, failure.error);
     }
     clear(this.caught);
-    this.steps.storeUnseenFailures();
+    if (storesUnseen) this.steps.storeUnseenFailures();
     for (const [mark, value] of this.marks) history.store(mark, value);
     clear(this.marks);
     this.steps.lost.startTimers((it) => it.plan.hasUndo);
@@ -215,6 +215,10 @@ export class Flow {
     // The cancel has caused the ends of the children that follow it.
     const isEarlier = position < history.position("cancel:");
     return rules.settles ? isEarlier || (hasResult && source instanceof ChildTask) : isEarlier && hasResult;
+  }
+
+  hasResult(source: Source): boolean {
+    return this.history.has(source.entry) && !this.history.has(source.failedEntry);
   }
 
   hasEnded(source: Source): boolean {

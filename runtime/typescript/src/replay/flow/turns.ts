@@ -8,7 +8,7 @@ import { type Host, ignore, LEFT, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
 import { Settling } from "./settling.js";
-import { AllWait, bounded, EndWait, MAX_AWAITED, type Wait } from "./waits.js";
+import { AllWait, bounded, EndWait, FirstWait, MAX_AWAITED, type Wait } from "./waits.js";
 
 /** A cancelled task keeps no larger payload for a late report of its first step. */
 const MAX_KEPT_PAYLOAD = 1024;
@@ -266,6 +266,7 @@ export class Turns {
   /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does, and an exact run has settled. */
   private choose(isSettled = false): Open | undefined {
     const { cancels, history, host } = this.flow;
+    if (!isSettled && this.isRaceUnderCancel) return undefined;
     const candidates = this.candidates();
     let best: Open | undefined;
     let lowest = Infinity;
@@ -286,8 +287,11 @@ export class Turns {
     return open.position;
   }
 
-  private hasResult(source: Source): boolean {
-    return this.flow.history.has(source.entry) && !this.flow.history.has(source.failedEntry);
+  /** Whether the only wait is a `first` that must settle before it stores its winner. Among several waits, the positions decide. */
+  private get isRaceUnderCancel(): boolean {
+    const { cancels, history, host } = this.flow;
+    if (this.open.length !== 1 || !host.rules.settles || !cancels.isPending || history.has("cancelled:")) return false;
+    return this.open.every(({ isShielded, wait }) => !isShielded && wait instanceof FirstWait && !history.has(wait.call));
   }
 
   private candidates(): Open[] {
@@ -325,7 +329,7 @@ export class Turns {
     const { flow } = this;
     const position = wait.position();
     const ended = wait.sources.filter((it) => flow.position(it) <= position);
-    if (position === Infinity || !ended.every((it) => this.hasResult(it))) return false;
+    if (position === Infinity || !ended.every((it) => flow.hasResult(it))) return false;
     const isFresh = ended.some((it) => isStep(it) && flow.position(it) >= flow.history.firstFresh);
     return !isFresh || this.open.every((it) => it.wait.sources.every(isStep));
   }

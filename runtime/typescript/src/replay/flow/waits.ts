@@ -60,10 +60,13 @@ export class AllWait<T> implements Wait<T> {
       flow.take(source);
       flow.checkPlace(source);
     }
+    const hides = flow.host.rules.settles && !this.sources.every((it) => flow.hasResult(it));
     let failure: Error | undefined;
     for (const source of this.sources) {
-      // The handler does not get an unknown outcome that an earlier failure hides.
-      const own = failure && flow.host.rules.settles && flow.isUnknown(source) ? undefined : flow.failureOf(source);
+      // The first failure hides the results, and each later unknown outcome, so an exact handler has not got those.
+      const isHidden = hides && (flow.hasResult(source) || (failure !== undefined && flow.isUnknown(source)));
+      const own = isHidden ? undefined : flow.failureOf(source);
+      source.isKnown = true;
       failure ??= own;
     }
     if (failure instanceof WrongVersion) flow.mismatch = failure;
@@ -85,6 +88,8 @@ export class EndWait extends AllWait<void> {
 
 /** Its result is the index of the winner. */
 export class FirstWait implements Wait<number> {
+  private hasWaited = false;
+
   constructor(private readonly flow: Flow, readonly call: string, readonly sources: readonly Source[]) {}
 
   isBarred(): boolean {
@@ -98,6 +103,7 @@ export class FirstWait implements Wait<number> {
   }
 
   missing(): readonly Source[] {
+    this.hasWaited = true;
     this.flow.history.meetWait(this.sources);
     return this.sources;
   }
@@ -131,7 +137,7 @@ export class FirstWait implements Wait<number> {
     flow.history.meetWait(sources);
     // The decision crosses the border, and a wrong version stores nothing.
     for (const it of sources) if (flow.history.has(it.entry)) flow.checkPlace(it);
-    flow.cross(this.call);
+    flow.cross(this.call, !(this.hasWaited && flow.host.rules.settles)); // a failure during the wait is left to the next border
     flow.mismatch = undefined;
     const winner = sources.reduce((best, it) => (flow.position(it) < flow.position(best) ? it : best));
     flow.history.reach(flow.position(winner));

@@ -9,7 +9,7 @@ import type { CallId, RunningStep, Undone } from "../../workflow/task.js";
 export class Source {
   /** Whether the handler has got the outcome, or has seen it come first. */
   isKnown = false;
-  /** Whether the handler has got the outcome, perhaps only as the failure of an `all`. */
+  /** Whether the handler has got the outcome. */
   isSeen = false;
   hasGivenResult = false;
   /** Whether the task waits for this step or child; not for a loser. */
