@@ -1,8 +1,8 @@
 import { textOf } from "../../values/data.js";
 import { messageOf } from "../../values/errors.js";
-import { Cancelled, describe, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
+import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
-import { freeze, thaw, unknownOutcome } from "../history/failures.js";
+import { freeze, freezeUnknown, thaw, unknownOutcome } from "../history/failures.js";
 import type { HandlerValues } from "../history/handler-values.js";
 import type { Entry, History } from "../history/history.js";
 import type { Failure, Step } from "../history/sources.js";
@@ -89,6 +89,10 @@ export class Steps implements TryListener {
 
   /** Copies an error, and warns if the copy lacks something. */
   failure(name: string, position: number, thrown: unknown): Failure {
+    if (this.host.rules.settles && name.startsWith("child:") && isOutcomeUnknown(thrown)) {
+      const frozen = freezeUnknown(messageOf(thrown));
+      return { position, error: this.thaw(name, frozen), frozen };
+    }
     const { entry, losses, hasNamelessClass } = freeze(thrown, this.kind, this.host.isAtLevel3, this.host.rules.keepsResponses);
     const { add: warn } = this.values.warnings;
     if (losses.length > 0 && this.host.rules.warnsOfCopies) {

@@ -130,7 +130,11 @@ export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, keeps
 
 /** Returns the failure that stands for a step with `atMostOnce` until its outcome is stored, or with another reason for good. */
 export function unknownOutcome(step: string, why = "has started, but its run was lost"): string {
-  const message = `step '${step}' ${why}, so it may or may not have had its effect`;
+  return freezeUnknown(`step '${step}' ${why}, so it may or may not have had its effect`);
+}
+
+/** Returns a failure whose copy is an OutcomeUnknown. With `freeze`, that copy is a MeshError of this name. */
+export function freezeUnknown(message: string): string {
   return JSON.stringify({ message, type: `${LANGUAGE}OutcomeUnknown`, name: "OutcomeUnknown", fields: { status: 0, code: "" } } satisfies Stored);
 }
 
