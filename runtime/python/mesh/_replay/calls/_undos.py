@@ -98,7 +98,8 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]]) -> None:
                 if isinstance(error, WrongVersion):
                     raise flow.run.wrong_version(_text_of(error)) from error
                 raise flow.steps.get_stuck(f"the undo of '{effect._name}' has failed with {_describe(error)}; mend the"
-                                           " cause, and retry its failed child, if any, and this task", error) from error
+                                           " cause, and retry its failed child, if any, and this task",
+                                           error) from error
             finally:
                 _being_undone.set(None)
 
