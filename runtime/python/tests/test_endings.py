@@ -104,7 +104,7 @@ class InKit(Case):
         kind = self.kind("hold", lambda task: (task.step("hold", str, undo=self.fail), task.signal("go")))
         parent = self.start(lambda task: (charge(task, self.effects), task.child("hold", kind).get()))
         self.kit.run_until_idle()
-        self.assertEqual(["hold"], self.kit.client.repair(parent.id + ":hold", "terminate")["skips"])
+        self.assertEqual(["hold"], self.kit.client.task(parent.id + ":hold").terminate())
         self.assertEqual(("stuck", ["charge"]), (self.status(parent), self.effects))
         self.kit.client.repair(parent.id, "supply", entry="child:hold", failure="released by hand")
         self.assertEqual(("failed", ["charge", "refund"]), (self.status(parent), self.effects))
