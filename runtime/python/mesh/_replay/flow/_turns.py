@@ -166,7 +166,7 @@ class _Turns:
         """Makes a wait the call at hand, and returns the position at which it is over."""
         history, self._cancels.shields = self._history, wait.shields
         if wait.needs_all:
-            while wait.missing and (at := self.position_of(wait.missing[-1])) is not None:
+            while wait.missing and (at := self._position_in_all(wait, wait.missing[-1])) is not None:
                 wait.unmet.append((wait.missing.pop()._entry(), at))
                 wait.highest = max(wait.highest, at)
             return None if wait.missing else wait.highest
@@ -177,6 +177,15 @@ class _Turns:
             return min(history.position(wait.call), winner[0]) if winner else history.position(wait.call)
         earliest = self.earliest(wait.sources)
         return earliest[0] if earliest else None
+
+    def _position_in_all(self, wait: _Wait, source: Pending[Any]) -> int | None:
+        """An unknown outcome behind another failure is never stored, so a later cancel or ending must not hide it."""
+        history, position = self._history, self.position_of(source)
+        if position is not None or not (history.is_exact and isinstance(source, _Effect) and (
+                self.steps.is_unknown(source) or _EntryKind.SUPPLIED.entry(source._name) in history)):
+            return position
+        earlier = (_EntryKind.FAILED.entry(it._entry()) for it in wait.sources[:wait.sources.index(source)])
+        return next((history.position(it) for it in earlier if it in history), None)
 
     def can_end(self, wait: _Wait) -> bool:
         with self._cancels.shielded(0):
