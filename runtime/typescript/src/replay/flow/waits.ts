@@ -36,16 +36,24 @@ export class AllWait<T> implements Wait<T> {
   position(): number {
     let highest = 0;
     for (let i = this.sources.length - 1; i >= 0 && highest < Infinity; i--) {
-      highest = Math.max(highest, this.flow.position(this.sources[i] as Source));
+      highest = Math.max(highest, this.positionOf(this.sources[i] as Source));
     }
     return highest;
+  }
+
+  /** An unknown outcome behind a stored failure has ended this wait before, so it counts even if it was supplied after a cancel or `unwind:`. */
+  private positionOf(source: Source): number {
+    const { history } = this.flow;
+    const position = this.flow.position(source);
+    if (position < Infinity || !history.has(`supplied:${source.entry}`)) return position;
+    return this.sources.slice(0, this.sources.indexOf(source)).some((it) => history.has(it.failedEntry)) ? 0 : Infinity;
   }
 
   /** Goes from the last to the first: the last most likely ends last, which saves wake-ups. */
   missing(): Source[] {
     for (const source of this.sources.toReversed()) {
       this.flow.history.meetWait([source]);
-      const position = this.flow.position(source);
+      const position = this.positionOf(source);
       if (position === Infinity) return [source];
       this.flow.history.reach(position);
     }
