@@ -261,6 +261,13 @@ public final class Flow {
     return history.find(awaitable.entry()).orElseThrow().value();
   }
 
+  /** Returns whether an earlier run has gone on from a failure that hid this unknown outcome. */
+  private boolean wasHidden(Awaitable element, List<Awaitable> earlier) {
+    return cancels.isExact()
+        && (started.isUnknown(element) || history.has(EntryKind.SUPPLIED.entry(element.entry())))
+        && earlier.stream().anyMatch(it -> history.has(EntryKind.FAILED.entry(it.entry())));
+  }
+
   /** Waits for all outcomes, and returns the results or throws the first failure in the list. */
   public List<Bytes> getAll(String call, List<Awaitable> awaitables) throws Exception {
     awaitables.forEach(cancels::checkMayAwait);
@@ -273,7 +280,9 @@ public final class Flow {
     }
     // The last one most likely ends last, so waiting for it first wakes the handler least often.
     for (int i = awaitables.size() - 1; i >= 0; i--) {
-      awaitAny(call, /* awaitables= */ List.of(awaitables.get(i)), /* ofCall= */ awaitables);
+      if (!wasHidden(awaitables.get(i), awaitables.subList(0, i))) {
+        awaitAny(call, /* awaitables= */ List.of(awaitables.get(i)), /* ofCall= */ awaitables);
+      }
     }
     boolean hasFailed = false;
     for (Awaitable awaitable : awaitables) {
