@@ -244,6 +244,8 @@ async function check(seed: number, exactFrom: number): Promise<void> {
   const kinds = [false, true].map((exact) => kind("program", { keepAlive: fates.keepAlive, exact }));
   if (exactFrom < Infinity) ledger.level = 4;
   let [tops, hasParked] = [0, false];
+  /** The number of requests before the kind became exact. A run may have sent notes among them without beginning the history. */
+  let olderRequests = 0;
   const handler = (_: unknown, task: Task): Promise<string> => {
     tops++;
     return interpret(program, (log = []), (it) => durable(task, it, work)).catch(atTop);
@@ -258,6 +260,7 @@ async function check(seed: number, exactFrom: number): Promise<void> {
     const [earlierTops, evicted] = [tops, hasParked && !fates.isParked ? ["waiting"] : []];
     const known = new Set(ledger.entries.map((it) => it.name));
     const report = await ledger.run(kinds[Number(runs >= exactFrom)]!, handler);
+    if (runs < exactFrom) olderRequests = ledger.requests.length;
     assert.ok(!report?.waitFor?.some((it) => known.has(it)), "a run waits for nothing that its claim has had");
     if (report) fates.checkBegin(tops > earlierTops);
     fates.noteEnd(report?.waitFor !== undefined);
@@ -290,7 +293,7 @@ async function check(seed: number, exactFrom: number): Promise<void> {
   const isOfLostTry = (warning: string): boolean => ledger.has(`lost:${/^a try of step '(.*?)'/.exec(warning)?.[1]}:1`);
   if (ledger.has("mesh.exact")) assert.deepEqual(ledger.notes.get("note:warnings")?.split("\n").filter((it) => !isOfLostTry(it) && !it.startsWith("more warnings")) ?? [], []);
   if (exactFrom === 0) assert.ok(ledger.has("mesh.exact"));
-  if (ledger.has("mesh.exact")) assert.deepEqual(ledger.requests.filter((it) => /^(begun:|note:calls|work$|work\.)/.test(it)), []);
+  if (ledger.has("mesh.exact")) assert.deepEqual(ledger.requests.filter((it, index) => /^(begun:|work$|work\.)/.test(it) || (it === "note:calls" && index >= olderRequests)), []);
   else assert.deepEqual(ledger.requests.filter((it) => it.includes("~n")), []);
   const hasRace = nodesOf(program).some((it) => ["race", "any"].includes(it.op) || it.fails); // a failure ends Promise.all early
   assert.deepEqual([repeated, ledger.warnings.filter((it) => !isOfLostTry(it) && !/has 0 retries|end of the run: Error: refused/.test(it) && !(hasRace && it.includes("had lost a race")))], [[], []]);
@@ -313,3 +316,4 @@ async function checkSeeds(count: number, exactFrom: (seed: number) => number): P
 test("concurrent programs see what plain promises would show them, whatever crashes", () => checkSeeds(200, () => Infinity));
 test("concurrent programs of an exact kind see the same, and get no warning", () => checkSeeds(100, () => 0));
 test("concurrent programs end by the rules that they have begun with", () => checkSeeds(40, (seed) => 1 + (seed % 3)));
+test("a task becomes exact after a run that has stored only notes", () => check(105, 1));
