@@ -31,6 +31,12 @@ public final class Step<T> {
     T run(Checkpoint checkpoint) throws Exception;
   }
 
+  /** Work without a result. */
+  @FunctionalInterface
+  public interface Effect {
+    void run() throws Exception;
+  }
+
   private record Pauses(Duration first, Duration longest) {}
 
   /** The reasons for which the work may start again, after the step's own retries. */
@@ -93,6 +99,26 @@ public final class Step<T> {
   /** Returns a step whose result has a generic type, such as a list of records. */
   public static <T> Step<T> of(String name, TypeReference<T> type, Callable<T> work) {
     return new Step<>(name, type.getType(), work, Optional.empty());
+  }
+
+  /** Returns a step without a result. */
+  public static Step<Void> of(String name, Effect work) {
+    return of(
+        name,
+        Void.class,
+        () -> {
+          work.run();
+          return null;
+        });
+  }
+
+  /**
+   * Returns a step whose value is not kept. If the work returns a {@code CompletionStage}, or
+   * Reactor's {@code Mono} or {@code Flux}, the step waits for it, and fails with it.
+   */
+  @SuppressWarnings("unchecked") // a run awaits the value as an Object, and then drops it
+  public static Step<Void> of(String name, Callable<?> work) {
+    return of(name, Void.class, (Callable<Void>) work);
   }
 
   /** Returns a long step, whose next try gets the checkpoint that it has saved last. */

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +76,28 @@ class UndosTest extends KitFixture {
 
     assertEquals(TaskStatus.CANCELLED, cancel());
     assertEffects("room", "tell", "unroom");
+  }
+
+  @Test
+  void stepsWithoutAResultAreAwaitedAndUndone() {
+    start(
+        EXACT,
+        (it, steps) -> {
+          for (Step<Void> step :
+              List.of(
+                  Step.of("lock", () -> effects.add(0, "lock")),
+                  Step.of("open", Object::new),
+                  Step.of(
+                      "ring",
+                      () -> CompletableFuture.failedFuture(new PermanentFailure("no bell"))))) {
+            String undo = "un" + step.name();
+            steps.step(step.undo(was -> effect(steps, was.result().isEmpty() ? undo : "result")));
+          }
+          return "";
+        });
+
+    assertContains("no bell", error("t"));
+    assertEffects("lock", "unring", "unopen", "unlock");
   }
 
   @Test
