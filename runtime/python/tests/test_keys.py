@@ -228,6 +228,32 @@ class Stories:
         self.client.signal(parent + ":c", "go")
         self.assertEqual("receipt", self.client.result(parent + ":cleanup", 30))
 
+    def test_a_refused_continuation_is_no_empty_result(self) -> None:
+        def send(task: mesh.Task, continues: Any) -> bytes:
+            with task.uncancellable():
+                park(task)
+                if continues:
+                    task.continue_as_new(False)
+            return b""
+
+        def handler(task: mesh.Task, continues: Any) -> str:
+            started = task.child("c", child, continues)
+            task.publish("parked")
+            try:
+                started.get()
+            except mesh.Cancelled:
+                return "cancelled"
+            return "done"
+
+        child = self.handle(send)
+        for continues, expected in ((False, "done"), (True, "cancelled")):
+            self.parked(parent := self.client.submit(self.handle(handler), continues))
+            self.parked(parent + ":c")
+            self.client.cancel(parent)
+            self.assertRaises(mesh.NotCompleted, self.client.result, parent + ":c", 30)
+            self.client.signal(parent + ":c", "go")
+            self.assertEqual(expected, self.client.result(parent + ":cleanup", 30))
+
     def test_a_failure_for_good_runs_only_uncancellable_steps_and_warns_of_their_state(self) -> None:
         effects: list[str] = []
 

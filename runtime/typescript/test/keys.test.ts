@@ -172,6 +172,22 @@ story("a parent gets the result of a plain child that has outrun its cancel", as
   assert.equal(await world.client.task(`${task.id}:cleanup`).result(), "receipt");
 });
 
+story("a refused continuation is no empty result", async (world) => {
+  for (const continues of [false, true]) {
+    const child = world.handle((_, task) => task.uncancellable(async () => {
+      await park(task);
+      if (continues) await task.continueAsNew(null);
+    }));
+    const task = await world.client.start(world.handle((_, task) => task.child("pay", child, null).then(() => "done", (it: Error) => it.name)), null);
+    const paying = world.client.task(`${task.id}:pay`);
+    await world.parked(paying.id);
+    await task.cancel();
+    await world.until(async () => (await paying.describe()).status === "cancelled");
+    await paying.signal("go", null);
+    assert.equal(await world.client.task(`${task.id}:cleanup`).result(), continues ? "Cancelled" : "done");
+  }
+});
+
 story("a failure for good runs only uncancellable steps, and warns of their state", async (world) => {
   const effects: string[] = [];
   const order = world.handle(async (_, task) => {

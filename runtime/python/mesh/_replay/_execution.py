@@ -177,6 +177,9 @@ class _Execution:
         history.add_state()
         if not end.keys() & {"error", "waitFor"}:
             self._key_state.add_requests()
+        if (end.get("result") == "" and self.flow.cancels.is_pending() and not history.is_exact
+                and self.run.has(_Feature.EMPTY_RESULTS)):
+            history.unsent.add(_storing(_EntryKind.STATE_COUNTS.entry()))
         if timed_out and is_withdrawn:
             history.unsent.add(_storing(_EntryKind.NOTE.entry(), timed_out.encode()))
         elif "error" in end and (self.run.has_run_step or self._failure.has_undone):

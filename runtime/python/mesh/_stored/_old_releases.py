@@ -60,10 +60,12 @@ class _Feature(enum.Enum):
     COMPAT_KINDS = enum.auto()  # does not tell the mesh its MESH_COMPAT
     TIMERS_AROUND_LOCKS = enum.auto()  # leaves a time-out around a lock, an event or a queue to the loop's clock
     EXACT_RUNS = enum.auto()  # runs the new tasks of an exact kind by the rules of 0.5
+    EMPTY_RESULTS = enum.auto()  # does not say that the empty result of a clean-up is the handler's own
 
 
 _OF_LEVEL_4 = frozenset(_Feature)
-_OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS}
+_OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS,
+                             _Feature.EMPTY_RESULTS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
                              _Feature.LAST_ATTEMPTS, _Feature.LATE_RESULTS, _Feature.UNKNOWN_OUTCOMES,
                              _Feature.STATES_OF_CLEANUPS, _Feature.MARKS, _Feature.WINNERS, _Feature.HEADERS,

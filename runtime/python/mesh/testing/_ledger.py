@@ -218,7 +218,8 @@ class _Ledger:
                       may_retry=not (is_last or end.get("wrongVersion")))
         else:
             is_stateless = _EntryKind.NEXT_KEY_STATE.entry() not in task.history and not self.acts_as_0_4
-            counts = self._commit(task, token) or is_stateless
+            has_returned = bool(_bytes_of(end, "result")) or _EntryKind.STATE_COUNTS.entry() in task.history
+            counts = self._commit(task, token) or (is_stateless and has_returned)
             has_outrun_cancel = counts and _EntryKind.CANCELLED.entry() not in task.history
             self._end(task, "completed", _bytes_of(end, "result"), has_outrun_cancel)
             if not self.acts_as_0_4:

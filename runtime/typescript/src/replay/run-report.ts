@@ -175,6 +175,10 @@ export class RunReport {
       history.requests.add(storing("note:key", nextKeyState));
       if (host.isAtLevel3 && this.flow.cancels.isSeen) history.requests.add(storing("note:counts", isEarly ? "early" : ""));
     }
+    // Only the run knows whether the empty result of a clean-up is the handler's own.
+    if ((end.result ?? end.resultBase64) === "" && this.flow.cancels.isPending && !history.isExact && (host.run.claimed.level ?? 0) >= 4) {
+      history.requests.add(storing("note:counts", ""));
+    }
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.requests.add(storing("note:", lapsed.join(" ")));
     else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.working);

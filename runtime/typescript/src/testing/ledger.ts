@@ -244,7 +244,8 @@ export class Ledger {
       this.endStopped(task, task.stopsAs);
     } else {
       const isStateless = !task.history.has("note:key") && !this.isAs04(task);
-      const hasOutrunCancel = (this.#commit(task) || isStateless) && !task.history.has("cancelled:");
+      const hasReturned = dataOf(end, "result").length > 0 || task.history.has("note:counts");
+      const hasOutrunCancel = (this.#commit(task) || (isStateless && hasReturned)) && !task.history.has("cancelled:");
       this.#end(task, "completed", dataOf(end, "result"), hasOutrunCancel);
       if (!this.isAs04(task)) passSignalsOn(this, task);
     }

@@ -96,7 +96,8 @@ public enum EntryKind {
   NEXT_KEY_STATE("note:key", History.MAX_VALUE_BYTES, EXACT, OF_LAST_RUN),
   /**
    * Says that the next state of the key counts, although the handler has got the cancel. The value
-   * is {@code early} if the handler has set that state before.
+   * is {@code early} if the handler has set that state before. If the handler has not got the
+   * cancel, the note says that the clean-up's empty result counts.
    */
   STATE_COUNTS("note:counts", 5, EXACT, OF_LAST_RUN),
   /** The warnings of the handler's library, one in each line. */

@@ -79,8 +79,8 @@ public final class LateChildren {
         && !Workflows.handlerId(task.id(), history).equals(task.id())
         && !history.has(EntryKind.CANCELLED)
         && !history.has(EntryKind.NEXT_KEY_STATE)
-        // A clean-up also completes if it throws a failure that its task has compensated for.
-        && !(end.output().isEmpty() && Compensations.leavesNothingToUndo(history, List.of()));
+        // A clean-up also completes empty after a refused continueAsNew, or a compensated failure.
+        && (!end.output().isEmpty() || history.has(EntryKind.STATE_COUNTS));
   }
 
   /**

@@ -239,6 +239,7 @@ final class RunParts {
             border,
             waits,
             keyState,
+            cancels,
             log,
             warnings,
             present);

@@ -12,6 +12,7 @@ import dev.mesh.task.replay.calls.Calls;
 import dev.mesh.task.replay.calls.KeyState;
 import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
+import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.flow.Stuck;
@@ -63,6 +64,7 @@ final class RunReport {
   private final StoredFailures failures;
   private final Waits waits;
   private final KeyState keyState;
+  private final Cancellation cancels;
   private final Supplier<HandlerRules> rules;
   private final CallGate gate;
   private final Flow flow;
@@ -83,6 +85,7 @@ final class RunReport {
       Border border,
       Waits waits,
       KeyState keyState,
+      Cancellation cancels,
       FailureLog log,
       RunWarnings warnings,
       Supplier<HandlerRules> rules) {
@@ -95,6 +98,7 @@ final class RunReport {
     this.border = border;
     this.waits = waits;
     this.keyState = keyState;
+    this.cancels = cancels;
     this.rules = rules;
     this.log = log;
     this.warnings = warnings;
@@ -391,6 +395,9 @@ final class RunReport {
     history.addState();
     if (!history.isExact()) {
       addLastKeyState(outcome);
+      if (outcome == Outcome.SUCCESS && output.isEmpty()) {
+        confirmEmptyResult();
+      }
     }
     if (timeOut.isPresent()) {
       history.note(timeOut.get());
@@ -417,6 +424,13 @@ final class RunReport {
                   : StepCommand.Store.SETTLED));
     }
     return requests;
+  }
+
+  /** Tells the mesh if a clean-up has returned its empty result without getting the cancel. */
+  private void confirmEmptyResult() throws InterruptedException {
+    if (cancels.isPending() && Behaviour.RESULTS_OF_ALL_CHILDREN.isAt(host.level())) {
+      unsent.add(UnsentRequests.store(EntryKind.STATE_COUNTS.entry(), Bytes.EMPTY));
+    }
   }
 
   /** Without an exact history, the state of the key leaves only with a result. */

@@ -94,6 +94,46 @@ class InexactEndingsTest extends KitFixture {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "false, false, done",
+    "false, true, done",
+    "true, false, refund",
+    "true, true, refund"
+  })
+  void aRefusedContinuationIsNoEmptyResult(boolean continues, boolean hasKey, String effect) {
+    Kind<String, Void> round = Kind.of("round", String.class, Void.class);
+    workflows.handle(
+        round,
+        (none, steps) -> {
+          steps.uncancellable(
+              () -> {
+                steps.sleep(DAY);
+                if (continues) {
+                  steps.continueAsNew("");
+                }
+              });
+          return null;
+        });
+    workflows.handle(
+        PARENT,
+        (none, steps) -> {
+          try {
+            steps.start("c", hasKey ? round.task("").key("k") : round.task("")).get();
+            effects.add("done");
+          } catch (Exception e) {
+            refund(steps);
+            throw e;
+          }
+          return "";
+        });
+    workflows.start(PARENT.task("").id("p"));
+    kit.runFor(DAY.minusMinutes(1));
+    kit.cancel("p");
+    kit.runUntilIdle();
+    assertEffects(effect);
+  }
+
+  @ParameterizedTest
   @CsvSource({"attached, 1", "detached, 0", "no refund, 0"})
   void warnsOfAnAttachedChildThatCompletesAfterTheCompensation(String way, int warnings) {
     handleChild();

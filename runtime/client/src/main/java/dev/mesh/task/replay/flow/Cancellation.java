@@ -88,7 +88,7 @@ public final class Cancellation {
   }
 
   /** Returns whether the handler has yet to get the cancel. */
-  boolean isPending() {
+  public boolean isPending() {
     return !isSeen && hasCancel();
   }
 
