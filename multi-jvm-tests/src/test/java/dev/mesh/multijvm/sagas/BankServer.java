@@ -8,6 +8,7 @@ import dev.mesh.testkit.sagas.Outside;
 import dev.mesh.testkit.sagas.Shop;
 import dev.mesh.testkit.sagas.Transfer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Random;
@@ -26,7 +27,7 @@ final class BankServer implements AutoCloseable {
 
   BankServer(long seed) throws IOException {
     random = new Random(seed);
-    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/visit", this::visit);
     server.createContext("/transfer", this::transfer);
     server.setExecutor(threads);

@@ -11,7 +11,6 @@ import dev.mesh.testkit.sagas.Order.UndoBy;
 import dev.mesh.testkit.sagas.Order.Way;
 import dev.mesh.testkit.sagas.Outside.Declined;
 import dev.mesh.testkit.sagas.Transfer.Origin;
-import dev.mesh.testkit.sagas.Transfer.Type;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.Steps;
 import java.time.Duration;
@@ -219,7 +218,10 @@ final class OrderRun {
             () -> {
               outside.send(
                   new Transfer(
-                      isOnce ? Type.PAY : Type.BOOK, origin, steps.idempotencyKey(), items));
+                      isOnce ? Transfer.Type.PAY : Transfer.Type.BOOK,
+                      origin,
+                      steps.idempotencyKey(),
+                      items));
               return leg.item();
             });
     step = isOnce ? step.atMostOnce() : step.retries(leg.ticks() % 2).backoff(tick, tick);
@@ -227,7 +229,9 @@ final class OrderRun {
       step = step.timeout(tick.multipliedBy(TIME_OUT_TICKS));
     }
     if (leg.way() != Way.PAYOUT && !outside.lacksUndo(steps.id(), leg.item())) {
-      step = step.undo(was -> undo(leg, new Transfer(Type.RELEASE, origin, was.key(), items)));
+      step =
+          step.undo(
+              was -> undo(leg, new Transfer(Transfer.Type.RELEASE, origin, was.key(), items)));
     }
     return steps.withId(leg.item()).start(step);
   }
@@ -243,7 +247,10 @@ final class OrderRun {
                 undo(
                     leg,
                     new Transfer(
-                        Type.REFUND, origin, leg.item(), itemsIn(was.result().orElseThrow()))));
+                        Transfer.Type.REFUND,
+                        origin,
+                        leg.item(),
+                        itemsIn(was.result().orElseThrow()))));
   }
 
   private void undo(Leg leg, Transfer transfer) throws Exception {

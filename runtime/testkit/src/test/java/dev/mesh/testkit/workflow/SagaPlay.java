@@ -199,6 +199,10 @@ final class SagaPlay extends KitLedger implements Outside {
       faultsForEnding = 0;
     }
     List<Long> tokens = tokensOf(transfer.origin().task());
+    if (isHit(2 * pointsPerFault)) { // a lost try matters most right before an ending
+      disturb(Fault.KILL);
+      disturb(random.nextBoolean() ? Fault.CANCEL : Fault.NEW_LEADER);
+    }
     point();
     if (!transfer.isUndo() && tokens.stream().anyMatch(deadTokens::contains)) {
       int delay = random.nextInt(2 * PATIENCE_MILLIS);
@@ -305,20 +309,20 @@ final class SagaPlay extends KitLedger implements Outside {
 
   private void point() {
     if (isHit(pointsPerFault)) {
-      isDisturbing = true;
-      Fault fault =
-          Programs.oneOf(
-              random.nextInt(3) == 0 ? new Fault[] {Fault.CANCEL, Fault.KILL} : Fault.values(),
-              random);
-      bank.log(fault.name());
-      try {
-        inject(fault);
-      } catch (RuntimeException e) {
-        bank.require(e instanceof TasksException, "a call has failed", e);
-        bank.log("REFUSED " + e.getMessage());
-      } finally {
-        isDisturbing = false;
-      }
+      disturb(random.nextInt(5) == 0 ? Fault.CANCEL : Programs.oneOf(Fault.values(), random));
+    }
+  }
+
+  private void disturb(Fault fault) {
+    isDisturbing = true;
+    bank.log(fault.name());
+    try {
+      inject(fault);
+    } catch (RuntimeException e) {
+      bank.require(e instanceof TasksException, "a call has failed", e);
+      bank.log("REFUSED " + e.getMessage());
+    } finally {
+      isDisturbing = false;
     }
   }
 
