@@ -16,8 +16,8 @@ class Order:
 
 
 OPTIONS: dict[str, Any] = {"exact": True} if os.environ["EXACT"] else {}
-TASK = mesh.Kind(f"{sys.argv[1]}-task", Order, Order, **OPTIONS)
-WORKFLOW = mesh.Kind(f"{sys.argv[1]}-workflow", Order, Order, **OPTIONS)
+TASK: mesh.Kind[Order, Order] = mesh.Kind(f"{sys.argv[1]}-task", Order, Order, **OPTIONS)
+WORKFLOW: mesh.Kind[Order, Order] = mesh.Kind(f"{sys.argv[1]}-workflow", Order, Order, **OPTIONS)
 
 
 def add_cent(order: Order) -> Order:
