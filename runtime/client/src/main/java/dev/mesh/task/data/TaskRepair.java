@@ -63,6 +63,11 @@ public final class TaskRepair {
     }
 
     @API(status = API.Status.INTERNAL)
+    public Plan warning(List<String> warnings) {
+      return warning(warnings, skips());
+    }
+
+    @API(status = API.Status.INTERNAL)
     public Plan warning(List<String> warnings, List<String> skips) {
       return new Plan(
           task, new WarnedCalls(again, warnings, skips), cancels, unlisted, stopsRun, check, done);
