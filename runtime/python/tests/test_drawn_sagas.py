@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import itertools
 import logging
 import random
 import sys
@@ -106,6 +107,21 @@ class Saga:
         for at, what in enumerate(calls):
             await self.call(what, f"{name}{at}")
 
+    async def unwind_beside_branches(self) -> None:
+        """Forgets the charges of the other branches, so the books balance only if none outlives the unwind."""
+        async def late(at: str, sleep: Any, block: Any) -> None:
+            with block():
+                await sleep(1)
+                await self.pay(at)
+
+        task = self.task
+        ways = itertools.product((task.sleep, asyncio.sleep), (contextlib.nullcontext, task.uncancellable))
+        others = asyncio.gather(*(late(f"u{at}", *it) for at, it in enumerate(ways)), return_exceptions=True)
+        await self.call("caught", "u")
+        await asyncio.gather(task.unwind(), task.unwind())
+        self.kept = []
+        await others
+
     async def run(self) -> list[str]:
         task, style = self.task, self.world.style
         draw = random.Random(f"{self.world.seed} {task.id}")
@@ -118,6 +134,9 @@ class Saga:
             with task.uncancellable():
                 await self.branch("x", ["sleep", "pay"])
             return self.kept
+        may_branch = style != "plain" and ":" not in task.id
+        if may_branch and draw.random() < 0.3:
+            await self.unwind_beside_branches()
         try:
             await first()
         except FAILURES:
@@ -134,6 +153,9 @@ class Saga:
                 await branch()
         for it in self.started:
             await self.keep(it)
+        if may_branch and draw.random() < 0.3:  # the return drops this branch, unless its child is quick
+            asyncio.gather(self.keep(self.child("dropped")), return_exceptions=True)
+            await task.sleep(1)
         return self.kept
 
 

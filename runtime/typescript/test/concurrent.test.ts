@@ -244,6 +244,7 @@ async function check(seed: number, exactFrom: number): Promise<void> {
   const kinds = [false, true].map((exact) => kind("program", { keepAlive: fates.keepAlive, exact }));
   if (exactFrom < Infinity) ledger.level = 4;
   let [tops, hasParked] = [0, false];
+  let hasFailed: boolean;
   /** The number of requests before the kind became exact. A run may have sent notes among them without beginning the history. */
   let olderRequests = 0;
   const handler = (_: unknown, task: Task): Promise<string> => {
@@ -276,6 +277,7 @@ async function check(seed: number, exactFrom: number): Promise<void> {
       assert.deepEqual(cutShort, []);
       continue;
     }
+    hasFailed = report?.error !== undefined;
     if (report?.error) assert.match(report.error, /^(Error: n|NotCompleted: n|AggregateError)/);
     if (report?.result !== undefined || report?.permanent || (report?.error && --attempts === 0)) break;
     while (report?.waitFor?.every((it) => !ledger.has(it) && !ledger.has(`ended:${it}`))) {
@@ -298,9 +300,15 @@ async function check(seed: number, exactFrom: number): Promise<void> {
   const hasRace = nodesOf(program).some((it) => ["race", "any"].includes(it.op) || it.fails); // a failure ends Promise.all early
   assert.deepEqual([repeated, ledger.warnings.filter((it) => !isOfLostTry(it) && !/has 0 retries|end of the run: Error: refused/.test(it) && !(hasRace && it.includes("had lost a race")))], [[], []]);
   for (const earlier of actedOn) assert.deepEqual(log.slice(0, earlier.length), earlier);
-  if (!ledger.has("cancelled:")) return assert.deepEqual(log, await oracle(program, log));
-  // A handler that has returned before its cancel has dropped the branches that wait for events.
-  if (log.findIndex((it) => it.startsWith("n = ")) < log.findIndex((it) => it.endsWith("cancelled"))) return;
+  const [end, stop] = [log.findIndex((it) => it.startsWith("n = ")), log.findIndex((it) => it.endsWith("cancelled"))];
+  if (ledger.has("cancelled:")) {
+    if (end < stop) return; // a handler that has returned before its cancel has dropped the branches that wait for events
+  } else {
+    const plain = stop < 0 ? log : log.slice(0, stop);
+    assert.deepEqual(plain, await oracle(program, plain));
+    if (stop < 0) return;
+    assert.ok(ledger.has("mesh.exact") && hasFailed && end < stop, "only the failure of an exact task stops its branches");
+  }
   for (const { id } of nodesOf(program).filter((it) => it.op === "saga" && log.includes(`${it.id} begins`))) {
     assert.ok(log.includes(`${id}-undo = ${id}-undo`), `${id} is compensated`);
   }

@@ -18,7 +18,7 @@ import { Scheduler } from "../src/testing/scheduler.js";
 import { random } from "./peer.js";
 
 const STEPS = ["plain", "plain", "abortable", "flaky", "declined", "broken", "once", "badUndo"] as const;
-const BLOCKS = ["get", "get", "catch", "all", "first", "giveUp", "branches", "uncancellable", "unwind", "sleep", "version", "throw"] as const;
+const BLOCKS = ["get", "get", "catch", "all", "first", "giveUp", "branches", "uncancellable", "unwind", "stop", "drop", "finally", "sleep", "version", "throw"] as const;
 const FAULTS = ["cancel", "crash", "handover"] as const;
 
 type Chance = (bound: number) => number;
@@ -34,7 +34,7 @@ function draw(chance: Chance): Block[] {
   const blocks = (depth: number, isTop: boolean): Block[] => Array.from({ length: 1 + chance(depth < 2 ? 4 : 2) }, () => {
     const op = BLOCKS[chance(BLOCKS.length)]!;
     const body = depth < 2 && (op === "branches" || op === "uncancellable") ? blocks(depth + 1, false) : [];
-    return { op: op === "unwind" && !isTop ? "get" : op, calls: [call(depth), call(depth), call(depth)], body };
+    return { op: ["unwind", "stop", "drop"].includes(op) && !isTop ? "get" : op, calls: [call(depth), call(depth), call(depth)], body };
   });
   return blocks(0, true);
 }
@@ -68,6 +68,26 @@ class Saga {
       await this.task.unwind();
       this.held = [];
     }),
+    stop: async ({ calls: [a, b, c] }) => {
+      let isUnwound = false;
+      const late = async (call: Call): Promise<void> => {
+        await this.task.sleep("1s");
+        if (isUnwound) this.world.complaints.push("a branch has outlived an unwind");
+        await this.get(this.start(call));
+      };
+      await Promise.race([late(a), this.task.uncancellable(() => late(b)), this.get(this.start(c))]).catch(() => undefined);
+      await this.task.unwind();
+      [isUnwound, this.held] = [true, []];
+      await this.task.sleep("1m");
+    },
+    drop: ({ calls }) => {
+      const how = (["sleep", "get"] as const).map((op) => ({ op, calls, body: [] }));
+      return Promise.race([this.get(this.start({ id: calls[0].id, how })), this.task.now()]);
+    },
+    finally: ({ calls: [a, b] }) => {
+      const cleanUp = () => this.task.uncancellable(() => this.task.sleep("1s").then(() => this.get(this.start(b))));
+      return Promise.all([this.task.sleep("1m").finally(cleanUp), this.get(this.start(a))]);
+    },
     sleep: () => this.task.sleep("1m"),
     version: ({ calls }) => this.task.version(`v${calls[0].id}`),
     throw: ({ calls }) => calls[0].how === "plain" && Promise.reject(new Error("drawn")),

@@ -18,6 +18,18 @@ function book(task: ExactContext, log: string[], name: string, work: (step: Runn
   return task.step(name, work, { undo: (was) => task.step(`undo-${name}`, () => void log.push(`${name}=${String(was.result)}`)) });
 }
 
+test("a failure for good lets the other branches clean up before the undos", () =>
+  WorkflowKit.bothWays(async (kit) => {
+    const log: string[] = [];
+    kit.worker.handle(order, async (_, task) => {
+      await book(task, log, "room");
+      const cleanUp = () => task.uncancellable(() => task.sleep("1s").then(() => task.step("tell", () => log.push("told"))));
+      await Promise.all([task.signal("go").finally(cleanUp), task.step("pay", decline)]);
+    });
+    await assert.rejects(kit.client.run(order, 1), /declined/);
+    assert.deepEqual(log, ["told", "room=room"]);
+  }));
+
 test("a deadline undoes an exact child before its parent, and restores the state of the key", () =>
   WorkflowKit.bothWays(async (kit) => {
     const log: string[] = [];

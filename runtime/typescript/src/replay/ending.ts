@@ -4,7 +4,7 @@ import { hasEffect, runUndos } from "./calls/undos.js";
 import type { Flow } from "./flow/flow.js";
 import type { Door } from "./flow/pending.js";
 import { EndWait } from "./flow/waits.js";
-import { ChildTask, Step, type Undo } from "./history/sources.js";
+import { ChildTask, type Source, Step, type Undo } from "./history/sources.js";
 import { errorText, type RunReport } from "./run-report.js";
 
 const FAILURE = "failure ";
@@ -36,6 +36,7 @@ export class Ending {
         throw error;
       }
       if (error instanceof Error && error !== flow.halted) thrown = error;
+      if (!flow.halted) await this.replayCleanUps();
     }
     const reason = history.text("unwind:") || (cancels.isSeen ? "cancel" : "return");
     if (reason !== "return") flow.sequel = undefined;
@@ -45,25 +46,45 @@ export class Ending {
     return reason === "cancel" && host.rules.settles ? "" : (result ?? "");
   }
 
+  /** Lets the other branches of a failed handler meet their entries before `unwind:`, where the border halts them. */
+  private async replayCleanUps(): Promise<void> {
+    try {
+      await this.door.turns.stopAbandoned();
+    } catch (error) {
+      if (this.flow.isStuck || error !== this.flow.halted) throw error;
+    }
+  }
+
   /** Unwinds if the task will not be retried after this error. Throws if the task is stuck. */
   async afterFailure(error: unknown): Promise<void> {
     const { flow, report, door: { turns } } = this;
     const { history, host } = flow;
     if (host.isOver || flow.isStuck || flow.isEnding || !(host.rules.settles || flow.undos.length > 0)) return;
+    const unknown = this.unknownIn(error);
+    const stopsBranches = host.rules.settles && !unknown;
+    if (stopsBranches && !history.isReplayed) await turns.stopAbandoned(); // an earlier run may have begun their clean-ups
     // A result that is stored meanwhile can make the failure final.
     if (!report.isFinal(error)) await flow.steps.drain();
     if (!report.isFinal(error)) return;
+    if (stopsBranches) await turns.stopAbandoned();
     for (const it of flow.notGot().filter((call) => call.isShielded)) {
       flow.cancels.isShielded = true;
       await turns.run(turns.wait(new EndWait(flow, it)));
     }
     if (host.rules.settles && !history.isExact) return;
+    if (unknown) throw flow.stickAtUnknown(unknown, error);
+    await this.unwind(FAILURE + errorText(error));
+  }
+
+  /** Returns the call whose unknown outcome an error is or has. */
+  private unknownIn(error: unknown): Source | undefined {
+    const { flow, flow: { history } } = this;
     for (const it of withCauses(error)) {
       const source = flow.failedSources.get(it);
       const isUnknown = source instanceof Step ? withCauses(it).some(isOutcomeUnknown) : history.has(`unknown:${source?.entry}`);
-      if (source && isUnknown && !history.has(`supplied:${source.entry}`)) throw flow.stickAtUnknown(source, error);
+      if (source && isUnknown && !history.has(`supplied:${source.entry}`)) return source;
     }
-    await this.unwind(FAILURE + errorText(error));
+    return undefined;
   }
 
   private async unwind(reason: string): Promise<void> {

@@ -222,7 +222,7 @@ class HandlerRun implements Keepable {
     }
     if (flow.notGot().length > 0) await turns.run(turns.awaitStarted(false));
     await untilRejectionsAreKnown(host);
-    for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
+    for (const error of host.unhandled.values()) if (!this.isCancel(error) && !(this.kind.exact && error instanceof Cancelled)) throw error;
     return result;
   }
 

@@ -22,9 +22,6 @@ async def _continue_as_new(flow: _Flow, payload: Any) -> _Left:
             flow.cancels.check_may_start()
         flow.cancels.replay(call)
         (await flow.await_started()).get()
-        if any(it.is_undone and _EntryKind.UNDONE.entry(it._name) not in history
-               for it in flow.steps.effects if history.is_exact):
-            raise flow.run.refuse("the handler continues as new while another branch unwinds; await that branch first")
         ends_first = history.is_at_ending() if history.is_exact else _due_undos(flow, True) and not history.is_cleanup
         if not ends_first:  # or else the ending has entries to meet
             await flow.settle_before(call)

@@ -127,14 +127,16 @@ async def _unwind(flow: _Flow) -> None:
     _require_exact_kind(flow, "unwind()")
     _refuse_inside_undo(flow, "unwind()")
     flow.check_may_compensate()
-    entry = flow.names.next(_EntryKind.UNWIND) if flow.history.is_exact else ""
     with flow.cancels.shielded(), flow.host.holding_cancels():
-        if entry and flow.must_store(entry):
-            flow.history.store(entry)
-        await flow.host.perform(flow.settle() if entry else flow.drain())
-        flow.steps.stop_unfinished(flow.history.position(entry))
-        for effect in flow.steps.effects:
-            effect.is_wanted = False
-        for wait in flow.turns.open:
-            wait.is_unwound = not wait.shields and any(it in flow.steps.effects for it in wait.sources)
-        await _run_undos(flow, _due_undos(flow))
+        await flow.host.unwind_alone(lambda: _settle_and_undo(flow))
+
+
+async def _settle_and_undo(flow: _Flow) -> None:
+    entry = flow.names.next(_EntryKind.UNWIND) if flow.history.is_exact else ""
+    if entry and flow.must_store(entry):
+        flow.history.store(entry)
+    await flow.host.perform(flow.settle() if entry else flow.drain())
+    flow.steps.stop_unfinished(flow.history.position(entry))
+    for effect in flow.steps.effects:
+        effect.is_wanted = False
+    await _run_undos(flow, _due_undos(flow))

@@ -34,6 +34,7 @@ class _Cancellation:
         self._wants_sticky = wants_sticky and not history.is_exact
         self.is_seen = False
         self.has_started_since = False  # whether the handler has started anything after the cancel
+        self.is_unwinding = False  # whether an unwind() stops the other branches
         self._repeats = 0
 
     @property
@@ -97,15 +98,17 @@ class _Cancellation:
         return cancelled
 
     def check_may_start(self) -> None:
-        if not self.is_seen:
-            return
-        if self.shields == 0 and self.is_sticking():
-            self._repeats += 1
-            if self._repeats > self.MAX_REPEATS:
-                raise self._steps.run.refuse(f"the handler has caught its cancel {self.MAX_REPEATS} times, and goes on;"
-                                             " let Cancelled leave the loop")
-            raise Cancelled(self.MESSAGE)
-        self.has_started_since = True
+        if self.shields == 0 and (self.is_unwinding or self.is_sticking()):
+            raise self.repeat()
+        self.has_started_since = self.is_seen
+
+    def repeat(self) -> BaseException:
+        """Returns what to raise from a call that an earlier cancel or an unwind() forbids."""
+        self._repeats += 1
+        if self._repeats > self.MAX_REPEATS:
+            return self._steps.run.refuse(f"the handler has caught its cancel {self.MAX_REPEATS} times, and goes on;"
+                                          " let Cancelled leave the loop")
+        return Cancelled(self.MESSAGE if self.is_seen else "another branch has unwound the work of this one")
 
     def may_await(self, pending: Pending[Any]) -> bool:
         """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
@@ -119,5 +122,5 @@ class _Cancellation:
             not isinstance(pending, _Signal) and any(0 <= position(it) < cancel for it in outcomes))
 
     def check_may_await(self, pending: Pending[Any]) -> None:
-        if self.is_seen and self.is_sticking() and not self.may_await(pending):
+        if self.is_unwinding or (self.is_seen and self.is_sticking() and not self.may_await(pending)):
             self.check_may_start()

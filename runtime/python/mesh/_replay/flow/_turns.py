@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Awaitable, Callable, ContextManager
 
-from ..._core._errors import Cancelled, _Left
+from ..._core._errors import _Left
 from ..._core._values import Json, Seconds, T
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _kind_of, _turn_entry
@@ -31,7 +31,7 @@ class _Wait:
         self.needs_all = needs_all
         self.is_race = call.startswith(_EntryKind.FIRST.prefix)  # the history keeps its winner
         self.is_time_limit = False  # it stands for a time-out of asyncio, and so never gets the cancel
-        self.is_unwound = False  # whether another branch has undone one of its sources
+        self.is_unwound = False  # whether the unwind() of another branch stops it
         # A wait for all goes from the last source to the first. The last most likely ends last, which saves wake-ups.
         self.missing = list(sources)
         self.unmet: list[tuple[str, int]] = []  # the outcomes that are there, with their positions
@@ -71,6 +71,12 @@ class _Host:
     def holding_cancels(self) -> ContextManager[None]:
         """Returns a block that keeps the cancels of asyncio away from its caller."""
         return contextlib.nullcontext()
+
+    async def unwind_alone(self, unwind: Callable[[], Awaitable[None]]) -> None:
+        """Stops the other branches, and does the work of an unwind()."""
+        for wait in self.turns.open:
+            wait.is_unwound = not (wait.shields or wait.is_time_limit)
+        await unwind()
 
     def note_timer(self, entry: str, span: Seconds) -> None:
         """Learns that the handler asks for a timer, also in a replay."""
@@ -249,7 +255,7 @@ class _Turns:
         self._crossed.clear()
         self._has_settled = False
         if wait.is_unwound:
-            raise Cancelled(f"another branch has unwound '{wait.call}'")
+            raise self._cancels.repeat()
         if is_barred:
             self._cancels.check_may_start()
         if not self._is_decided(wait):

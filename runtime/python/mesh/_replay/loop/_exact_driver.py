@@ -76,15 +76,18 @@ class _ExactDriver:
             turns += 1
             if turns % self.TURNS_IN_A_ROW == 0:
                 await asyncio.sleep(0)
-            if self._end and self._drop_leftovers(self._end.error is None):
+            is_unwinding = self.flow.cancels.is_unwinding
+            if self._end and not is_unwinding and self._drop_leftovers(self._end.error is None):
                 continue
             has_timers = bool(host.timers.open or host.loop.new_timers)
-            if self._end and not (host.calls or (has_timers and self._outlasts_handler())):
+            if self._end and not (is_unwinding or host.calls or (has_timers and self._outlasts_handler())):
                 if self._cancel_rest():
                     continue
                 return self._end
             if has_timers:
                 host.timers.follow(host.calls)
+            if is_unwinding and host.stop_branches():
+                continue
             if not host.turns.open:
                 raise self._stall()
             await host.take_turn()
@@ -95,7 +98,7 @@ class _ExactDriver:
             it.shields or self.flow.cancels.is_sticking()
             or (has_returned and any(isinstance(source, _Step) for source in it.sources)))]
         for wait in dropped:
-            self._host.drop(wait)
+            self._host.drop(wait, has_returned)
         return bool(dropped)
 
     def _cancel_rest(self) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Any, Awaitable, ContextManager, cast
+from typing import Any, Awaitable, Callable, ContextManager, cast
 
 from ..._core._background import _running_loop
 from ..._core._errors import _Left
@@ -37,6 +37,8 @@ class _ExactHost(_Host):
         self._request: tuple[Awaitable[Any], asyncio.Future[_Outcome]] | None = None
         self._is_time_out = False  # whether a timer of the loop has begun this turn
         self._bell: _LoopBell | None = None
+        self._alone: asyncio.Future[None] | None = None  # ends when no branch waits beside the one that unwinds
+        self._joined: list[asyncio.Future[_Outcome]] = []  # the further calls of unwind(), which end with the first
 
     # -- for the branches
 
@@ -81,6 +83,24 @@ class _ExactHost(_Host):
         if isinstance(branch, _LoopTask) and not branch.block:
             return branch.holding_cancels()
         return contextlib.nullcontext()
+
+    async def unwind_alone(self, unwind: Callable[[], Awaitable[None]]) -> None:
+        async def lead() -> None:
+            self._alone = asyncio.Future(loop=self.loop)
+            await self._alone
+            await unwind()
+
+        cancels = self._flow.cancels
+        if cancels.is_unwinding:
+            self._joined.append(asyncio.Future(loop=self.loop))
+            outcome = await self._joined[-1]
+        else:
+            cancels.is_unwinding = True
+            outcome = await _awaited_outcome(lead())
+            cancels.is_unwinding = False
+            while self._joined:
+                _settle(self._joined.pop(0), outcome)
+        outcome.get()
 
     def _awaits_cancel(self, branch: _LoopTask) -> bool:
         return self._flow.cancels.is_sticking() and not branch.block and (self.timers.has_unshielded(branch) or any(
@@ -139,6 +159,15 @@ class _ExactHost(_Host):
             if not loop.ready:
                 return
 
+    def stop_branches(self) -> bool:
+        """Stops the waits outside uncancellable() for an unwind(). Returns whether that call may now go on."""
+        for wait in self.calls:
+            wait.is_unwound = not wait.shields
+        if self.timers.stop_sleeps() or self.calls or not self._alone or self._alone.done():
+            return False
+        self.loop.inject(self._alone.set_result, None)
+        return True
+
     async def take_turn(self) -> None:
         """Works until a wait can end, and ends it. Raises _Left at the end of the run."""
         turns, poll = self.turns, self.FIRST_POLL
@@ -158,8 +187,11 @@ class _ExactHost(_Host):
             self.loop.inject(_settle, self.calls.pop(wait), outcome)
         self.loop.begin_turn()
 
-    def drop(self, wait: _Wait) -> None:
-        """Cancels the wait of a call. Its steps go on."""
+    def drop(self, wait: _Wait, has_returned: bool) -> None:
+        """Cancels the wait of a call. After a return, its children are losers; otherwise its work goes on."""
+        for source in wait.sources:
+            if has_returned and isinstance(source, _Effect):
+                source.is_wanted = False
         self.turns.open.remove(wait)
         self.loop.inject(self.calls.pop(wait).cancel)
 

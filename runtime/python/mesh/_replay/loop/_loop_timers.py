@@ -66,6 +66,13 @@ class _DurableTimers:
         if is_late:
             self._late.add(wait)
 
+    def stop_sleeps(self) -> bool:
+        """Stops the sleeps outside uncancellable() for an unwind(). Returns whether any branch still sleeps."""
+        sleeps = {wait: it for wait, it in self.open.items() if it.is_sleep}
+        for wait, timer in sleeps.items():
+            wait.is_unwound = not timer.context.get(_shields, 0)
+        return bool(sleeps)
+
     def route_cancel(self, calls: Collection[_Wait]) -> None:
         """Lets a cancel go to a call. Without one, it goes to the newest timer, such as a sleep inside a time-out."""
         sleeper = None

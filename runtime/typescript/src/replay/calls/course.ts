@@ -2,7 +2,9 @@
 
 import { field } from "../../values/data.js";
 import { InvalidValue } from "../../values/errors.js";
+import { Cancelled } from "../../workflow/errors.js";
 import { checkName } from "../../workflow/kinds.js";
+import { STOPPED } from "../flow/cancellation.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { untilRejectionsAreKnown } from "../flow/turns.js";
@@ -63,9 +65,9 @@ export async function continueAsNew(door: Door, payload?: unknown): Promise<neve
     crossToContinue(door.flow);
     return door.turns.chore(async () => {
       await untilRejectionsAreKnown(host);
-      for (const error of host.unhandled.values()) throw error;
+      for (const error of host.unhandled.values()) if (!(kind.exact && error instanceof Cancelled)) throw error;
       if (!kind.exact) throw host.leave(await sequel());
-      if (door.flow.openUnwinds > 0) throw host.refuse("the handler continues as new while another branch unwinds; await unwind() first");
+      if (cancels.stops > 0) throw new Cancelled(STOPPED);
       door.flow.sequel = sequel;
       throw door.flow.halt();
     });

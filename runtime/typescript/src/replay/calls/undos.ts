@@ -84,29 +84,37 @@ function meetOrStore(flow: Flow, entry: string): void {
   flow.history.store(entry);
 }
 
-/** The calls of `unwind` in one run. Those of several branches take turns. */
+/** The calls of `unwind` in one run. A call joins the one that is under way, so that neither stops the branch of the other. */
 export class Unwinds {
-  private latest: Promise<void> | undefined;
+  private current: Promise<void> | undefined;
 
   constructor(private readonly door: Door) {}
 
   unwind(): Promise<void> {
     const { door } = this;
-    const begin = (): Promise<void> => door.promise(() => door.turns.chore(() => this.settle())).then((undos) => runUndos(door, undos));
     return door.promise(() => {
       const { history, host, mismatch } = door.flow;
       checkMayUndo(door.flow, "the handler calls unwind");
       if (mismatch && history.isReplayed) throw host.wrongVersion(mismatch.message);
-      door.flow.openUnwinds++;
-      return (this.latest = (this.latest?.then(begin) ?? begin()).finally(() => door.flow.openUnwinds--));
+      return (this.current ??= this.lead());
     });
+  }
+
+  private async lead(): Promise<void> {
+    const { flow: { cancels }, turns } = this.door;
+    cancels.stops++;
+    try {
+      await runUndos(this.door, await turns.chore(() => this.settle(), true));
+    } finally {
+      cancels.stops--;
+      this.current = undefined;
+    }
   }
 
   private async settle(): Promise<Undo[]> {
     const { flow, turns } = this.door;
     if (flow.host.rules.settles) meetOrStore(flow, flow.nextName("unwind:"));
     await turns.settling.stopAll();
-    turns.cancelWaitsForWork();
     return flow.undos.splice(0);
   }
 }

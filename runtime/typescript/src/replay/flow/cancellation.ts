@@ -5,6 +5,7 @@ import type { Host } from "../host/host.js";
 import type { Steps } from "./steps.js";
 
 const MESSAGE = "the task was cancelled, or has expired";
+export const STOPPED = "another branch has unwound the work of this one, or has failed for good";
 /** A handler that catches so many cancels in one run does so in a loop without end. */
 const MAX_REPEATS = 100_000;
 
@@ -18,6 +19,8 @@ export class Cancellation {
   hasStartedSince = false;
   /** The call that an exact run has refused, until the run has settled for it. */
   refused: string | undefined;
+  /** The number of reasons to stop all branches outside `uncancellable`: an `unwind`, and a failure for good. */
+  stops = 0;
   private repeats = 0;
 
   constructor(private readonly host: Host, private readonly history: History, private readonly steps: Steps) {}
@@ -83,13 +86,14 @@ export class Cancellation {
   }
 
   checkMayStart(): void {
-    if (this.isShielded || !this.isSticking) return void (this.hasStartedSince = this.isSeen);
-    if (++this.repeats <= MAX_REPEATS) throw new Cancelled(MESSAGE);
+    if (this.isShielded || !(this.isSticking || this.stops > 0)) return void (this.hasStartedSince = this.isSeen);
+    if (++this.repeats <= MAX_REPEATS) throw new Cancelled(this.isSeen ? MESSAGE : STOPPED);
     throw this.host.refuse(`the handler has caught its cancel ${MAX_REPEATS} times, and goes on; let Cancelled leave the loop`);
   }
 
   /** Lets a handler ask only for outcomes from before the cancel, such as a booking. */
   mayAwait(source: Source): boolean {
+    if (!this.isShielded && this.stops > 0) return false;
     if (this.isShielded || !this.isSticking || source.isKnown) return true;
     const isSettled = this.host.rules.settles && (source instanceof Step || (source instanceof ChildTask && source.isOwned));
     if (isSettled && this.history.has(source.entry) && this.history.position(source.entry) < this.history.position("cancelled:")) return true;

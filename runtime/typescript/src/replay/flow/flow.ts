@@ -55,8 +55,6 @@ export class Flow {
   halted: Error | undefined;
   /** Returns the end of an exact run whose handler continues as new. */
   sequel: (() => Promise<End>) | undefined;
-  /** The number of the calls of `unwind` that have not returned. */
-  openUnwinds = 0;
   isEnding = false;
   isStuck = false;
   private readonly caught = new Map<string, Failure>();

@@ -6,6 +6,7 @@ import { NextSignal, type Source, Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
 import { type Host, ignore, LEFT, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
+import { STOPPED } from "./cancellation.js";
 import type { Flow } from "./flow.js";
 import { Settling } from "./settling.js";
 import { AllWait, bounded, EndWait, FirstWait, MAX_AWAITED, type Wait } from "./waits.js";
@@ -53,7 +54,7 @@ export class Turns {
   readonly settling: Settling;
   private open: Open[] = [];
   /** Calls that wait for no outcome. They have their turns first. */
-  private readonly chores: (Settler & { readonly work: () => unknown })[] = [];
+  private readonly chores: (Settler & { readonly work: () => unknown; readonly isLast?: boolean })[] = [];
   /** The promises that get no turn, because the run has ended. */
   private readonly parked: Settler[] = [];
   /** The waits that the end of the handler has cut off. */
@@ -88,9 +89,10 @@ export class Turns {
     return new Promise((resolve, reject) => this.open.push({ wait, isShielded, resolve, reject, position: Infinity, knownAt: -1 }));
   }
 
-  chore<T>(work: () => T | Promise<T>): Promise<T> {
+  /** @param isLast whether the turn comes only when no other call waits */
+  chore<T>(work: () => T | Promise<T>, isLast = false): Promise<T> {
     this.flow.host.wake();
-    return new Promise((resolve, reject) => this.chores.push({ work, resolve, reject }));
+    return new Promise((resolve, reject) => this.chores.push({ work, isLast, resolve, reject }));
   }
 
   /** Returns the promise of a call after the end of the run. */
@@ -161,12 +163,23 @@ export class Turns {
     this.isBetweenTurns = false;
   }
 
-  /** Keeps the other branches from going on from work that `unwind` takes back. */
-  cancelWaitsForWork(): void {
-    const isCut = (it: Open): boolean => !it.isShielded && it.wait.sources.some((source) => this.flow.started.has(source));
-    const work = (): Promise<never> => Promise.reject(new Cancelled("another branch has unwound the work that this one waits for"));
-    for (const it of this.open.filter(isCut)) this.chores.push({ ...it, work });
-    this.open = this.open.filter((it) => !isCut(it));
+  /** Throws Cancelled into the branches that a failed handler has left, and lets them clean up. */
+  async stopAbandoned(): Promise<void> {
+    if (this.abandoned.length === 0) return;
+    for (const it of this.abandoned.splice(0)) this.chores.push({ ...it, work: () => Promise.reject(new Cancelled(STOPPED)) });
+    this.flow.cancels.stops++;
+    await this.run(Promise.resolve());
+  }
+
+  /** Cuts off the waits of an ended handler that do not go on. After a return, their children are losers. */
+  private abandonLeftovers(hasReturned: boolean): void {
+    const goesOn = (it: Open): boolean => it.isShielded || (hasReturned && it.wait.sources.some(isStep));
+    for (const it of this.open) {
+      if (goesOn(it)) continue;
+      this.abandoned.push(it);
+      if (hasReturned && this.flow.host.rules.settles) for (const source of it.wait.sources) source.isWanted = false;
+    }
+    this.open = this.open.filter(goesOn);
   }
 
   private checkGoesOn(): void {
@@ -191,11 +204,7 @@ export class Turns {
       await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW ? nextTick(resolve) : nextLoop(resolve)));
       this.checkGoesOn();
       if (cancels.refused) await this.settling.settleRefused(cancels.refused);
-      if (end && !cancels.isSticking) {
-        const goesOn = (it: Open): boolean => it.isShielded || (end === "returned" && it.wait.sources.some(isStep));
-        for (const it of this.open) if (!goesOn(it)) this.abandoned.push(it);
-        this.open = this.open.filter(goesOn);
-      }
+      if (end && !cancels.isSticking && cancels.stops === 0) this.abandonLeftovers(end === "returned");
       this.isBetweenTurns = this.isAwaited;
       if (end && !this.isAwaited) return code;
       const turn = this.isAwaited ? this.giveTurn() : this.flow.observer.watchPause(host.pause());
@@ -210,7 +219,7 @@ export class Turns {
 
   /** Returns a promise only if the turn has to wait, which keeps a replay cheap. */
   private giveTurn(): Soon<void> {
-    const chore = this.chores[0];
+    const chore = this.chores.find((it) => !it.isLast) ?? (this.open.length === 0 && this.chores[0]);
     if (chore) return this.settle(chore, chore.work, this.chores);
     const next = this.choose();
     return next ? this.endWait(next) : this.awaitTurn();
@@ -266,6 +275,8 @@ export class Turns {
   /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does, and an exact run has settled. */
   private choose(isSettled = false): Open | undefined {
     const { cancels, history, host } = this.flow;
+    const stopped = cancels.stops > 0 && this.open.find((it) => !it.isShielded);
+    if (stopped) return stopped;
     if (!isSettled && this.isRaceUnderCancel) return undefined;
     const candidates = this.candidates();
     let best: Open | undefined;

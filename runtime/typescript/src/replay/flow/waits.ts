@@ -10,7 +10,7 @@ export const MAX_AWAITED = 100;
 export interface Wait<T = unknown> {
   readonly call: string;
   readonly sources: readonly Source[];
-  /** Returns whether a cancel that the handler has got forbids this wait. */
+  /** Returns whether a cancel that the handler has got, or the stop of its branches, forbids this wait. */
   isBarred(): boolean;
   /** Returns the position at which the wait is over; Infinity if it is not. */
   position(): number;
@@ -101,7 +101,8 @@ export class FirstWait implements Wait<number> {
   constructor(private readonly flow: Flow, readonly call: string, readonly sources: readonly Source[]) {}
 
   isBarred(): boolean {
-    return this.flow.cancels.isSticking && !this.flow.cancels.isShielded;
+    const { cancels } = this.flow;
+    return (cancels.isSticking || cancels.stops > 0) && !cancels.isShielded;
   }
 
   position(): number {
