@@ -390,7 +390,8 @@ class Run(internals._Run):
     def __init__(self, given: Json) -> None:
         self.trace: list[str] = []
         client = Values(given.get("values", {}), self.trace)
-        claimed = {"id": "t", "kind": "program", "token": 1, "attempt": 1, "payload": json.dumps(given["part"]),
+        claimed = {"id": "t:cleanup" if given.get("cleanup") else "t",
+                   "kind": "program", "token": 1, "attempt": 1, "payload": json.dumps(given["part"]),
                    "notes": given.get("notes", "level" in given),
                    "steps": [entry_of(it) for it in given.get("history", [])],
                    **{it: given[it] for it in ("level", "seed", "failures", "ownRetries") if it in given}}

@@ -34,6 +34,7 @@ interface Given {
   history?: string[];
   arrives?: string[];
   exact?: boolean;
+  cleanup?: boolean;
   level?: number;
   seed?: string;
   failures?: number;
@@ -259,11 +260,12 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
   const trace: string[] = [];
   const values = new Map<string, Uint8Array>(Object.entries(given.values ?? {}).map(([name, it]) => [name, Buffer.from(it.replace("*", PADDING))]));
   const { history = [], arrives = [], level, seed, failures, ownRetries, notes = level !== undefined } = given;
+  const id = given.cleanup ? "t:cleanup" : "t";
   const serialKey = history.some((it) => it.startsWith("key:")) ? "k" : undefined;
   const untraced = given.warns ? [...UNTRACED, "note:warnings"] : UNTRACED;
   const isTraced = (name: string): boolean => (name === "note:calls" ? [...history, ...trace].includes("mesh.exact=true") : !untraced.includes(name));
   const run: Run = {
-    claimed: { id: "t", kind: "program", token: 1, attempt: 1, payload: JSON.stringify(given.part), notes, level, seed, failures, ownRetries, serialKey, steps: history.map(entryOf) },
+    claimed: { id, kind: "program", token: 1, attempt: 1, payload: JSON.stringify(given.part), notes, level, seed, failures, ownRetries, serialKey, steps: history.map(entryOf) },
     isSerial: true,
     cancelsOnce: !given.sticky && !given.exact,
     store: async (requests) => requests.forEach((it) => isTraced(it.name) && trace.push(lineOf(it))),

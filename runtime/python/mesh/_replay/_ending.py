@@ -133,7 +133,8 @@ class _Ending:
             flow.check_replayed(None)
             history.store(entry, reason.encode(errors="replace"))
         elif reason.startswith(_Reason.FAILURE) and history.is_replayed():
-            flow.store_key_state()  # and no failure, so that a manual retry runs the failed step again
+            flow.store_key_state()
+            flow.stays_retryable = True
         else:
             flow.check_replayed(None)
 

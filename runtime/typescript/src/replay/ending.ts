@@ -111,9 +111,9 @@ export class Ending {
     const open = [...flow.started].filter((it) => it instanceof ChildTask && !flow.hasEnded(it));
     const mayYetAct = ({ source }: Undo): boolean => source.isShielded && !flow.hasEnded(source);
     const isNeeded = open.some((it) => !it.isShielded) || undos.some((it) => hasEffect(flow, it.source) || mayYetAct(it));
-    // Without `failed:`, a manual retry runs the failed step again.
-    if (isNeeded || !reason.startsWith(FAILURE) || !flow.history.isReplayed) flow.checkReplayed("has ended");
-    else flow.keyState.save();
+    flow.staysRetryable = !isNeeded && reason.startsWith(FAILURE);
+    if (flow.staysRetryable && flow.history.isReplayed) flow.keyState.save();
+    else flow.checkReplayed("has ended");
     if (isNeeded) flow.history.store("unwind:", reason);
   }
 

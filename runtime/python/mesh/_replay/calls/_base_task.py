@@ -123,6 +123,9 @@ class _BaseTask:
         """Holds Cancelled and a cancel of asyncio back until after the block. Children started in it are detached."""
         flow = self._flow
         flow.check_may_compensate()
+        if flow.cancels.is_too_late_to_shield():
+            yield
+            return
         flow.cancels.shields += 1
         try:
             with flow.host.holding_cancels():

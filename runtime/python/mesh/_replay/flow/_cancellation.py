@@ -56,6 +56,11 @@ class _Cancellation:
         finally:
             self.shields = outer
 
+    def is_too_late_to_shield(self) -> bool:
+        """The task of an exact clean-up has ended before any uncancellable() block could begin."""
+        cleanup = self._history.text(_EntryKind.CANCEL.entry()) + ":cleanup"
+        return self._history.is_exact and self.is_pending() and self._steps.run.id.startswith(cleanup)
+
     def needs_settling(self) -> bool:
         """Returns whether a new call has to settle, because it would be the first to get the cancel."""
         return self.is_due() and self._history.is_exact and _EntryKind.CANCELLED.entry() not in self._history

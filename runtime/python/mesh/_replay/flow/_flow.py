@@ -64,6 +64,7 @@ class _Flow:
         self.on_claim: list[Callable[[Json], None]] = []  # each gets the claim with which a parked run goes on
         self.call_numbers = itertools.count()
         self.has_branches = False  # whether several asyncio tasks make calls
+        self.stays_retryable = False  # whether the border stores only outcomes that a manual retry voids
         self.has_result = False  # whether the handler has returned, so that its calls come too late
         self.knows_attempt = False
         self.may_drain = True  # not while the event loop shuts down
@@ -259,6 +260,9 @@ class _Flow:
         self.store_key_state()
         self.history.add_tags()
         self.values.choices.store_rest()
+        if self.stays_retryable:
+            self.steps.store_unseen_failures(with_seen=True)
+            return
         self.failures.store()
         self.steps.store_unseen_failures()
         self.signals.store_marks()

@@ -165,10 +165,10 @@ class _Steps:
         step.unseen += 1
         self.history.store(step.unseen_entry(), frozen, step.failure.took_millis if frozen and step.failure else 0)
 
-    def store_unseen_failures(self) -> None:
+    def store_unseen_failures(self, with_seen: bool = False) -> None:
         """Stores the failures that the handler has not got, so that no wait lets their steps run again."""
         for step in self._failed:
-            if not step.is_seen and step.failure and not isinstance(step.failure.error, Cancelled):
+            if (with_seen or not step.is_seen) and step.failure and not isinstance(step.failure.error, Cancelled):
                 self._store_unseen(step, step.failure.frozen)
         self._failed.clear()
 

@@ -16,11 +16,13 @@ import { refuseInUndo } from "./undos.js";
 
 export function uncancellable<T>(door: Door, block: () => T | PromiseLike<T>): Promise<T> {
   return door.promise(() => {
-    const { history, host, mismatch } = door.flow;
+    const { cancels, history, host, mismatch } = door.flow;
     // Other code may succeed, so nothing is compensated.
     if (mismatch && history.isReplayed) throw host.wrongVersion(mismatch.message);
     if (typeof block !== "function") throw new InvalidValue("uncancellable has no function; pass () => task.step(...)");
-    return scopes.run({ owner: host, isShielded: true, undo: host.scope?.undo }, async () => await block());
+    // The task of an exact clean-up has ended before any such block could begin.
+    const isTooLate = host.rules.settles && cancels.isPending && host.run.claimed.id.startsWith(`${history.text("cancel:")}:cleanup`);
+    return scopes.run({ owner: host, isShielded: !isTooLate, undo: host.scope?.undo }, async () => await block());
   });
 }
 

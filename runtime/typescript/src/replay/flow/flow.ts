@@ -57,6 +57,8 @@ export class Flow {
   sequel: (() => Promise<End>) | undefined;
   isEnding = false;
   isStuck = false;
+  /** Whether the border stores only outcomes that a manual retry voids. */
+  staysRetryable = false;
   private readonly caught = new Map<string, Failure>();
   private readonly counts = new Map<string, number>();
 
@@ -170,6 +172,7 @@ export class Flow {
     history.addTags();
     this.names.store();
     this.values.defaults.store();
+    if (this.staysRetryable) return this.steps.storeUnseenFailures((it) => !this.steps.isSettled(it));
     for (const [name, failure] of this.caught) {
       history.store(`failed:${name}`, failure.frozen, failure.tookMillis);
       this.stored.set(name, failure.error);

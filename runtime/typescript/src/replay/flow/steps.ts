@@ -121,10 +121,10 @@ export class Steps implements TryListener {
   }
 
   /** Stores the failures that the handler has not got, so that no wait lets their steps run again. */
-  storeUnseenFailures(): void {
+  storeUnseenFailures(isUnseen = (step: Step) => !step.isSeen): void {
     if (this.failed.length === 0) return;
     for (const step of this.failed.splice(0)) {
-      if (!step.isSeen && step.failure?.frozen) this.storeUnseen(step, step.failure.frozen);
+      if (isUnseen(step) && step.failure?.frozen) this.storeUnseen(step, step.failure.frozen);
     }
   }
 

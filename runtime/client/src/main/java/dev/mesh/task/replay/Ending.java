@@ -209,7 +209,8 @@ final class Ending {
     } else {
       parts.border.checkReplayed(() -> "has ended");
       if (reason.startsWith(FAILURE)) {
-        parts.report.addKeyState(); // a manual retry must find no stored failure
+        parts.report.addKeyState();
+        parts.border.keepRetryable();
       } else {
         parts.border.storeSeen();
       }

@@ -379,11 +379,17 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   @Override
   public void uncancellable(Action calls) throws Exception {
     checkMayCompensate();
-    parts.cancels.shield(1);
+    // The task of an exact clean-up has ended before any such block could begin.
+    boolean isTooLate =
+        parts.rules.isExact()
+            && parts.task.id().startsWith(id + ":cleanup")
+            && !parts.cancels.isSeen();
+    int shield = isTooLate ? 0 : 1;
+    parts.cancels.shield(shield);
     try {
       calls.run();
     } finally {
-      parts.cancels.shield(-1);
+      parts.cancels.shield(-shield);
     }
   }
 

@@ -167,6 +167,7 @@ class HistorySuiteTest {
           new SuiteRun(
                   program,
                   run.part,
+                  false,
                   play.plan.level() > 1,
                   play.plan.isSticky(),
                   false,

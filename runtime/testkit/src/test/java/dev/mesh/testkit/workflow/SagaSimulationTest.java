@@ -45,6 +45,13 @@ class SagaSimulationTest {
   }
 
   @Test
+  void booksBalanceInRareRaces() {
+    play(208);
+    play(806); // a retry of a failure whose settling has waited for a lost try
+    play(6618); // a cancel overtakes the first report of an uncancellable handler
+  }
+
+  @Test
   @Tag("long")
   void booksBalanceForManySeeds() {
     WorkflowSimulationTest.seeds(MANY_SEEDS).forEach(SagaSimulationTest::play);

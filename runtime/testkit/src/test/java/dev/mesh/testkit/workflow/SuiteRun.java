@@ -45,6 +45,7 @@ import java.util.stream.Stream;
 record SuiteRun(
     String program,
     String part,
+    boolean cleanup,
     boolean notes,
     boolean sticky,
     boolean exact,
@@ -77,7 +78,7 @@ record SuiteRun(
     Host host = new Host();
     RunInput input =
         new RunInput(
-                Play.TASK,
+                cleanup ? Play.TASK + ":cleanup" : Play.TASK,
                 Interpreter.KIND,
                 Bytes.wrap(MeshJson.write(part)),
                 1,
@@ -93,6 +94,7 @@ record SuiteRun(
     return new SuiteRun(
         program,
         part,
+        cleanup,
         notes,
         sticky,
         exact,

@@ -31,6 +31,8 @@ public final class Border {
   /** The marks of the signals that the handler has got and not yet acted on. */
   final Map<String, Bytes> takenSignals = new LinkedHashMap<>();
 
+  private boolean staysRetryable;
+
   public Border(
       RunHistory history,
       StepRunner steps,
@@ -128,13 +130,25 @@ public final class Border {
   public void storeSeen() throws InterruptedException {
     history.addKeyState();
     history.addTags();
+    if (staysRetryable) {
+      steps.unseen.store(any -> true);
+      return;
+    }
     failures.storeSeen(history);
-    steps.unseen.store();
+    steps.unseen.store(it -> !it.isSeen);
     for (Map.Entry<String, Bytes> mark : takenSignals.entrySet()) {
       history.store(mark.getKey(), mark.getValue());
     }
     takenSignals.clear();
     steps.lost.startTimers(it -> it.hasUndo);
+  }
+
+  /**
+   * From now on, stores failures only as unseen, and no marks, so that a manual retry can take
+   * another way.
+   */
+  public void keepRetryable() {
+    staysRetryable = true;
   }
 
   /** Says that the handler does something although it has not met the whole history. */

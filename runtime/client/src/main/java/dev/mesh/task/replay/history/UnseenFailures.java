@@ -91,13 +91,11 @@ public final class UnseenFailures {
     }
   }
 
-  /**
-   * Stores the failures that the handler has not got, so that no wait lets their steps run again.
-   */
-  public void store() throws InterruptedException {
+  /** Stores the failures that count as unseen, so that no wait lets their steps run again. */
+  public void store(Predicate<StepWork> isUnseen) throws InterruptedException {
     for (StepWork step : unstored) {
       Throwable failure = step.failure.orElseThrow().thrown();
-      if (!step.isSeen && !(failure instanceof Cancelled)) {
+      if (isUnseen.test(step) && !(failure instanceof Cancelled)) {
         store(step, failure);
       }
     }
