@@ -232,6 +232,27 @@ class AtPeer(unittest.TestCase):
 
         self.check(lambda task: charge(task, self.effects, slow, timeout=0.5), "TimeoutError", ["charge", "refund"])
 
+    def test_a_try_that_obeys_its_time_out_is_not_lost(self) -> None:
+        async def slow() -> None:
+            try:
+                await asyncio.sleep(PATIENCE)
+            finally:
+                await asyncio.sleep(0.03)
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            with contextlib.suppress(TimeoutError):
+                await charge(task, self.effects, slow, timeout=0.1)
+            await task.sleep(0.01)
+
+        task = self.start(handler)
+        task.result(PATIENCE)
+        self.assertEqual((["refund"], None), (self.effects, task.get().get("warnings")))
+
+    def test_a_task_with_its_own_time_out_has_the_retries_of_its_kind(self) -> None:
+        self.kind = mesh.Kind(f"ending-{uuid.uuid4().hex[:12]}", exact=True)
+        self.work(lambda task: task.step("slow", until, lambda: self.client.task(task.id).get()["attempt"] > 1))
+        self.client.start(self.kind, timeout=1).result(PATIENCE)
+
     def test_a_stopping_worker_hands_its_task_over_between_two_steps(self) -> None:
         def pay(person: int) -> None:
             self.effects.append(person)

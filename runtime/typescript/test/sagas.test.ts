@@ -82,6 +82,23 @@ test("an exact task waits for a timed-out try before its undo, inside its interc
   assert.deepEqual(log, ["charge", "refund", "end"]);
 });
 
+test("a try that obeys its time-out is not lost", async () => {
+  const kit = new WorkflowKit({ checks: false });
+  const slow = ({ signal }: RunningStep) => once(signal, "abort").then(() => setTimeout(20));
+  kit.worker.handle(order, (_, task) => task.step("pay", slow, { timeout: 1, undo: () => undefined }));
+  const handle = await kit.client.start(order, 1);
+  await assert.rejects(handle.result(), /more than 1 ms/);
+  assert.doesNotMatch(JSON.stringify(await handle.describe()), /lost:|may still act/);
+});
+
+test("a task with its own time-out has the retries of its kind", atPeer, async (t) => {
+  const declared = kind(unique(), { exact: true });
+  let tries = 0;
+  const worker = new Worker(direct).handle(declared, (_, task) => task.step("slow", async () => ++tries > 1 || (await until(() => tries > 1)))).start();
+  t.after(() => worker.stop());
+  await direct.run(declared, 1, { timeout: "1s" });
+});
+
 test("other kinds refuse the calls of sagas, and name the remedy", async (t) => {
   t.mock.method(console, "warn", () => undefined);
   const calls: ExactHandler[] = [(_, it) => book(it, [], "a"), (_, it) => it.unwind(), (_, it) => it.child("a", part, 1).cancel(), (_, it) => it.giveUp(it.child("a", part, 1))];

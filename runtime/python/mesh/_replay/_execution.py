@@ -104,6 +104,8 @@ class _Execution:
             if run.end and not run.is_lost:
                 if unsent.late.is_pending():  # a refused end would let the clean-up begin without these results
                     await unsent.send_ahead()
+                if "error" in run.end and self.history.is_exact:
+                    await self.flow.steps.lost.await_stops(self.flow.steps.all)
                 self._add_last_requests(run.end, is_own_end)
         self.flow.close()
         await unsent.close()
@@ -122,9 +124,9 @@ class _Execution:
         return {**end, "steps": requests}
 
     def _announce_policy(self) -> None:
-        """Tells the mesh the kind's time-out, or that the kind no longer has the noted one."""
+        """Tells the mesh the kind's policy if the run can time out, or if the noted one is outdated."""
         kind, noted = self._kind, self.history.text(_EntryKind.POLICY.entry())
-        if kind and (noted != kind._policy if noted else kind.timeout):
+        if kind and (noted != kind._policy if noted else kind.timeout or self.run.claimed.get("needsPolicy")):
             self.history.unsent.add_policy(_storing(_EntryKind.POLICY.entry(), kind._policy.encode()))
 
     async def _call_handler(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json:

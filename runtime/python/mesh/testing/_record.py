@@ -208,9 +208,9 @@ class _Record:
         self.store(note, (self.history.get(note, b"") + b"\n" + warning.encode()).strip())
 
     def attempts(self) -> Json:
-        """Returns the fields of a claim by which a run knows its last attempt."""
+        """Returns the fields of a claim by which a run knows its last attempt, and whether it can time out."""
         own = {"ownRetries": self.retries} if self.retries or "backoff" in self.fields else {}
-        return {"failures": self.failures, **own}
+        return {"failures": self.failures, "needsPolicy": bool(self.timeout and not own), **own}
 
     def tag(self, name: str, value: str) -> None:
         _check_name("the name of a tag", name)

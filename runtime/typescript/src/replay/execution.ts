@@ -168,6 +168,7 @@ class HandlerRun implements Keepable {
     this.keeping.rest();
     if (interception?.failure && interception.failure.end === host.end) ({ end: own, thrown: this.report.thrown } = interception.failure);
     steps.tries.abort(() => new Cancelled("the run has ended without this step"), host.loss !== undefined);
+    if (host.rules.settles && host.end?.error !== undefined) await steps.tries.awaitStops();
     if (host.end) this.report.addLastRequests(host.end, host.end === own);
     const rest = await history.requests.close(host.end);
     this.leaveHandler();

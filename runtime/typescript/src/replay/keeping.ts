@@ -55,7 +55,8 @@ export class Keeping {
 
   announcePolicy(): void {
     const { history, host, kind } = this.flow;
-    const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(kind) : kind.timeout !== undefined;
+    const canTimeOut = kind.timeout !== undefined || host.run.claimed.needsPolicy === true;
+    const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(kind) : canTimeOut;
     if (isNews && host.takesNotes) history.requests.addAhead(storing("note:policy", policyOf(kind)), POLICY_LINGER_MILLIS);
   }
 

@@ -153,9 +153,10 @@ export class Scheduler {
   #routesOf(running: Running): Run {
     const { task, orders } = running;
     const { seed, failures, ownRetries } = task;
+    const attempts = { failures, ownRetries, needsPolicy: task.fields.timeout !== undefined && ownRetries === undefined };
     return {
       orders,
-      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, seed, failures, ownRetries, steps: task.page() },
+      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, seed, ...attempts, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");
       },

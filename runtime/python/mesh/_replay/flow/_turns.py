@@ -370,6 +370,7 @@ class _Turns:
         """Stores all that a run without working steps has, and gives its task back. Returns what to raise."""
         history, awaited = self._history, [it._entry() for wait in self.open for it in self._meet(wait)]
         self._cross_border(history.last_call)
+        await self.steps.lost.await_stops(self.steps.all)
         self.steps.lost.leave_behind(self.steps.all)
         history.awaited = _bounded(awaited)
         history.note([])
@@ -401,6 +402,7 @@ class _Turns:
     async def wait_for(self, events: list[str]) -> None:
         """Ends the run, unless it is kept alive."""
         if self.steps.rules.settles:
+            await self.steps.lost.await_stops(self.steps.all)
             self.steps.lost.leave_behind(self.steps.all)
         history, end = self._history, {"waitFor": _bounded(events)}
         if history.unsent.uploads:  # their failure must take the place of the wait

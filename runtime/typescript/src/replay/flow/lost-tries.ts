@@ -18,19 +18,24 @@ export class LostTries {
     if (history.notedSteps.has(step.name) && !history.has(step.name)) this.untimed.add(step);
   }
 
+  /** The failure of one try says nothing about another, but a supplied failure does. */
+  isKnown({ name }: Step): boolean {
+    return this.history.has(name) || this.history.has(`supplied:${name}`);
+  }
+
   startTimers(isNeeded: (step: Step) => boolean): void {
     for (const step of this.untimed) {
       if (!isNeeded(step)) continue;
       this.untimed.delete(step);
-      if (this.history.has(step.name)) continue;
+      if (this.isKnown(step)) continue;
       step.lost++;
       this.history.add(unsent(`start:${step.lostTimer()}`, { name: step.lostTimer(), timerMillis: LOST_MILLIS }));
     }
   }
 
-  /** Returns the timers that are not over, unless the step has a result. */
+  /** Returns the timers that are not over, unless the step's outcome is known. */
   openTimers(step: Step): string[] {
-    if (this.history.has(step.name)) return [];
+    if (this.isKnown(step)) return [];
     return Array.from({ length: step.lost }, (_, index) => step.lostTimer(index + 1 - step.lost)).filter((it) => !this.history.has(it));
   }
 }

@@ -69,12 +69,12 @@ export class Settling {
 
   /** Returns true if the settling is over, and otherwise false as soon as something may have changed. */
   async advance({ awaited = [], spared = [], hasReturned = false }: Stand): Promise<boolean> {
-    const { history, host, started, steps } = this.flow;
+    const { host, started, steps } = this.flow;
     const goesOn = (it: Step): boolean => it.isShielded || spared.includes(it);
     const counts = (it: Step): boolean => !hasReturned || it.plan.hasUndo;
     host.checkGoesOn();
     steps.tries.interrupt((it) => !goesOn(it) && !it.plan.isAtMostOnce);
-    if ([...steps.lost.untimed].some((it) => counts(it) && !history.has(it.name))) {
+    if ([...steps.lost.untimed].some((it) => counts(it) && !steps.lost.isKnown(it))) {
       this.flow.checkReplayed("settles");
       steps.lost.startTimers(counts);
     }
@@ -108,9 +108,9 @@ export class Settling {
   }
 
   private finish(awaited: readonly Source[], counts: (step: Step) => boolean): true {
-    const { history, steps, values } = this.flow;
+    const { steps, values } = this.flow;
     for (const it of steps.all) {
-      if (history.has(it.name) || !counts(it) || !(it.lost > 0 || steps.tries.overdue.includes(it))) continue;
+      if (steps.lost.isKnown(it) || !counts(it) || !(it.lost > 0 || steps.tries.overdue.includes(it))) continue;
       values.warnings.add(`a try of step '${it.name}' has not told its outcome within ${LOST_MILLIS / 1000} s, and may still act; let the other system refuse undone keys`);
     }
     this.checkKnown(awaited);

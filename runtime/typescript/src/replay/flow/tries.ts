@@ -16,6 +16,9 @@ import { type Chunks, Halves } from "./chunks.js";
 import { LOST_MILLIS } from "./lost-tries.js";
 import type { CallObserver } from "./plugins.js";
 
+/** The time that a try gets to obey the abort of its time-out, before its run ends. */
+const GRACE_MILLIS = 250;
+
 export type Outcome = { readonly result: Data } | { readonly error: unknown };
 
 /** Learns how the try of a step ends. */
@@ -220,6 +223,17 @@ export class Tries {
   /** The steps with such a try for which a settling still waits. */
   get awaitedOverdue(): Step[] {
     return [...this.working.values()].filter(({ timedOutAt = -Infinity }) => performance.now() - timedOutAt < LOST_MILLIS).map((it) => it.source);
+  }
+
+  /** Waits briefly for the tries with an undo that have just timed out, so that those which stop need no timer. */
+  async awaitStops(): Promise<void> {
+    for (const { source, returned, timedOutAt = -Infinity } of this.working.values()) {
+      const leftMillis = timedOutAt + GRACE_MILLIS - performance.now();
+      if (!source.plan.hasUndo || leftMillis <= 0) continue;
+      let timer: NodeJS.Timeout | undefined;
+      await Promise.race([Promise.allSettled([returned]), new Promise((resolve) => (timer = setTimeout(resolve, leftMillis)))]);
+      clearTimeout(timer);
+    }
   }
 
   get hasSparedWork(): boolean {

@@ -402,6 +402,7 @@ export class Turns {
   /** Ends the run for a wait, or gives the task back if only the stop of the worker keeps a step from starting. */
   private async suspend(entries: string[]): Promise<void> {
     const { history, host, steps } = this.flow;
+    if (host.rules.settles && !steps.tries.isIdle) await steps.tries.awaitStops();
     steps.leaveOverdue();
     if (!steps.isHeldBack) return this.leave({ waitFor: bounded([...new Set(entries)]) });
     history.note([]);

@@ -47,6 +47,8 @@ export interface Claimed extends HistoryPage {
   readonly failures?: number;
   /** The task's own retries, which replace those of its kind. */
   readonly ownRetries?: number;
+  /** Whether the task has its own time-out, and the retries of its kind. */
+  readonly needsPolicy?: boolean;
   readonly serialKey?: string;
   readonly fairTenant?: string;
   readonly traceparent?: string;

@@ -11,7 +11,7 @@ record EndingRoutes(RouteRecorder peer) {
   private static final String REPAIR = "POST " + TASK + "/repairs";
 
   void use() {
-    peer.call("POST /v1/tasks").json("{'id':'ending','kind':'ending'}").expect(202);
+    peer.call("POST /v1/tasks").json("{'id':'ending','kind':'ending','timeout':'1h'}").expect(202);
     JsonNode token =
         peer.ok("POST /v1/work", "{'worker':'w','kinds':['ending'],'wait':'60s'}").at("/0/token");
     peer.ok(
@@ -35,5 +35,18 @@ record EndingRoutes(RouteRecorder peer) {
     peer.call("DELETE " + TASK).expect(503);
     assertEquals("pay", peer.ok(REPAIR, "{'action':'terminate'}").at("/skips/0").asText());
     assertEquals("cancelled", peer.ok("DELETE " + TASK).path("status").asText());
+    undoneFailure();
+  }
+
+  private void undoneFailure() {
+    peer.call("POST /v1/tasks").json("{'id':'undone','kind':'ending'}").expect(202);
+    JsonNode token =
+        peer.ok("POST /v1/work", "{'worker':'w','kinds':['ending'],'wait':'60s'}").at("/0/token");
+    peer.ok(
+        "POST /v1/tasks/{id=undone}/result",
+        "{'token':%s,'error':'no','permanent':true,'steps':[{'name':'mesh.exact','value':true},{'name':'unwind:','value':'failure no'},{'name':'note:settled','value':''}]}"
+            .formatted(token));
+    assertTrue(peer.ok("GET /v1/tasks/{id=undone}").has("retryRefusal"));
+    peer.ok("POST /v1/tasks/{id=undone}/repairs", "{'action':'delete'}");
   }
 }

@@ -233,6 +233,8 @@ public enum EntryKind {
   AWAITED("awaited:", LEDGER, EXACT),
   /** The id that this task had, before a later task or run took that id. */
   KEPT_FROM("was:", LEDGER, SHOWN, SHOWN_WHOLE, SELF_CONTAINED, OF_LAST_RUN),
+  /** Says why the mesh would refuse a retry of a failed task. Only answers have this entry. */
+  RETRY_REFUSAL("refusal:", LEDGER, EXACT, SHOWN, SHOWN_WHOLE),
   /** In a shortened history, the number of the oldest entries that are left out. */
   OMITTED("omitted:", LEDGER, SHOWN),
   /** At level 1, {@code earlier:ID} names a child from before the task was continued. */

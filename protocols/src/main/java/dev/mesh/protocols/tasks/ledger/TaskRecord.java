@@ -494,6 +494,13 @@ public record TaskRecord(
         id, content, newOrder, now, last, next, history, Optional.empty(), storedSeed, stop);
   }
 
+  /** Works like {@link #reopened} for a cancel, which the attempts do not list as a retry. */
+  public TaskRecord reopenedForCancel(long newOrder, long now) {
+    TaskRecord again = reopened(newOrder, now);
+    Tries next = award.isEmpty() ? again.tries : withoutEnd().tries.resubmitted(submittedAt);
+    return again.with(next).remarked(now, "runs again for a cancel");
+  }
+
   /** Returns the record of a task that is open again after an end without a failure. */
   public TaskRecord restarted(long newOrder, long now) {
     End how = end.orElseThrow();

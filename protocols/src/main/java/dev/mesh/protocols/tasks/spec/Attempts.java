@@ -52,6 +52,11 @@ public record Attempts(int retries, long timeoutMillis, Optional<Backoff> backof
     return retries > 0 || backoff.isPresent() ? Optional.of(retries) : Optional.empty();
   }
 
+  /** Returns whether an attempt can time out before a worker has told the retries of the kind. */
+  public boolean needsPolicy() {
+    return timeoutMillis > 0 && ownRetries().isEmpty();
+  }
+
   /** Fills in what the submitter has left to the kind. Retries and their pauses count as one. */
   public Attempts orElse(Attempts ofKind) {
     Attempts retrying = ownRetries().isPresent() ? this : ofKind;

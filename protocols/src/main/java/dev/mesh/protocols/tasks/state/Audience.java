@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -27,16 +28,17 @@ final class Audience {
 
   private Audience() {}
 
-  /** Returns a failed task with the warnings that a retry would give. */
+  /** Returns a failed task with the refusal or the warnings that a retry would get. */
   static TaskRecord warned(LedgerState state, TaskRecord task) {
+    long now = state.entry.wall();
     return task.withData(
         task.content().payload(),
-        withWarnings(
-            task.history(),
-            RetryRefusals.of(state, task.id())
-                .map(it -> List.of("the mesh refuses a retry: " + it))
-                .orElseGet(() -> ofRetry(state, task)),
-            state.entry.wall()));
+        RetryRefusals.of(state, task.id())
+            .map(
+                it ->
+                    task.history()
+                        .with(new HistoryEntry(EntryKind.RETRY_REFUSAL, now, Bytes.utf8(it))))
+            .orElseGet(() -> withWarnings(task.history(), ofRetry(state, task), now)));
   }
 
   static History withWarnings(History history, List<String> warnings, long now) {

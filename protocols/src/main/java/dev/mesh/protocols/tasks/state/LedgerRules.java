@@ -564,7 +564,9 @@ final class LedgerRules {
     Optional<TaskRow> exact =
         tasks.find(id).filter(state.stops::reopensForCancel).map(state.children::settled);
     if (exact.isPresent()) {
-      reopen(exact.get());
+      TaskRecord before = exact.get().record();
+      TaskRecord again = before.reopenedForCancel(state.order++, entry.wall());
+      reopen(exact, exact.get(), state.workflows.seeded(again, before.seed()));
       return tasks.change(tasks.open(id), it -> state.stops.cancelled(it, caller));
     }
     TaskRow failed =

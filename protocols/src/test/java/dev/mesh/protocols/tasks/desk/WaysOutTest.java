@@ -15,8 +15,11 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.data.RepairPlan;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
@@ -120,6 +123,21 @@ class WaysOutTest {
     desk.retry("t");
     fail(program.claim("t"), store("undone:pay"), SETTLED);
     assertRefused("has undone its work", retry("t"));
+
+    History shown = desk.view("t").record().history();
+    assertTrue(shown.has(EntryKind.RETRY_REFUSAL));
+    assertFalse(shown.has(EntryKind.WARNINGS));
+  }
+
+  @Test
+  void theCancelOfAStuckTaskIsNotListedAsARetry() {
+    fail(program.start("t"), EXACT, PAY);
+    program.cancel("t");
+
+    List<Tries.Note> notes = desk.view("t").record().tries().notes();
+    assertEquals(
+        List.of("no", "runs again for a cancel"), notes.stream().map(Tries.Note::text).toList());
+    assertEquals(0, notes.get(0).retriedAt());
   }
 
   @Test

@@ -161,7 +161,8 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
             // A replay runs no step, so a stand-in serves, as for the token.
             Optional.of("export:" + claimed.id()).filter(any -> Behaviour.SEEDS.isAt(level)),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            false);
     ObjectNode line = Console.MAPPER.createObjectNode();
     line.set("claim", Wire.write(claim));
     line.put("begun", history.hasBegun());

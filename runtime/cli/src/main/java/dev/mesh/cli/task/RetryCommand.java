@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.json.StepFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -117,6 +118,12 @@ public final class RetryCommand implements Callable<Integer> {
       return true;
     }
     Reply<TaskView> task = isDryRun ? tasks.get(id) : tasks.retry(id);
+    Optional<String> refusal = StepFields.retryRefusalOf(task.value());
+    if (refusal.isPresent()) {
+      mesh.printIfJson(task.json());
+      mesh.console().report("mesh: the mesh refuses a retry: " + refusal.get());
+      return all;
+    }
     TaskStatus status = task.value().status();
     boolean open = isDryRun ? status == TaskStatus.FAILED : !status.terminal();
     if (open || mesh.json()) {

@@ -271,7 +271,8 @@ final class Claims {
         run.batch(),
         run.seed(),
         run.failures().orElse(0),
-        run.ownRetries());
+        run.ownRetries(),
+        run.needsPolicy());
   }
 
   private void deliverSingly(List<Slots.Result> results) {

@@ -13,12 +13,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Moves a task's stack, and its marks for stopping and stuck, between their two places. A {@link
- * TaskView} has them among its steps. JSON has them in fields, so that programs that list the steps
- * of a task find no new one.
+ * Moves a task's stack, the refusal of its retry, and its marks for stopping and stuck, between
+ * their two places. A {@link TaskView} has them among its steps. JSON has them in fields, so that
+ * programs that list the steps of a task find no new one.
  */
 public final class StepFields {
   private static final String STACK = "stack";
+  private static final String RETRY_REFUSAL = "retryRefusal";
   private static final String STEPS = "steps";
 
   /** The fields that are true or missing. The step of each has that name and a colon. */
@@ -31,6 +32,8 @@ public final class StepFields {
     if (json.get(STEPS) instanceof ArrayNode steps) {
       task.stack().ifPresent(it -> json.put(STACK, it));
       remove(steps, EntryKind.STACK.entry());
+      retryRefusalOf(task).ifPresent(it -> json.put(RETRY_REFUSAL, it));
+      remove(steps, EntryKind.RETRY_REFUSAL.entry());
       for (String mark : MARKS) {
         if (remove(steps, mark + ":")) {
           json.put(mark, true);
@@ -42,9 +45,18 @@ public final class StepFields {
     }
   }
 
-  /** Returns whether a step only says that its task is stopping or stuck. */
+  /** Returns why the mesh would refuse a retry of a failed task; empty in listings. */
+  public static Optional<String> retryRefusalOf(TaskView task) {
+    return task.output().steps().stream()
+        .filter(it -> EntryKind.RETRY_REFUSAL.matches(it.name()))
+        .map(it -> it.preview().asUtf8())
+        .findFirst();
+  }
+
+  /** Returns whether a step only says that its task is stopping, stuck, or not to be retried. */
   public static boolean isMark(String step) {
-    return MARKS.stream().anyMatch(it -> step.equals(it + ":"));
+    return EntryKind.RETRY_REFUSAL.matches(step)
+        || MARKS.stream().anyMatch(it -> step.equals(it + ":"));
   }
 
   private static boolean remove(ArrayNode steps, String name) {
@@ -58,6 +70,9 @@ public final class StepFields {
     List<JsonNode> steps = new ArrayList<>();
     if (json.path(STACK).isTextual()) {
       steps.add(step(EntryKind.STACK.entry(), json.get(STACK).asText()));
+    }
+    if (json.path(RETRY_REFUSAL).isTextual()) {
+      steps.add(step(EntryKind.RETRY_REFUSAL.entry(), json.get(RETRY_REFUSAL).asText()));
     }
     for (String mark : MARKS) {
       if (json.path(mark).asBoolean()) {

@@ -178,12 +178,18 @@ public final class TaskContents {
         batchOf(award),
         award.seed().map(Seed::text),
         award.failures(),
-        ownRetriesOf(award));
+        ownRetriesOf(award),
+        needsPolicy(award));
   }
 
   /** Returns the retries that the submitter has chosen; empty below feature level 4. */
   public static Optional<Integer> ownRetriesOf(AwardedTask award) {
     return award.seed().flatMap(any -> award.content().readSpec().attempts().ownRetries());
+  }
+
+  /** Returns {@link RunInput#needsPolicy}, which is false below feature level 4. */
+  public static boolean needsPolicy(AwardedTask award) {
+    return award.seed().isPresent() && award.content().readSpec().attempts().needsPolicy();
   }
 
   /** Returns the tasks that the worker of an award may run behind it. */

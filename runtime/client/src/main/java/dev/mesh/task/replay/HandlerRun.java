@@ -266,7 +266,7 @@ public final class HandlerRun extends HandlerContext {
       policy.warnOfLevel1(parts.host);
       return;
     }
-    policy.announce(parts.history, parts.unsent);
+    policy.announce(parts.task, parts.history, parts.unsent);
     try {
       parts.host.declareRetention(kind.retention());
     } catch (InterruptedException e) {

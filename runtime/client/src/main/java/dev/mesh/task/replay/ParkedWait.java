@@ -47,7 +47,7 @@ final class ParkedWait {
       if (parts.rules.isExact() && parts.history.has(EntryKind.CANCEL)) {
         parts.notices.cancel();
       }
-      parts.rules.policy().ifPresent(it -> it.announce(parts.history, parts.unsent));
+      parts.rules.policy().ifPresent(it -> it.announce(parts.task, parts.history, parts.unsent));
       parts.awaitRoom();
     }
     return next.isPresent();

@@ -108,7 +108,8 @@ class KeyBatchTest {
             Stream.of(batch).map(KeyBatchTest::batched).toList(),
             Optional.empty(),
             0,
-            Optional.empty());
+            Optional.empty(),
+            false);
     RunOutput end = new HandlerRun(head, host).run(new KindHandler<>(KIND, handler));
     return end.requests().stream().map(StepRequest::entry).toList();
   }

@@ -260,6 +260,25 @@ class SettlingTest {
   }
 
   @Test
+  void aTryThatObeysItsTimeOutGetsNoTimer() throws Exception {
+    Step<String> pay =
+        Step.of(
+                "pay",
+                String.class,
+                () -> {
+                  try {
+                    return slow("pay").work().call();
+                  } finally {
+                    Thread.sleep(30);
+                  }
+                })
+            .timeout(Duration.ofMillis(100));
+    RunOutput end = start((it, steps) -> steps.step(pay.undo(refund(steps)))).get();
+
+    assertFalse(entriesOf(end.requests()).contains("start:lost:pay:1"), end.toString());
+  }
+
+  @Test
   void aStoppingWorkerStoresTheWorkingStepAndBeginsNoOther() throws Exception {
     Future<RunOutput> end =
         start((it, steps) -> steps.step(slow("pay")) + steps.step(slow("ship")));

@@ -198,7 +198,8 @@ final class MeshClaims implements StepClaims {
         TaskContents.batchOf(award),
         award.seed().map(Seed::text),
         award.failures(),
-        TaskContents.ownRetriesOf(award));
+        TaskContents.ownRetriesOf(award),
+        TaskContents.needsPolicy(award));
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {

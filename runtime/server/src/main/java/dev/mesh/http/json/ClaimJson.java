@@ -101,7 +101,8 @@ public final class ClaimJson {
             run.batch(),
             run.seed(),
             Optional.of(run.failures()).filter(it -> it > 0),
-            run.ownRetries()));
+            run.ownRetries(),
+            run.needsPolicy()));
   }
 
   /** Predecessors end before the first run, so they come before every entry of the handler. */

@@ -127,6 +127,20 @@ class TypedKindsTest extends KitFixture {
   }
 
   @Test
+  void aTaskWithItsOwnTimeOutHasTheRetriesOfItsKind() {
+    workflows.handle(
+        PLAIN.retries(1),
+        (none, steps) -> {
+          effects.add(steps.id());
+          kit.runFor(DAY);
+          return "slow";
+        });
+    kit.submit(Task.of("plain").id("t").timeout(HOUR));
+    assertContains("time-out of 3600000 ms", error("t"));
+    assertEffects("t", "t");
+  }
+
+  @Test
   void theKindsTimeOutEndsARunOnTime() {
     Instant start = kit.now();
     workflows.handle(

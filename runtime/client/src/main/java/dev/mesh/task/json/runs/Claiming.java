@@ -62,7 +62,8 @@ public final class Claiming {
       List<StepClaims.Batched> batch,
       Optional<String> seed,
       Optional<Integer> failures,
-      Optional<Integer> ownRetries) {
+      Optional<Integer> ownRetries,
+      boolean needsPolicy) {
     /** Creates a task without a batch and without a seed. */
     public Run(
         TaskClaims.Claimed task,
@@ -83,7 +84,8 @@ public final class Claiming {
           List.of(),
           Optional.empty(),
           Optional.empty(),
-          Optional.empty());
+          Optional.empty(),
+          false);
     }
 
     /** Returns the level of the mesh. Peers before 0.5 tell only whether it takes notes. */

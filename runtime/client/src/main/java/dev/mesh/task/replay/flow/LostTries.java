@@ -23,7 +23,15 @@ import java.util.stream.Stream;
 public final class LostTries {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  private record TimedOut(StepWork step, CountDownLatch ended, long atNanos) {}
+  /** The time that a try gets to obey the interrupt of its time-out, before its run ends. */
+  private static final Duration GRACE = Duration.ofMillis(250);
+
+  private record TimedOut(StepWork step, CountDownLatch ended, long atNanos) {
+    boolean endsWithin(Duration span) throws InterruptedException {
+      return ended.getCount() == 0
+          || ended.await(atNanos + span.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
+    }
+  }
 
   private final RunHistory history;
 
@@ -58,8 +66,13 @@ public final class LostTries {
     timedOut.add(new TimedOut(step, ended, System.nanoTime()));
   }
 
+  /** The failure of one try says nothing about another, but a supplied failure does. */
+  private boolean isKnown(StepWork step) {
+    return history.has(step.name) || history.has(EntryKind.SUPPLIED.entry(step.name));
+  }
+
   boolean needsTimer(Predicate<StepWork> counts) {
-    withoutTimer.removeIf(it -> history.has(it.name));
+    withoutTimer.removeIf(this::isKnown);
     return !withoutTimer.isEmpty() && withoutTimer.stream().anyMatch(counts);
   }
 
@@ -77,18 +90,19 @@ public final class LostTries {
    */
   public void leave() throws InterruptedException {
     if (!timedOut.isEmpty()) {
-      timedOut.stream()
-          .filter(it -> it.ended().getCount() > 0)
-          .map(TimedOut::step)
-          .forEach(this::add);
+      for (TimedOut it : timedOut) {
+        if (!it.endsWithin(it.step().hasUndo ? GRACE : Duration.ZERO)) {
+          add(it.step());
+        }
+      }
       timedOut.clear();
       startTimers(it -> it.hasUndo);
     }
   }
 
-  /** Returns the timers that are not over, unless the step has a result. */
+  /** Returns the timers that are not over, unless the step's outcome is known. */
   Stream<String> openTimers(StepWork step) {
-    return IntStream.rangeClosed(1, history.has(step.name) ? 0 : step.lost)
+    return IntStream.rangeClosed(1, isKnown(step) ? 0 : step.lost)
         .mapToObj(step::lostTimer)
         .filter(it -> !history.has(it));
   }
@@ -97,8 +111,7 @@ public final class LostTries {
   void awaitTimedOut(Predicate<StepWork> counts) throws InterruptedException {
     for (TimedOut it : List.copyOf(timedOut)) {
       if (counts.test(it.step())) {
-        if (!it.ended()
-            .await(it.atNanos() + PATIENCE.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+        if (!it.endsWithin(PATIENCE)) {
           overdue.add(it.step());
         }
         timedOut.remove(it);
@@ -106,9 +119,9 @@ public final class LostTries {
     }
   }
 
-  /** Returns the warning for a step without a result whose lost try has had its time. */
+  /** Returns the warning for a step without a known outcome whose lost try has had its time. */
   Optional<String> warningFor(StepWork step) {
-    return (step.lost > 0 || overdue.contains(step)) && !history.has(step.name)
+    return (step.lost > 0 || overdue.contains(step)) && !isKnown(step)
         ? Optional.of(
             "a try of step '%s' has not told its outcome within %d s, and may still have its effect; let the other system refuse the keys that were undone"
                 .formatted(step.name, PATIENCE.toSeconds()))

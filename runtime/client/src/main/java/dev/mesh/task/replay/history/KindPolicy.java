@@ -60,10 +60,14 @@ public record KindPolicy(Kind<?, ?> kind) {
     return new Attempts(kind.retries(), timeout, Optional.of(pauses)).toNote();
   }
 
-  /** Tells the ledger the kind's time-out, or that it no longer has the noted one. */
-  public void announce(RunHistory history, UnsentRequests unsent) {
+  /**
+   * Tells the ledger the kind's policy if the run can time out, or if the noted one is outdated.
+   */
+  public void announce(RunInput task, RunHistory history, UnsentRequests unsent) {
     Optional<Bytes> noted = history.find(EntryKind.POLICY).map(RunHistory.Entry::value);
-    if (noted.map(it -> !it.equals(policy())).orElse(kind.timeout().isPresent())) {
+    if (noted
+        .map(it -> !it.equals(policy()))
+        .orElse(kind.timeout().isPresent() || task.needsPolicy())) {
       unsent.addLater(EntryKind.POLICY.entry(), policy(), POLICY_LINGER_MILLIS);
     }
   }

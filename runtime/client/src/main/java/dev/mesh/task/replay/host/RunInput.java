@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param seed the source of its steps' idempotency keys; empty below feature level 4
  * @param failures the failed attempts since the last manual retry; 0 below feature level 4
  * @param ownRetries the retries of the task, unless those of its kind apply
+ * @param needsPolicy whether the task has its own time-out, and the retries of its kind
  */
 public record RunInput(
     String id,
@@ -29,7 +30,8 @@ public record RunInput(
     List<StepClaims.Batched> batch,
     Optional<String> seed,
     int failures,
-    Optional<Integer> ownRetries) {
+    Optional<Integer> ownRetries,
+    boolean needsPolicy) {
 
   /** Creates a task without a batch and without a seed. */
   public RunInput(
@@ -55,7 +57,8 @@ public record RunInput(
         List.of(),
         Optional.empty(),
         0,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   public RunInput with(HistoryPage other) {
@@ -72,7 +75,8 @@ public record RunInput(
         batch,
         seed,
         failures,
-        ownRetries);
+        ownRetries,
+        needsPolicy);
   }
 
   public RunInput withSeed(Optional<String> other) {
@@ -89,12 +93,25 @@ public record RunInput(
         batch,
         other,
         failures,
-        ownRetries);
+        ownRetries,
+        needsPolicy);
   }
 
   public RunInput withAttempts(int failed, Optional<Integer> retries) {
     return new RunInput(
-        id, kind, payload, attempt, token, deadline, metadata, history, maxResult, batch, seed,
-        failed, retries);
+        id,
+        kind,
+        payload,
+        attempt,
+        token,
+        deadline,
+        metadata,
+        history,
+        maxResult,
+        batch,
+        seed,
+        failed,
+        retries,
+        needsPolicy);
   }
 }

@@ -24,7 +24,8 @@ public interface StepClaims extends TaskClaims {
       List<Batched> batch,
       Optional<String> seed,
       int failures,
-      Optional<Integer> ownRetries) {}
+      Optional<Integer> ownRetries,
+      boolean needsPolicy) {}
 
   /**
    * A queued task that a worker may run behind the head of its key, see {@code KeyBatch}.
