@@ -20,6 +20,8 @@ import { random } from "./peer.js";
 const STEPS = ["plain", "plain", "abortable", "flaky", "declined", "broken", "once", "badUndo"] as const;
 const BLOCKS = ["get", "get", "catch", "all", "first", "giveUp", "branches", "uncancellable", "unwind", "stop", "drop", "finally", "sleep", "version", "throw"] as const;
 const FAULTS = ["cancel", "crash", "handover"] as const;
+/** The cost of a saga grows with the square of its length. These are short, and some of them stop or drop branches. */
+const SHORT_SEEDS = [0, 2, 4, 5, 7, 9, 28, 29];
 
 type Chance = (bound: number) => number;
 type Fault = (typeof FAULTS)[number];
@@ -219,8 +221,9 @@ async function check(seed: number, faults: [number, Fault][]): Promise<number> {
 
 test("the books of an exact saga balance after a cancel, a crash or a handover at any point", async (t) => {
   const { mock } = t.mock.method(console, "warn", () => undefined);
-  const { SEED, SEEDS = 6 } = process.env;
-  for (const seed of SEED ? [Number(SEED)] : Array(Number(SEEDS)).keys()) {
+  const { SEED, SEEDS } = process.env;
+  const seeds = SEEDS ? Array(Number(SEEDS)).keys() : SHORT_SEEDS;
+  for (const seed of SEED ? [Number(SEED)] : seeds) {
     const chance = random(`faults ${seed}`);
     for (let point = await check(seed, []); point >= 0; point--) {
       const later = () => Array.from({ length: chance(4) }, (): [number, Fault] => [point + 1 + chance(12), FAULTS[chance(3)]!]);
