@@ -207,7 +207,9 @@ public enum Behaviour {
   /** An entry can say how long its step took. Before, that is refused. */
   STEP_DURATIONS(LEVEL_4),
   /** An exact task stays open until its work is stopped and undone. Before, it has a clean-up. */
-  ENDINGS(LEVEL_4);
+  ENDINGS(LEVEL_4),
+  /** A task that gets its key by a rerun sees the state of that key. Before, it sees no key. */
+  KEY_STATE_IN_RERUN(LEVEL_4);
 
   private final int level;
 

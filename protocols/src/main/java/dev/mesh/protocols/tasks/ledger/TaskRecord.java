@@ -231,6 +231,13 @@ public record TaskRecord(
     return history
         .find(EntryKind.CANCEL)
         .filter(it -> !it.result().asUtf8().equals(id))
+        // An exact task names itself, also if it is now kept under another id.
+        .filter(
+            it ->
+                history
+                    .find(EntryKind.KEPT_FROM)
+                    .filter(was -> was.result().equals(it.result()))
+                    .isEmpty())
         .isPresent();
   }
 

@@ -184,9 +184,19 @@ final class Repairs {
     }
   }
 
+  /** A task that had failed before its turn has got its key only after the cut was planned. */
+  private History withKeyOf(TaskRow task, History cut) {
+    return task.record()
+        .history()
+        .find(EntryKind.KEY)
+        .filter(any -> entry.has(Behaviour.KEY_STATE_IN_RERUN))
+        .map(cut::with)
+        .orElse(cut);
+  }
+
   private void cut(String id, Cut cut, List<String> notes) {
     TaskRow task = state.find(id).orElseThrow();
-    TaskRow next = withoutAddedTags(fenced(task)).with(cut.history());
+    TaskRow next = withoutAddedTags(fenced(task)).with(withKeyOf(task, cut.history()));
     next = next.with(withStopOfHistory(next.record()));
     if (task.record().award().isPresent()) { // a clean-up that has not run keeps its start time
       next = next.with(next.record().with(next.record().tries().reset()));

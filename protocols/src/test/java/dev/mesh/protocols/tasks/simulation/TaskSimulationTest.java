@@ -33,6 +33,12 @@ class TaskSimulationTest {
     assertEquals(run(565, new Coverage()), run(565, new Coverage()));
   }
 
+  /** A task with a key fails behind its predecessor, and gets the key by a rerun. */
+  @Test
+  void aRerunSeesTheStateOfItsKey() {
+    assertDoesNotThrow(() -> run(516, new Coverage()));
+  }
+
   @Test
   @Tag("lane2")
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
