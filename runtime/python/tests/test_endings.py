@@ -129,6 +129,36 @@ class InKit(Case):
         self.result(handler)
         self.assertEqual(["charge", "refund"], self.effects)
 
+    def test_continue_as_new_ends_the_other_branches_as_a_return_does(self) -> None:
+        async def ship(task: mesh.AsyncTask) -> None:
+            try:
+                await task.child("ship", "waits")
+            finally:
+                with task.uncancellable():
+                    await task.sleep(1)
+                    await task.step("unlock", self.effects.append, "unlock")
+
+        async def roll(task: mesh.AsyncTask, way: str) -> None:
+            await task.sleep(1)
+            if way == "fails":
+                task.child("pay", "declines")
+            await task.continue_as_new("done")
+
+        async def handler(task: mesh.AsyncTask, way: str) -> None:
+            if way != "done":
+                branch = asyncio.ensure_future(ship(task))
+                await (roll(task, way) if way == "itself" else asyncio.gather(branch, roll(task, way)))
+
+        self.kind("waits", lambda task: task.signal("never"))
+        self.kind("declines", lambda task: fail(DECLINED))
+        kind = self.kind("rolls", handler)
+        for way, status in (("itself", "completed"), ("branch", "completed"), ("fails", "failed")):
+            with self.subTest(way):
+                self.effects.clear()
+                task = self.kit.client.start(kind, way)
+                self.assertEqual((status, ["unlock"]), (self.status(task), self.effects))
+                self.assertEqual(way == "fails", "declined" in (task.get().get("error") or ""))
+
     def test_an_older_task_runs_its_undos(self) -> None:
         def plain(task: mesh.Task) -> None:
             task.step("charge", self.effects.append, "charge", **(is_new and {"undo": lambda was: (

@@ -30,6 +30,32 @@ test("a failure for good lets the other branches clean up before the undos", () 
     assert.deepEqual(log, ["told", "room=room"]);
   }));
 
+test("continueAsNew drops the child of another branch, and lets the steps of a third one go on", () =>
+  WorkflowKit.bothWays(async (kit) => {
+    const log: string[] = [];
+    kit.worker.handle(part, (_, task) => task.signal("never"));
+    kit.worker.handle(order, async (round, task) => {
+      if (round === 2) return log.join();
+      const ship = async () => await task.child("ship", part, 1);
+      const work = async () => {
+        for (const name of ["a", "b", "c"]) await task.step(name, () => log.push(name));
+      };
+      await Promise.race([ship(), task.sleep("1s")]);
+      return Promise.all([work(), task.continueAsNew(2)]);
+    });
+    assert.equal(await kit.client.run(order, 1), "a,b,c");
+  }));
+
+test("a branch that fails to continue as new wakes the branches that it has dropped", () =>
+  WorkflowKit.bothWays(async (kit) => {
+    kit.worker.handle(part, decline);
+    kit.worker.handle(order, async (_, task) => {
+      void task.child("ship", part, 1);
+      return (await Promise.allSettled([task.signal("never"), task.continueAsNew(2)])).map((it) => it.status);
+    });
+    assert.deepEqual(await kit.client.run(order, 1), ["rejected", "rejected"]);
+  }));
+
 test("a deadline undoes an exact child before its parent, and restores the state of the key", () =>
   WorkflowKit.bothWays(async (kit) => {
     const log: string[] = [];

@@ -16,16 +16,23 @@ async def _continue_as_new(flow: _Flow, payload: Any) -> _Left:
     """Ends the run after its started steps, and returns what to raise. A cancelled task may not start afresh."""
     data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
     _refuse_inside_undo(flow, "continue_as_new()")
+    if not flow.history.is_exact:
+        return await _leave(flow, data)
+    with flow.cancels.shielded(-flow.cancels.shields):
+        flow.cancels.check_may_start()
+        return await flow.host.leave_alone(lambda: _leave(flow, data))
+
+
+async def _leave(flow: _Flow, data: bytes) -> _Left:
     call, history = _EntryKind.CONTINUE_AS_NEW.entry(), flow.history
-    with flow.cancels.shielded(-flow.cancels.shields if history.is_exact else 0):
-        if history.is_exact:
-            flow.cancels.check_may_start()
-        flow.cancels.replay(call)
-        (await flow.await_started()).get()
-        ends_first = history.is_at_ending() if history.is_exact else _due_undos(flow, True) and not history.is_cleanup
-        if not ends_first:  # or else the ending has entries to meet
-            await flow.settle_before(call)
-            flow.begin_new(call)
+    if history.is_exact:
+        flow.cancels.check_may_start()
+    flow.cancels.replay(call)
+    (await flow.await_started()).get()
+    ends_first = history.is_at_ending() if history.is_exact else _due_undos(flow, True) and not history.is_cleanup
+    if not ends_first:  # or else the ending has entries to meet
+        await flow.settle_before(call)
+        flow.begin_new(call)
     if history.is_cleanup and not history.is_exact:
         raise flow.cancels.cancel()
     data = await flow.host.perform(flow.run.upload_aside("the new payload", data))

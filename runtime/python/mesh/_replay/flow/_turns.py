@@ -72,6 +72,10 @@ class _Host:
         """Returns a block that keeps the cancels of asyncio away from its caller."""
         return contextlib.nullcontext()
 
+    async def leave_alone(self, leave: Callable[[], Awaitable[_Left]]) -> _Left:
+        """Continues as new, once the other branches have ended as they do after a return."""
+        return await leave()
+
     async def unwind_alone(self, unwind: Callable[[], Awaitable[None]]) -> None:
         """Stops the other branches, and does the work of an unwind()."""
         for wait in self.turns.open:

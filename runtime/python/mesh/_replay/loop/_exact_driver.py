@@ -6,7 +6,7 @@ import asyncio
 from typing import Any, Callable
 
 from ..._core._errors import _is_cancel, _Left
-from ..._core._waiting import _Outcome
+from ..._core._waiting import _Outcome, _outcome_of, _settle
 from ..calls._awaiting import _NO_BRANCH, AsyncPending
 from ..flow._flow import _Flow
 from ..flow._tries import _awaited_value_of, _Step
@@ -77,13 +77,23 @@ class _ExactDriver:
             if turns % self.TURNS_IN_A_ROW == 0:
                 await asyncio.sleep(0)
             is_unwinding = self.flow.cancels.is_unwinding
-            if self._end and not is_unwinding and self._drop_leftovers(self._end.error is None):
+            end = self._outcome()
+            if host.may_leave and (end or is_unwinding):
+                host.loop.inject(_settle, host.may_leave, _Outcome(None, asyncio.CancelledError() if end else None))
+                continue
+            if host.may_leave:
+                end = _Outcome(None)  # for the other branches, the handler has returned
+            if end and not is_unwinding and self._drop_leftovers(end.error is None):
                 continue
             has_timers = bool(host.timers.open or host.loop.new_timers)
-            if self._end and not (is_unwinding or host.calls or (has_timers and self._outlasts_handler())):
+            if end and not (is_unwinding or host.calls or (has_timers and self._outlasts_handler())):
                 if self._cancel_rest():
                     continue
-                return self._end
+                if not host.may_leave:
+                    return end
+                self._has_cancelled_rest = False
+                host.loop.inject(_settle, host.may_leave, _outcome_of(self.raise_failure_of_branch))
+                continue
             if has_timers:
                 host.timers.follow(host.calls)
             if is_unwinding and host.stop_branches():
@@ -91,6 +101,13 @@ class _ExactDriver:
             if not host.turns.open:
                 raise self._stall()
             await host.take_turn()
+
+    def _outcome(self) -> _Outcome | None:
+        """Returns the handler's end. A branch that continues as new may have dropped the handler, and then decides."""
+        end, host = self._end, self._host
+        if end and isinstance(end.error, asyncio.CancelledError):
+            return None if host.leaver else host.failed_leave or end
+        return None if end and end.error is None and host.leaver else end
 
     def _drop_leftovers(self, has_returned: bool) -> bool:
         """Ends the waits of an ended handler, except inside uncancellable(), or after a success for a step."""
@@ -103,7 +120,8 @@ class _ExactDriver:
 
     def _cancel_rest(self) -> bool:
         """Cancels the branches that await no call, once, while they can still clean up. Returns whether it has."""
-        rest, self._has_cancelled_rest = () if self._has_cancelled_rest else self._host.tasks.open, True
+        rest = [] if self._has_cancelled_rest else [it for it in self._host.tasks.open if it is not self._host.leaver]
+        self._has_cancelled_rest = True
         for branch in rest:
             self._host.loop.inject(branch.cancel)
         return bool(rest)

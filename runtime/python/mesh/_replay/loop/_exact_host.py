@@ -32,6 +32,9 @@ class _ExactHost(_Host):
         self.timers = _DurableTimers(flow, self.loop)
         self.calls: dict[_Wait, asyncio.Future[_Outcome]] = {}  # the open waits of the branches
         self.own_task = cast("asyncio.Task[Any]", asyncio.current_task())  # that of the run, on the worker's loop
+        self.leaver: asyncio.Task[Any] | None = None  # the branch that continues as new
+        self.may_leave: asyncio.Future[_Outcome] | None = None  # while that branch waits for the others
+        self.failed_leave: _Outcome | None = None
         self._flow = flow
         self._run = flow.run
         self._request: tuple[Awaitable[Any], asyncio.Future[_Outcome]] | None = None
@@ -101,6 +104,21 @@ class _ExactHost(_Host):
             while self._joined:
                 _settle(self._joined.pop(0), outcome)
         outcome.get()
+
+    async def leave_alone(self, leave: Callable[[], Awaitable[_Left]]) -> _Left:
+        if self.leaver:
+            raise asyncio.CancelledError()
+        self.leaver, self.may_leave = asyncio.current_task(), asyncio.Future(loop=self.loop)
+        try:
+            with self.holding_cancels():
+                (await self.may_leave).get()
+                self.may_leave = None
+                return await leave()
+        except Exception as error:
+            self.failed_leave = _Outcome(None, error)
+            raise
+        finally:
+            self.leaver = self.may_leave = None
 
     def _awaits_cancel(self, branch: _LoopTask) -> bool:
         return self._flow.cancels.is_sticking() and not branch.block and (self.timers.has_unshielded(branch) or any(
@@ -199,7 +217,7 @@ class _ExactHost(_Host):
         """Takes the handler out of its wait, cancels its other branches, and closes the loop."""
         loop = self.loop
         loop.is_ending, loop.is_paused = True, False
-        if main and main.watched.awaited in self.calls.values():
+        if main and main.watched.awaited and main.watched.awaited in (self.may_leave, *self.calls.values()):
             loop.inject(_settle, main.watched.awaited, _Outcome(None, _Left()))
         self.calls.clear()
         self.turns.open.clear()

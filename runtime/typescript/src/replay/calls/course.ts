@@ -1,6 +1,7 @@
 /** The calls that steer the course of a task: past a cancel, past a deploy, or into a fresh start. */
 
-import { field } from "../../values/data.js";
+import { type Data, field } from "../../values/data.js";
+import type { Soon } from "../../values/encoding.js";
 import { InvalidValue } from "../../values/errors.js";
 import { Cancelled } from "../../workflow/errors.js";
 import { checkName } from "../../workflow/kinds.js";
@@ -45,19 +46,24 @@ function decideVersion(flow: Flow, mark: string): boolean {
 }
 
 export async function continueAsNew(door: Door, payload?: unknown): Promise<never> {
-  const { cancels, host, keyState, kind, signalsTaken, values } = door.flow;
-  const { data } = await door.promise(() => {
+  const { cancels, host, kind, values } = door.flow;
+  return await door.promise(() => {
     refuseInUndo(door.flow, "the handler continues as new");
     const encoded = values.write("the new payload", payload, kind.payload, { admitsMisfit: true });
     if (encoded instanceof Promise) encoded.catch(ignore); // the refusal has ended the run
     if (host.rules.settles) {
       cancels.isShielded = false;
       cancels.checkMayStart();
-    } else {
-      cancels.replay("continueAsNew:");
+      return door.turns.leaveAlone(() => leave(door, encoded, false));
     }
-    return door.turns.awaitStarted(cancels.isShielded).then(() => ({ data: encoded }));
+    cancels.replay("continueAsNew:");
+    return leave(door, encoded, cancels.isShielded);
   });
+}
+
+async function leave(door: Door, data: Soon<Data>, isShielded: boolean): Promise<never> {
+  const { cancels, host, keyState, kind, signalsTaken } = door.flow;
+  await door.turns.awaitStarted(isShielded);
   const sequel = async (): Promise<End> => {
     await keyState.finish(cancels);
     const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));

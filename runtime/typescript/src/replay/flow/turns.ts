@@ -59,6 +59,10 @@ export class Turns {
   private readonly parked: Settler[] = [];
   /** The waits that the end of the handler has cut off. */
   private readonly abandoned: Open[] = [];
+  /** The call of `continueAsNew` that is under way. */
+  private leaving: Promise<never> | undefined;
+  /** Lets that call go on, once the other branches have ended. */
+  private mayLeave: Settler | undefined;
   private rejections = 0;
   isUnwound = false;
   private isBetweenTurns = false;
@@ -166,9 +170,25 @@ export class Turns {
   /** Throws Cancelled into the branches that a failed handler has left, and lets them clean up. */
   async stopAbandoned(): Promise<void> {
     if (this.abandoned.length === 0) return;
-    for (const it of this.abandoned.splice(0)) this.chores.push({ ...it, work: () => Promise.reject(new Cancelled(STOPPED)) });
+    this.cancelAbandoned();
     this.flow.cancels.stops++;
     await this.run(Promise.resolve());
+  }
+
+  private cancelAbandoned(): void {
+    for (const it of this.abandoned.splice(0)) this.chores.push({ ...it, work: () => Promise.reject(new Cancelled(STOPPED)) });
+  }
+
+  /** Continues as new, once the other branches have ended as they do after a return. If that throws, so do the dropped waits. */
+  leaveAlone(leave: () => Promise<never>): Promise<never> {
+    if (this.leaving) return this.leaving;
+    const alone = this.chore(ignore, true);
+    this.mayLeave = this.chores.at(-1);
+    this.leaving = alone.then(leave).finally(() => {
+      this.leaving = undefined;
+      this.cancelAbandoned();
+    });
+    return this.leaving;
   }
 
   /** Cuts off the waits of an ended handler that do not go on. After a return, their children are losers. */
@@ -204,7 +224,9 @@ export class Turns {
       await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW ? nextTick(resolve) : nextLoop(resolve)));
       this.checkGoesOn();
       if (cancels.refused) await this.settling.settleRefused(cancels.refused);
-      if (end && !cancels.isSticking && cancels.stops === 0) this.abandonLeftovers(end === "returned");
+      const leaver = this.chores.findIndex((it) => it === this.mayLeave);
+      if (leaver >= 0 && end === "thrown") this.parked.push(...this.chores.splice(leaver, 1));
+      if ((end || leaver >= 0) && !cancels.isSticking && cancels.stops === 0) this.abandonLeftovers(end !== "thrown");
       this.isBetweenTurns = this.isAwaited;
       if (end && !this.isAwaited) return code;
       const turn = this.isAwaited ? this.giveTurn() : this.flow.observer.watchPause(host.pause());
