@@ -15,6 +15,7 @@ import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -320,7 +321,8 @@ class AdviceAndThreadsTest {
   @ParameterizedTest
   @ValueSource(ints = {402, 499})
   void eachExactRunCatchesTheSameHttpError(int status) throws Exception {
-    HttpServer bank = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer bank =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     bank.createContext(
         "/",
         it -> {

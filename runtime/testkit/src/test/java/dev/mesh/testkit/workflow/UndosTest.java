@@ -79,6 +79,7 @@ class UndosTest extends KitFixture {
   }
 
   @Test
+  @SuppressWarnings("FutureReturnValueIgnored") // the step awaits it
   void stepsWithoutAResultAreAwaitedAndUndone() {
     start(
         EXACT,
