@@ -234,7 +234,7 @@ class ScopeTableTest {
   private Answer call(String operation) {
     String[] words = operation.split(" ", 2);
     String required =
-        "swarmId: current, to: a, message: a, agentId: a, action: "
+        "id: a, entry: a, swarmId: current, to: a, message: a, agentId: a, action: "
             + (words[1].equals("memory_usage") ? "list" : "analyze");
     return words[0].equals("tool")
         ? user.tool("?tools=all", words[1], User.json(required))
