@@ -273,7 +273,10 @@ class Times(Case):
         return self.start(handler)
 
     def test_the_time_out_of_a_result_ends_an_endless_step(self) -> None:
-        self.assertRaisesRegex(AssertionError, "clock stands still", self.race(asyncio.Event().wait).result, timeout=1)
+        async def endless() -> None:
+            await asyncio.Event().wait()
+
+        self.assertRaisesRegex(AssertionError, "clock stands still", self.race(endless).result, timeout=1)
 
     def test_a_timer_beats_a_step_that_moves_the_clock(self) -> None:
         def test(kit: WorkflowKit) -> None:

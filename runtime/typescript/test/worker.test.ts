@@ -29,8 +29,8 @@ describe("a worker", atPeer, () => {
     const [client, warnings] = await through(t, () => undefined);
     let works = 0;
     process.env.MESH_CHECK = "1";
-    t.after(() => delete process.env.MESH_CHECK);
     const [served] = serve(t, async (n: number, task) => (n > 0 ? (await task.step("a", () => ++works)) + (n - 1) * Math.random() : ++works), client);
+    delete process.env.MESH_CHECK; // the tests beside this one create workers, too
     for (const n of [0, 1, 2]) await direct.run(served, n);
     assert.equal(works, 3);
     assert.match(warnings.join("\n"), /^.*breaks rule 1 .* returned 3.*$/);
@@ -41,6 +41,8 @@ describe("a worker", atPeer, () => {
     const [client] = await through(t, () => void requests++);
     const [[, worker], name] = [serve(t, () => 0, client), unique()];
     const tasks = await Promise.all(NUMBERS.map((n) => direct.start(name, n)));
+    // In an empty history, a first step that a busy machine holds up gets a request of its own.
+    await Promise.all(tasks.map((it) => it.signal("unused", 0)));
     worker.handle(name, threeSteps([]));
     assert.deepEqual(await Promise.all(tasks.map((it) => it.result())), NUMBERS);
     assert(requests < 1.5 * NUMBERS.length, `${requests} requests`);
