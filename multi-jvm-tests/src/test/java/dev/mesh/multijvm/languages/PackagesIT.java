@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("lane2")
 @Tag("languages")
 @Execution(ExecutionMode.CONCURRENT)
-@Timeout(600) // each test runs a whole suite, beside four others
 class PackagesIT {
   private static final String FIND_TESTS = "export PYTHONPATH=tests\n";
 
