@@ -49,6 +49,7 @@ class EntryKindTest {
           EntryKind.UNTAKEN,
           EntryKind.CLEANUP,
           EntryKind.AWAITED,
+          EntryKind.RETRY_REFUSAL,
           EntryKind.TERMINATED,
           EntryKind.KEPT_FROM,
           EntryKind.NEXT_TASK,
