@@ -206,6 +206,8 @@ public enum Behaviour {
   SEEDS(LEVEL_4),
   /** An entry can say how long its step took. Before, that is refused. */
   STEP_DURATIONS(LEVEL_4),
+  /** Due tasks keep their order in a key when the clock is set back. Before, they may not. */
+  FOLLOWERS_IN_KEY_ORDER(LEVEL_4),
   /** An exact task stays open until its work is stopped and undone. Before, it has a clean-up. */
   ENDINGS(LEVEL_4),
   /** A task that gets its key by a rerun sees the state of that key. Before, it sees no key. */

@@ -124,8 +124,12 @@ public final class Keys {
       return delays.delay(task, waitsForTime ? task.spec().notBefore() : 0);
     } else if (delays.firstBefore(task, entry.wall()).isEmpty()) {
       return join(delays.delay(task, 0));
+    } else if (task.seat().arrival().delayedUntil() != 0) {
+      return task;
     }
-    return task.seat().arrival().delayedUntil() == 0 ? delays.delay(task, entry.wall()) : task;
+    return entry.has(Behaviour.FOLLOWERS_IN_KEY_ORDER)
+        ? delays.follow(task, entry.stamp())
+        : delays.delay(task, entry.wall());
   }
 
   /**

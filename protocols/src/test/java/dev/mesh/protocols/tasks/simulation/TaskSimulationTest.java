@@ -39,6 +39,12 @@ class TaskSimulationTest {
     assertDoesNotThrow(() -> run(516, new Coverage()));
   }
 
+  /** The clock is set back while a due task waits behind a delayed one of its key. */
+  @Test
+  void aKeyKeepsItsOrderWhenTheClockGoesBack() {
+    assertDoesNotThrow(() -> run(894, new Coverage()));
+  }
+
   @Test
   @Tag("lane2")
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
