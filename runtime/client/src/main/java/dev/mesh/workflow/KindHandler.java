@@ -18,6 +18,11 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
     /** Switches to these rules. Call this before the first step. */
     void follow(Kind<?, ?> kind);
 
+    /** Lets the child with this task id keep that id. */
+    default void keepChildId(String id) {
+      throw new UnsupportedOperationException("this run gives no child the id " + id);
+    }
+
     /** Awaits the work that the handler has returned, and returns its value. */
     Object valueOf(Object returned) throws Exception;
   }

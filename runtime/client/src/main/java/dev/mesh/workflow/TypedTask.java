@@ -83,12 +83,15 @@ public final class TypedTask<R> {
   }
 
   Task asChildOf(Steps parent) {
-    if (hasOwnId) {
+    if (hasOwnId && !parent.isExact()) {
       throw new PermanentFailure(
-          "a child cannot have the id '%s', because its id is PARENT:NAME; leave the id out, and ask steps.childId(name)"
+          "a child cannot have the id '%s', because its id is PARENT:NAME; make the parent's kind exact, or leave the id out, and ask steps.childId(name)"
               .formatted(task.id()));
     } else if (parent instanceof KindHandler.Run run) {
       warnings.forEach(run::warn);
+      if (hasOwnId) {
+        run.keepChildId(task.id());
+      }
     }
     return task;
   }

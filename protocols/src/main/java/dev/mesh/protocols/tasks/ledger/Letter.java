@@ -120,8 +120,15 @@ public sealed interface Letter {
   /** Adds a warning to a task. */
   record Warn(String task, String text) implements Letter {}
 
-  /** Ends a task and its attached descendants without their undos. It needs level 4. */
-  record Terminate(String task, String by) implements Letter {}
+  /**
+   * Ends a task and its attached descendants without their undos. It needs level 4.
+   *
+   * @param proxy the sender, if that is the task's proxy; else empty
+   */
+  record Terminate(String task, String by, String proxy) implements Letter {}
+
+  /** Retries a failed child with an id of its own. It needs level 4. */
+  record Retry(String task, String caller) implements Letter {}
 
   /**
    * Goes ahead of a {@link Returned}, with an entry for the history of the proxy. It needs level 4.
@@ -176,6 +183,7 @@ public sealed interface Letter {
   int WARN = 18;
   int TERMINATE = 19;
   int MARK = 20;
+  int RETRY = 25;
 
   /** Returns the large value that the letter's payload or result refers to. */
   default Optional<LargeValue> largeValue() {
@@ -204,7 +212,7 @@ public sealed interface Letter {
     } else if (this instanceof Returned it) {
       return 2 * MAX_BYTES + it.end().output().length() + it.cause().map(Bytes::length).orElse(0);
     } else if (this instanceof Terminate it) {
-      return MAX_BYTES + 3 * it.by().length();
+      return 2 * MAX_BYTES + 3 * it.by().length();
     } else if (this instanceof Mark) {
       return 2 * MAX_BYTES;
     } else if (this instanceof Probe it) {
@@ -263,7 +271,9 @@ public sealed interface Letter {
     } else if (this instanceof Warn it) {
       out.u8(WARN).text(it.task()).text(it.text());
     } else if (this instanceof Terminate it) {
-      out.u8(TERMINATE).text(it.task()).text(it.by());
+      out.u8(TERMINATE).text(it.task()).text(it.by()).text(it.proxy());
+    } else if (this instanceof Retry it) {
+      out.u8(RETRY).text(it.task()).text(it.caller());
     } else if (this instanceof Mark it) {
       out.u8(MARK).text(it.task()).text(it.caller()).text(it.entry()).text(it.value());
     } else if (this instanceof Grant it) {
@@ -302,7 +312,8 @@ public sealed interface Letter {
       case CANCEL -> new Cancel(in.text(), in.text());
       case SIGNAL -> new Signal(in.text(), in.text(), in.text(), in.text(), in.bytes());
       case WARN -> new Warn(in.text(), in.text());
-      case TERMINATE -> new Terminate(in.text(), in.text());
+      case TERMINATE -> new Terminate(in.text(), in.text(), in.text());
+      case RETRY -> new Retry(in.text(), in.text());
       case MARK -> new Mark(in.text(), in.text(), in.text(), in.text());
       case GRANT -> new Grant(in.i64(), in.text());
       case RELEASE -> new Release(in.i64(), in.i64());

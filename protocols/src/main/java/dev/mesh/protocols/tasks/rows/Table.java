@@ -142,6 +142,8 @@ public enum Table {
   DRAINS(92),
   /** By id: the stuck tasks. This table and the next need level 4. */
   STUCK(93),
+  /** One row, once the ledger has started a child with an id of its own. */
+  OWN_IDS(104),
   /** By child: an end that an exact parent gets once nothing of that child works. */
   OWED_ENDS(94);
 

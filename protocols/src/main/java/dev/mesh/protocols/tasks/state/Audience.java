@@ -8,7 +8,6 @@ import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
@@ -178,7 +177,7 @@ final class Audience {
   }
 
   private static Optional<String> proxyOf(TaskRecord task) {
-    return task.content().readQueueing().serial().flatMap(Serial::caller).map(Serial.Caller::task);
+    return task.content().readQueueing().proxyOf(task.id());
   }
 
   private static String ofProxy(TaskRecord child, String proxy) {

@@ -239,6 +239,10 @@ final class EntryFrame implements LedgerEntry.Applier {
       state.proxies.receive(it);
     } else if (letter instanceof Letter.Terminate it) {
       new Terminations(state).receive(it, today);
+    } else if (letter instanceof Letter.Retry it) {
+      RetryRefusals.allowedBy(state, it)
+          .filter(child -> !today.isDiscarded(child))
+          .ifPresent(today::reopen);
     } else if (letter instanceof Letter.Probe it) {
       state.deadlocks.receive(it);
     } else if (letter instanceof Letter.Overdue it) {

@@ -153,7 +153,7 @@ final class LedgerRules {
    * @param awarded returns a task with an award
    */
   Verdict submit(Change.Submit change, BiFunction<TaskRow, WorkerId, TaskRow> awarded) {
-    if (!change.isNew() && tasks.isKnown(change.id())) {
+    if ((!change.isNew() || state.ownIds.hasAny()) && tasks.isKnown(change.id())) {
       return verdictOnKnownId(change.id(), change.content());
     }
     TaskRow task = tasks.newTask(change.id(), change.content());
@@ -546,7 +546,7 @@ final class LedgerRules {
   }
 
   /** The leader refuses the retry of such a task, but a retry may be in the log at a discard. */
-  private boolean isDiscarded(TaskRow task) {
+  boolean isDiscarded(TaskRow task) {
     return entry.has(Behaviour.NO_RETRY_AFTER_DISCARD)
         && task.record().content().isPayloadUnknown();
   }

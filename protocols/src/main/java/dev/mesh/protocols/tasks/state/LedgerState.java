@@ -56,6 +56,7 @@ import dev.mesh.protocols.tasks.workflows.LateChildren;
 import dev.mesh.protocols.tasks.workflows.NextStates;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
 import dev.mesh.protocols.tasks.workflows.OwedEnds;
+import dev.mesh.protocols.tasks.workflows.OwnIds;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
 import dev.mesh.protocols.tasks.workflows.Signals;
@@ -145,6 +146,7 @@ public final class LedgerState {
   final NextStates nextStates;
   final Deadlocks deadlocks;
   final ChildProxies proxies;
+  final OwnIds ownIds;
   final Rounds rounds;
   final TenantTable tenants;
   final FirstLimits firstLimits;
@@ -225,6 +227,7 @@ public final class LedgerState {
     workflows = rules.workflows;
     children = rules.children;
     proxies = rules.proxies;
+    ownIds = rules.ownIds;
     signals = rules.signals;
     nextTasks = rules.nextTasks;
     cleanups = rules.cleanups;

@@ -139,10 +139,7 @@ public final class RepairPlanner {
             : "has ended and is not stuck, so there is nothing to terminate");
     requireNo(
         ChildProxies.childOf(task)
-            .map(
-                it ->
-                    "task '%s' only stands in for a child with a key; terminate '%s'"
-                        .formatted(id, it)));
+            .map(it -> "task '%s' only stands in for a child; terminate '%s'".formatted(id, it)));
     Terminations.Effects effects = new Terminations(state).effectsOn(state.find(id).orElseThrow());
     skips.addAll(effects.skips());
     if (!effects.isWhole()) {

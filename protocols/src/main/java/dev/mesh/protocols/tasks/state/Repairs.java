@@ -65,7 +65,7 @@ final class Repairs {
               planned.cut().history(),
               "'" + repair.entry() + "' was dropped by " + repair.by());
       case TERMINATE ->
-          new Terminations(state).receive(new Letter.Terminate(id, repair.by()), rules);
+          new Terminations(state).receive(new Letter.Terminate(id, repair.by(), ""), rules);
       case SUPPLY, SUPPLY_FAILURE -> supply(id, repair);
       case COPY -> copy(id, planned, from);
       case RERUN -> rerun(id, planned, "run again" + from);

@@ -5,10 +5,12 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.Undos;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.protocols.tasks.workflows.OwnIds;
 import java.util.Optional;
 
 /** Finds the retries that would unbalance the books of an exact task. Changes nothing. */
@@ -24,8 +26,23 @@ public final class RetryRefusals {
         .flatMap(state::find)
         .map(TaskRow::record)
         .filter(it -> it.hasFailed() && !it.isStuck())
-        .flatMap(it -> byAncestors(state, id).or(() -> own(it)))
+        .flatMap(it -> byAncestors(state, id).or(() -> own(it)).or(() -> byProxy(it)))
         .map(it -> "task '%s' %s".formatted(id, it));
+  }
+
+  /** Returns the child that runs again with its proxy. */
+  static Optional<TaskRow> allowedBy(LedgerState state, Letter.Retry letter) {
+    return state
+        .find(letter.task())
+        .filter(it -> it.record().hasFailed() && !it.hasPassed())
+        .filter(it -> OwnIds.isBehind(it.record(), letter.caller()) && own(it.record()).isEmpty());
+  }
+
+  private static Optional<String> byProxy(TaskRecord task) {
+    return OwnIds.proxyToRetry(task)
+        .map(
+            "is a child, and its parent may have gone on without it; retry '%s', which stands in for it"
+                ::formatted);
   }
 
   private static Optional<String> own(TaskRecord task) {

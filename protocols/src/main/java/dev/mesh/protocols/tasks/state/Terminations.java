@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.OwnIds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -58,9 +59,16 @@ final class Terminations {
                     .filter(it -> it.record().isCleanup()));
   }
 
+  /** Returns whether this ledger has another task than a proxy's child under an id. */
+  private boolean isOther(String id, String proxy) {
+    return !proxy.isEmpty()
+        && state.tasks.findRecord(id).filter(it -> !OwnIds.isBehind(it, proxy)).isPresent();
+  }
+
   private List<String> childrenOf(TaskRow task) {
     return task.isProxy()
-        ? ChildProxies.childOf(task.record()).stream().toList()
+        ? ChildProxies.childOf(task.record()).filter(it -> !isOther(it, task.id())).stream()
+            .toList()
         : state.children.unfinished(task);
   }
 
@@ -92,12 +100,16 @@ final class Terminations {
   void receive(Letter.Terminate order, LedgerRules rules) {
     state.entry.workOn(order.task());
     TaskRow task = restOf(order.task()).map(state.children::settled).orElse(null);
-    if (task == null || task.record().history().has(EntryKind.TERMINATED)) {
+    if (task == null
+        || task.record().history().has(EntryKind.TERMINATED)
+        || isOther(order.task(), order.proxy())) {
       return;
     }
     state.entry.charge(task.weight());
     for (String child : childrenOf(task)) {
-      state.mail.send(state.entry.ledger().homeOf(child), new Letter.Terminate(child, order.by()));
+      state.mail.send(
+          state.entry.ledger().homeOf(child),
+          new Letter.Terminate(child, order.by(), task.isProxy() ? task.id() : ""));
     }
     if (!task.isProxy() && canEnd(task.record())) {
       if (task.record().hasFailed()) {

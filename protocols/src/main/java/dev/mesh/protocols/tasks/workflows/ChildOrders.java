@@ -156,7 +156,9 @@ public final class ChildOrders {
             .filter(
                 it ->
                     it.isChildOf(letter.parent())
-                        || it.spec().serial().flatMap(Serial::caller).isPresent());
+                        || OwnIds.originOf(it.record())
+                            .map(from -> from.parent().equals(letter.parent()))
+                            .orElse(it.spec().serial().flatMap(Serial::caller).isPresent()));
     entry.charge((long) letter.bytes() + child.map(TaskRow::weight).orElse(0));
     Optional<String> keyed = child.map(TaskRow::record).flatMap(ChildProxies::childOf);
     if (keyed.isPresent()) {

@@ -16,10 +16,10 @@ import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.queues.KeyQueue;
 import dev.mesh.protocols.tasks.queues.KeyRows;
 import dev.mesh.protocols.tasks.queues.Mail;
 import dev.mesh.protocols.tasks.spec.IdHash;
+import dev.mesh.protocols.tasks.spec.OwnId;
 import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.Queueing;
 import dev.mesh.protocols.tasks.spec.Serial;
@@ -36,9 +36,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Children with a key. Such a child lives in the ledger of its key, so its parent gets a proxy: an
- * ordinary child that never runs, and that ends as the real one does. The rules for histories,
- * cancels and clean-ups thus need to know nothing of other ledgers.
+ * Children with a key or an id of their own. Such a child may live in another ledger, so its parent
+ * gets a proxy: an ordinary child that never runs, and that ends as the real one does. The rules
+ * for histories, cancels and clean-ups thus need to know nothing of other ledgers.
  *
  * <table>
  *   <caption>The stages of a proxy</caption>
@@ -132,7 +132,7 @@ public final class ChildProxies {
 
   /** Returns why a child could never get its key, or its predecessors. */
   Optional<String> refusal(TaskSpec child, List<String> heldKeys) {
-    String key = child.serial().orElseThrow().key();
+    String key = child.serial().map(Serial::key).orElse("");
     if (heldKeys.contains(key) && !entry.has(Behaviour.DEADLOCK_PROBES)) {
       return Optional.of(
           "it needs the key '%s', which one of its ancestors holds; start it detached, or leave the key out"
@@ -141,24 +141,37 @@ public final class ChildProxies {
     return child.after().isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "a child with a key cannot have predecessors; wait for them, and start it then");
+            "a child with %s cannot have predecessors; wait for them, and start it then"
+                .formatted(key.isEmpty() ? "an id of its own" : "a key"));
   }
 
   /** Starts a child, and returns its proxy. */
-  TaskRow start(TaskContent child, Serial.Caller caller) {
+  TaskRow start(String parent, TaskContent child, Serial.Caller caller) {
     TaskSpec spec = child.readSpec();
-    TaskSpec called = spec.with(spec.queueing().with(spec.serial().orElseThrow().calledBy(caller)));
+    Queueing asked = spec.queueing();
+    Queueing keyed = spec.serial().map(it -> asked.with(it.calledBy(caller))).orElse(asked);
+    Optional<OwnId.Origin> origin =
+        Optional.of(new OwnId.Origin(parent, caller.task(), entry.wall(), caller.isAttached()));
+    TaskSpec called =
+        spec.with(asked.ownId().map(it -> keyed.with(new OwnId(it.id(), origin))).orElse(keyed));
     return withNewChild(
         tasks.newTask(caller.task(), child.with(SPEC.with(Queueing.ofProxyFor(called)))));
   }
 
-  private TaskRow withNewChild(TaskRow proxy) {
+  private static String keyedId(TaskRow proxy) {
     IdHash hash = IdHash.of(proxy.id() + "/" + proxy.record().order());
-    String id =
-        calledBy(proxy).serial().orElseThrow().key()
-            + Serial.MARK
-            + HexFormat.of().toHexDigits(hash.high())
-            + HexFormat.of().toHexDigits(hash.low());
+    return calledBy(proxy).serial().orElseThrow().key()
+        + Serial.MARK
+        + HexFormat.of().toHexDigits(hash.high())
+        + HexFormat.of().toHexDigits(hash.low());
+  }
+
+  private static Optional<String> ownIdOf(TaskRow proxy) {
+    return calledBy(proxy).queueing().ownId().map(OwnId::id);
+  }
+
+  private TaskRow withNewChild(TaskRow proxy) {
+    String id = ownIdOf(proxy).orElseGet(() -> keyedId(proxy));
     return asked(
         proxy.with(
             History.of(
@@ -188,7 +201,7 @@ public final class ChildProxies {
 
   /**
    * Returns a proxy that is open again. A child that has left its key is replaced: an attached one,
-   * or one that has failed for good.
+   * or one that has failed for good. A child with an id of its own is retried instead.
    */
   public TaskRow retried(TaskRow proxy) {
     boolean followsChild = entry.has(Behaviour.RETRY_OF_PROXY);
@@ -199,7 +212,9 @@ public final class ChildProxies {
         proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));
     boolean hasPassed =
         followsChild && endOfChild(proxy.record()).filter(End::isPermanent).isPresent();
-    if (!isAttached(open) && !hasPassed) {
+    Optional<String> own = ownIdOf(open);
+    own.ifPresent(it -> mail.send(entry.ledger().homeOf(it), new Letter.Retry(it, open.id())));
+    if (own.isPresent() || (!isAttached(open) && !hasPassed)) {
       return asked(open);
     }
     TaskRow fresh = withNewChild(open);
@@ -223,7 +238,8 @@ public final class ChildProxies {
   public static Optional<String> blockingChildOf(TaskRecord task) {
     return endOfChild(task)
         .filter(it -> it.status() == Status.FAILED && !it.isPermanent())
-        .filter(any -> !isAttached(TaskRow.of(task, 0)))
+        .map(any -> TaskRow.of(task, 0))
+        .filter(it -> ownIdOf(it).isEmpty() && !isAttached(it))
         .flatMap(any -> childOf(task));
   }
 
@@ -307,23 +323,40 @@ public final class ChildProxies {
     return proxy.with(cause.map(history::plus).orElse(history)).at(Seat.Stage.RETURNED);
   }
 
-  // ---- the key's ledger
+  // ---- the child's ledger
 
   public void receive(Letter.Start letter) {
     entry.workOn(letter.task());
     entry.charge(letter.bytes());
-    Serial serial = letter.content().readSpec().serial().orElseThrow();
-    String caller = serial.caller().orElseThrow().task();
+    Queueing queueing = letter.content().readQueueing();
+    Optional<String> key = queueing.serial().map(Serial::key);
+    String caller = queueing.proxyOf(letter.task()).orElseThrow();
+    if (queueing.ownId().isPresent()) {
+      rules.ownIds.started();
+      if (isTaken(letter.task(), queueing)) {
+        fail(letter.task(), caller, OwnIds.whyTaken(letter.task()));
+        return;
+      }
+    }
     if (entry.has(Behaviour.OWED_CHILD_STARTS_ONCE) && isOwed(letter.task())) {
       return; // a restore has repeated the letter, and the child's id may be forgotten by now
     }
     if (tasks.isKnown(letter.task())) {
       answerAgain(letter.task(), caller);
-    } else if (keyRows.waiting(serial.key()) >= bounds.keyQueue()) {
-      fail(letter.task(), caller, whyFull(serial.key(), bounds));
+    } else if (key.isPresent() && keyRows.waiting(key.get()) >= bounds.keyQueue()) {
+      fail(letter.task(), caller, whyFull(key.get(), bounds));
     } else {
       tasks.accept(tasks.newTask(letter.task(), letter.content()));
     }
+  }
+
+  private boolean isTaken(String id, Queueing child) {
+    return (tasks.isKnown(id) || isOwed(id))
+        && !tasks
+            .findRecord(id)
+            .or(() -> rules.owedEnds.childOf(id))
+            .flatMap(OwnIds::originOf)
+            .equals(child.originOf(id));
   }
 
   public static String whyFull(String key, LedgerBounds bounds) {
@@ -338,7 +371,15 @@ public final class ChildProxies {
             .find(letter.task())
             .filter(it -> it.record().isOpen() || it.record().isStuck())
             .orElse(null);
-    if (child != null && !Rivals.outlivesCaller(child)) {
+    boolean isOther =
+        entry.has(Behaviour.ENDINGS)
+            && tasks
+                .findRecord(letter.task())
+                .filter(it -> !OwnIds.isBehind(it, letter.caller()))
+                .isPresent();
+    if (isOther) {
+      fail(letter.task(), letter.caller(), OwnIds.whyTaken(letter.task()));
+    } else if (child != null && !Rivals.outlivesCaller(child)) {
       rules.stops.cancelChild(child, child.with(child.seat().unwanted()));
     } else if (child == null && tasks.isKnown(letter.task())) {
       answerAgain(letter.task(), letter.caller());
@@ -392,8 +433,12 @@ public final class ChildProxies {
 
   /** Returns whether the answer for a stopped child waits until nothing of that child works. */
   private boolean isOwed(String id) {
-    KeyQueue key = keyRows.read(Serial.keyOf(id).orElseThrow());
-    return rules.owedEnds.isOwed(id) || key.owed().filter(it -> it.task().equals(id)).isPresent();
+
+    return rules.owedEnds.isOwed(id)
+        || Serial.keyOf(id)
+            .flatMap(it -> keyRows.read(it).owed())
+            .filter(it -> it.task().equals(id))
+            .isPresent();
   }
 
   private void fail(String id, String caller, String error) {
@@ -405,14 +450,13 @@ public final class ChildProxies {
             Optional.empty()));
   }
 
-  /** Returns the letter for the caller of a keyed task, if it has a caller and is not stuck. */
+  /** Returns the letter for the proxy of a task, if it has one and is not stuck. */
   Optional<Letter.Returned> answerOf(TaskRecord task, End end) {
     return task.content()
         .readQueueing()
-        .serial()
-        .flatMap(Serial::caller)
+        .proxyOf(task.id())
         .filter(any -> !end.isStuck())
-        .map(it -> new Letter.Returned(task.id(), it.task(), end, causeOf(task, end)));
+        .map(it -> new Letter.Returned(task.id(), it, end, causeOf(task, end)));
   }
 
   private Optional<Bytes> causeOf(TaskRecord task, End end) {
@@ -421,11 +465,25 @@ public final class ChildProxies {
         : Outcomes.causeOf(task, end);
   }
 
+  /** Tells the proxy of a task without a key, if it has one, of the task's end. */
+  void ended(TaskRow task, End end) {
+    if (task.spec().queueing().ownId().isPresent() && !rules.owedEnds.isOwed(task.id())) {
+      answerOf(task.record(), end)
+          .ifPresent(
+              it -> {
+                sendMarks(task.record().history(), it);
+                send(it);
+              });
+    }
+  }
+
   /** Tells a proxy that its child was terminated, or must not be replaced after its failure. */
   void sendMarks(History child, Letter.Returned answer) {
     if (child.has(EntryKind.TERMINATED)) {
       sendMark(answer, EntryKind.TERMINATED, "");
-    } else if (answer.end().status() == Status.FAILED && rules.stops.isExact(child)) {
+    } else if (answer.end().status() == Status.FAILED
+        && rules.stops.isExact(child)
+        && child.has(EntryKind.KEY)) {
       Undos.firstAtMostOnce(child).ifPresent(it -> sendMark(answer, EntryKind.ONCE, it));
     }
   }

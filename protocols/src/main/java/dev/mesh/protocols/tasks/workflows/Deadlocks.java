@@ -90,7 +90,7 @@ public final class Deadlocks {
   /** Looks for a deadlock through a task whose handler has begun to wait. */
   public void suspended(TaskRow task) {
     if (entry.has(Behaviour.DEADLOCK_PROBES)
-        && (descendsFromKey(task) || task.isWatched())
+        && (descendsFromKey(task) || task.isWatched() || rules.ownIds.hasAny())
         && waitsForChild(task)
         && (!task.isHead() || isAwaited(task) || keyRows.waiting(keyOf(task.id())) > 0)) {
       probe(task);

@@ -260,6 +260,7 @@ public final class Keys {
    */
   public void ended(TaskRow task, End end) {
     if (task.spec().serial().isEmpty()) {
+      rules.proxies.ended(task, end);
       return;
     }
     if (!blocks(task, end)) {

@@ -37,7 +37,7 @@ public final class OwedEnds {
   /**
    * An end that a parent has yet to hear.
    *
-   * @param parent empty for a child with a key, whose end goes to its proxy
+   * @param parent empty for a child whose end goes to its proxy
    * @param child the ended child, without its payload and its history
    */
   private record Owed(String parent, String step, TaskRecord child, boolean hasCleanup) {
@@ -72,6 +72,10 @@ public final class OwedEnds {
     return owed.get(child).map(Owed::fromBytes);
   }
 
+  Optional<TaskRecord> childOf(String id) {
+    return find(id).map(Owed::child);
+  }
+
   public boolean isOwed(String child) {
     return owed.get(child).isPresent();
   }
@@ -85,10 +89,11 @@ public final class OwedEnds {
         || task.history().has(EntryKind.TERMINATED)
         || !(task.isHeld() || rules.cleanups.needsCleanup(child))) {
       return false;
-    } else if (child.spec().serial().filter(Serial::hasExactCaller).isPresent()
+    } else if ((child.spec().serial().filter(Serial::hasExactCaller).isPresent()
+            || OwnIds.originOf(task).isPresent())
         && !child.isHead()
         && !child.hasPassed()) {
-      // The child has continued as new, so its clean-up must wait for the key.
+      // A child with a key has continued as new, so its clean-up must wait for the key.
       owed.put(child.id(), new Owed("", "", task.brief().ended(end), false).toBytes());
       return true;
     }

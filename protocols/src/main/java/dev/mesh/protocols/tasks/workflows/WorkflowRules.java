@@ -22,6 +22,7 @@ public final class WorkflowRules {
   public final Workflows workflows;
   public final Children children;
   public final ChildProxies proxies;
+  public final OwnIds ownIds;
   public final LateChildren lateChildren;
   public final Signals signals;
   public final NextTasks nextTasks;
@@ -60,6 +61,7 @@ public final class WorkflowRules {
     workflows = new Workflows(this, entry, bounds, tasks, attachments);
     children = new Children(this, entry, bounds, rows, tasks);
     proxies = new ChildProxies(this, entry, bounds, tasks, ended, keyRows, mail);
+    ownIds = new OwnIds(rows);
     lateChildren = new LateChildren(this, entry, bounds, tasks, keyRows, compat);
     signals = new Signals(this, entry, bounds, tasks, attachments);
     nextTasks = new NextTasks(this, entry, bounds, rows, tasks, attachments);

@@ -173,19 +173,21 @@ public final class Workflows {
     TaskContent content =
         withHeadersOf(parent, withTagsOf(parent, withTenantOf(parent, command.content())));
     boolean hasKey = content.readQueueing().serial().isPresent();
+    boolean hasProxy = hasKey || content.readQueueing().ownId().isPresent();
     List<String> heldKeys =
         hasKey && (!command.isDetached() || entry.has(Behaviour.DEADLOCK_PROBES))
             ? rules.proxies.keysHeldFor(parent)
             : List.of();
     Optional<String> why =
-        hasKey ? rules.proxies.refusal(content.readSpec(), heldKeys) : Optional.empty();
+        hasProxy ? rules.proxies.refusal(content.readSpec(), heldKeys) : Optional.empty();
     why = why.or(() -> excessOf(content));
     if (why.isPresent()) {
       return refused(history, command.name(), child, why.get());
     }
     TaskRow task =
-        hasKey
+        hasProxy
             ? rules.proxies.start(
+                parent.id(),
                 content,
                 new Serial.Caller(
                     id, !command.isDetached(), heldKeys, rules.stops.isExact(history)))

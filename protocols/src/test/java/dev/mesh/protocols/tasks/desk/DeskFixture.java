@@ -62,7 +62,7 @@ final class DeskFixture {
   private final DeskSettings settings;
   private final Map<PeerId, Long> live = new HashMap<>(Map.of(A.peer(), 1L, B.peer(), 1L));
   private final Map<PeerId, Long> stopped = new HashMap<>();
-  private Desk desk;
+  Desk desk;
   long now = 1_000_000_000;
   private long monotonic;
   private long calls;

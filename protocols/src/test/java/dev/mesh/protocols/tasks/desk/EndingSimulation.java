@@ -129,6 +129,12 @@ public final class EndingSimulation {
       String id = random.pick(tasks).id();
       Repair terminate = new Repair(Repair.Action.TERMINATE, "", "", "ada", 0);
       mesh.call(id, it -> new OperatorCall.RepairTask(it, id, terminate));
+    } else if (draw < 15) {
+      mesh.tasks().stream()
+          .filter(it -> it.isProxy() && it.record().hasFailed())
+          .map(TaskRow::id)
+          .filter(it -> childOfProxy.get(it).contains("own"))
+          .forEach(id -> mesh.call(id, it -> new Call.Retry(it, id)));
     } else if (draw < 22) {
       mesh.pass(random.below(4_000));
     } else if (draw < 55 || runs.isEmpty()) {
@@ -208,7 +214,11 @@ public final class EndingSimulation {
     List<String> children = attachedIn(run.seen()).toList();
     int number = ++names;
     if (depth < MAX_DEPTH && children.size() < 4 && random.chance(60)) {
-      return DeskFixture.child("c" + number, drawSpec(depth + 1), depth + 1);
+      SpecBuilder child = drawSpec(depth + 1);
+      if (run.seen().isExact() && random.chance(35)) {
+        child.ownId(child.build().serial().map(it -> it.key() + "~").orElse("") + "own" + number);
+      }
+      return DeskFixture.child("c" + number, child, depth + 1);
     } else if (!run.seen().isExact()) {
       return store("step" + number);
     } else if (run.seen().has(EntryKind.KEY) && random.chance(30)) {

@@ -5,6 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.OwnId;
 import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.Queueing;
 import dev.mesh.protocols.tasks.spec.Serial;
@@ -50,6 +51,11 @@ final class SpecBuilder {
 
   SpecBuilder firstLimits(Limit... all) {
     queueing = new Queueing(queueing.serial(), queueing.tenant(), List.of(all), Optional.empty());
+    return this;
+  }
+
+  SpecBuilder ownId(String id) {
+    queueing = queueing.with(OwnId.of(id));
     return this;
   }
 

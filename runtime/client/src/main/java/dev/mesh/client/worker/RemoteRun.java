@@ -209,8 +209,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
         .map(
             request ->
                 request instanceof StepRequest.Child it
-                    ? new StepRequest.Child(
-                        it.name(), it.check(), it.isDetached(), TraceHeaders.traced(it.task()))
+                    ? it.with(TraceHeaders.traced(it.task()))
                     : request)
         .toList();
   }

@@ -3,6 +3,7 @@ package dev.mesh.task.ledger;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.OwnId;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
@@ -46,15 +47,20 @@ public record StepCommands(Function<Task, Optional<TasksException>> refusal, Int
       int room =
           EntryNames.MAX_CHILD_ID - child.task().metadata().turns().key().orElse("").length();
       String id = EntryNames.shortened(EntryNames.childId(parent, child.name()), room);
-      Task task = withOwnKeyWait(child.task()).id(id);
+      Task task = withOwnKeyWait(child.task()).id(child.hasOwnId() ? child.task().id() : id);
       Optional<TasksException> why = refusal.apply(task);
       if (why.isPresent()) {
         throw why.get();
       }
       Optional<TaskContent> notification =
           task.relations().notifyUrl().map(url -> TaskContents.of(Notification.after(task, url)));
+      TaskContent content = TaskContents.of(task);
+      if (child.hasOwnId()) {
+        content =
+            content.with(content.readSpec().with(content.readQueueing().with(OwnId.of(task.id()))));
+      }
       return new StepCommand.StartChild(
-          child.name(), child.check(), child.isDetached(), TaskContents.of(task), notification);
+          child.name(), child.check(), child.isDetached(), content, notification);
     } catch (TasksException e) {
       return new StepCommand.RefuseChild(child.name(), child.check(), e.getMessage());
     }

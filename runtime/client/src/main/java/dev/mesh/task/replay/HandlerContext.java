@@ -319,6 +319,11 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   }
 
   @Override
+  public void keepChildId(String id) {
+    parts.childCalls.keepId(id);
+  }
+
+  @Override
   public String childId(String name) {
     return parts.childCalls.childId(name, CallId.NONE);
   }

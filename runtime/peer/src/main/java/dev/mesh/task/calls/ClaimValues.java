@@ -95,7 +95,7 @@ final class ClaimValues {
 
   private static StepRequest with(StepRequest request, Bytes value) {
     return request instanceof StepRequest.Child it
-        ? new StepRequest.Child(it.name(), it.check(), it.isDetached(), it.task().payload(value))
+        ? it.with(it.task().payload(value))
         : new StepRequest.Plain(
             ((StepCommand.Store) ((StepRequest.Plain) request).command()).withValue(value));
   }

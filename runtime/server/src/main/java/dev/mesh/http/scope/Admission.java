@@ -123,7 +123,7 @@ public final class Admission {
         .handle(
             (task, failure) -> {
               if (failure == null) {
-                return new StepRequest.Child(child.name(), child.check(), child.isDetached(), task);
+                return child.with(task);
               }
               Problem problem = Problem.of(failure);
               if (problem.status() != 403) {
@@ -145,6 +145,10 @@ public final class Admission {
       case Vote.KIND -> allowed = checkVoters(scope, child.payload());
       case BuiltInKinds.WINNER -> allowed = checkWinner(caller, scope, child.payload());
       default -> scope.checkStart(child.kind());
+    }
+    if (request.hasOwnId()) {
+      String own = scope.checkName("the id", child.id());
+      allowed = allowed.thenCompose(any -> reach.changeable(caller, own));
     }
     return allowed.thenCompose(
         any ->

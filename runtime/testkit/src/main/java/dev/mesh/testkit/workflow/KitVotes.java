@@ -43,8 +43,7 @@ final class KitVotes {
 
   private static StepRequest plainKindFor(StepRequest request) {
     return request instanceof StepRequest.Child it && it.task().kind().equals(Vote.KIND)
-        ? new StepRequest.Child(
-            it.name(), it.check(), it.isDetached(), Task.of(KIND).payload(it.task().payload()))
+        ? it.with(Task.of(KIND).payload(it.task().payload()))
         : request;
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.task.json.runs;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.task.Task;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.wire.Wire;
@@ -33,6 +34,7 @@ public record NewSteps(
       @Wire.Required("\"charge\"") String name,
       @Wire.Required("\"echo\", the child's kind") String check,
       boolean detached,
+      Optional<String> taskId,
       ObjectNode task) {}
 
   public static NewSteps of(long token, List<StepRequest> requests) {
@@ -41,7 +43,12 @@ public record NewSteps(
 
   private static Record form(StepRequest request) {
     if (request instanceof StepRequest.Child it) {
-      return new Child(it.name(), it.check(), it.isDetached(), NewTask.writeWithoutId(it.task()));
+      return new Child(
+          it.name(),
+          it.check(),
+          it.isDetached(),
+          Optional.of(it.task().id()).filter(any -> it.hasOwnId()),
+          NewTask.writeWithoutId(it.task()));
     }
     StepCommand command = ((StepRequest.Plain) request).command();
     return command instanceof StepCommand.StartTimer timer
@@ -65,11 +72,16 @@ public record NewSteps(
       Child child = Wire.parse("a child", json, Child.class);
       if (child.task().hasNonNull("id")) {
         throw new WireException(
-            "the task of '%.100s' has an 'id'; leave it out, because a child's name gives its id"
+            "the task of '%.100s' has an 'id'; leave it out, because a child's name gives its id, or put 'taskId' beside the task"
                 .formatted(child.name()));
       }
+      Task task = NewTask.parse(child.task(), now);
       return new StepRequest.Child(
-          child.name(), child.check(), child.detached(), NewTask.parse(child.task(), now));
+          child.name(),
+          child.check(),
+          child.detached(),
+          child.taskId().map(task::id).orElse(task),
+          child.taskId().isPresent());
     } else if (json.has("timerMillis")) {
       Timer timer = Wire.parse("a timer", json, Timer.class);
       return new StepRequest.Plain(

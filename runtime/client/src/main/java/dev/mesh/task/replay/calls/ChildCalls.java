@@ -22,8 +22,12 @@ import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.wire.Wire;
 import java.lang.reflect.Type;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The calls of a handler that concern other tasks: its children, votes and predecessors. */
 public final class ChildCalls {
@@ -32,6 +36,11 @@ public final class ChildCalls {
   private final Cancellation cancels;
   private final ValueTransfers values;
   private final ChildChecks checks;
+
+  /** The task ids that the handler has chosen for children. The id of any other task is random. */
+  private final Set<String> chosenIds = ConcurrentHashMap.newKeySet();
+
+  private final Map<String, String> ownIdsByEntry = new HashMap<>();
   private final InterceptedRun run;
 
   public ChildCalls(
@@ -59,6 +68,10 @@ public final class ChildCalls {
             });
   }
 
+  public void keepId(String id) {
+    chosenIds.add(id);
+  }
+
   public Pending<byte[]> start(String name, CallId id, boolean isDetached, Task child) {
     return calls.handles().of(startNamed(name, id, isDetached, child), Bytes::toArray);
   }
@@ -84,9 +97,8 @@ public final class ChildCalls {
   }
 
   private <R> Undo.Was<R> undone(String entry, Handles.Handle<R> handle) {
-    Started.Child start =
-        Started.Child.of(history.find(EntryKind.START.entry(entry)).orElseThrow().value());
-    return new UndoneCall<>(start::id, history.find(entry).map(RunHistory.Entry::value), handle);
+    String id = idOf(entry);
+    return new UndoneCall<>(() -> id, history.find(entry).map(RunHistory.Entry::value), handle);
   }
 
   /** The application's mapper has no say in a vote, because a peer reads and writes it. */
@@ -130,7 +142,11 @@ public final class ChildCalls {
   private boolean request(String entry, String check, boolean isDetached, Task child)
       throws InterruptedException {
     StepRequest.Child request =
-        new StepRequest.Child(entry, check, isDetached || cancels.isShielded(), child);
+        new StepRequest.Child(
+            entry, check, isDetached || cancels.isShielded(), child, chosenIds.remove(child.id()));
+    if (request.hasOwnId()) {
+      ownIdsByEntry.put(entry, child.id());
+    }
     calls
         .checks()
         .checkSize(
@@ -152,7 +168,7 @@ public final class ChildCalls {
       if (cancels.isShielded()) {
         history.markUncancellable(entry);
       }
-      history.startChild(new StepRequest.Child(entry, check, request.isDetached(), packed));
+      history.startChild(request.with(packed));
     }
     return isNew;
   }
@@ -186,8 +202,14 @@ public final class ChildCalls {
                 history.flush();
                 history.refresh();
               }
-              return Started.Child.of(history.find(start.get()).orElseThrow().value()).id();
+              return idOf(EntryKind.START.subjectOf(start.get()));
             });
+  }
+
+  private String idOf(String entry) {
+    return ownIdsByEntry.getOrDefault(
+        entry,
+        Started.Child.of(history.find(EntryKind.START.entry(entry)).orElseThrow().value()).id());
   }
 
   public Pending<byte[]> resultOf(String id) {

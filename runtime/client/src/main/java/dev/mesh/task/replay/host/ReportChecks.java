@@ -153,6 +153,11 @@ public final class ReportChecks {
             || !(EntryKind.CHUNK.matches(entry) || EntryKind.START.kindOfSubject(entry).isChild()),
         "'%.270s' has an id, for which all peers need release 0.6; finish the upgrade",
         entry);
+    require(
+        Behaviour.EXACT_KINDS.isAt(level)
+            || !(request instanceof StepRequest.Child child && child.hasOwnId()),
+        "'%.270s' has a taskId, for which all peers need release 0.6; finish the upgrade",
+        entry);
     if (request instanceof StepRequest.Plain plain
         && plain.command() instanceof StepCommand.Store it
         && it.tookMillis() != 0) {

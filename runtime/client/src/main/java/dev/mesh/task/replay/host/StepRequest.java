@@ -10,8 +10,20 @@ public sealed interface StepRequest {
   /** Any command but a {@link StepCommand.StartChild}. */
   record Plain(StepCommand command) implements StepRequest {}
 
-  /** A child, see {@link StepCommand.StartChild}. The id of the task is ignored. */
-  record Child(String name, String check, boolean isDetached, Task task) implements StepRequest {}
+  /**
+   * A child, see {@link StepCommand.StartChild}. The id of the task counts only with {@code
+   * hasOwnId}.
+   */
+  record Child(String name, String check, boolean isDetached, Task task, boolean hasOwnId)
+      implements StepRequest {
+    public Child(String name, String check, boolean isDetached, Task task) {
+      this(name, check, isDetached, task, false);
+    }
+
+    public Child with(Task other) {
+      return new Child(name, check, isDetached, other, hasOwnId);
+    }
+  }
 
   /** Returns the name of the entry that the request adds. */
   default String entry() {
