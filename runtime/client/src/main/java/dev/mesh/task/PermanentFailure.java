@@ -4,13 +4,17 @@ import dev.mesh.protocols.MeshException;
 
 /**
  * A failure that a retry cannot fix. If a handler throws this exception, the task fails with the
- * exception's message.
+ * exception's message. Extend this class to give such a failure a type and fields of its own.
  */
-public final class PermanentFailure extends MeshException {
+public class PermanentFailure extends MeshException {
   private static final long serialVersionUID = 1L;
 
   public PermanentFailure(String message) {
     super(message);
+  }
+
+  public PermanentFailure(String message, Throwable cause) {
+    super(message, cause);
   }
 
   @Override

@@ -55,6 +55,7 @@ public final class HandledKinds {
     return List.of(
         kind.retries(),
         kind.backoff(),
+        kind.permanent,
         kind.timeout(),
         kind.concurrency(),
         kind.keepAlive(),

@@ -10,10 +10,13 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import org.apiguardian.api.API;
 
 /**
  * A kind of tasks: its name, the types of its payloads and results, and its policy.
@@ -55,6 +58,9 @@ public final class Kind<P, R> {
   private final Rigour rigour;
   private final boolean isOnlyState;
 
+  /** The exceptions that are not retried. */
+  final Set<Class<?>> permanent;
+
   private Kind(
       TypeReference<P> payloadType,
       TypeReference<R> resultType,
@@ -63,7 +69,9 @@ public final class Kind<P, R> {
       int keepAlive,
       Optional<Duration> retention,
       Rigour rigour,
-      boolean isOnlyState) {
+      boolean isOnlyState,
+      Set<Class<?>> permanent) {
+    this.permanent = permanent;
     this.rigour = rigour;
     this.isOnlyState = isOnlyState;
     this.payloadType = Objects.requireNonNull(payloadType);
@@ -92,7 +100,7 @@ public final class Kind<P, R> {
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE);
     return new Kind<>(
-        payload, result, policy, CONCURRENCY, 0, Optional.empty(), Rigour.LENIENT, false);
+        payload, result, policy, CONCURRENCY, 0, Optional.empty(), Rigour.LENIENT, false, Set.of());
   }
 
   /** Sets the retries of a task, and of each step that names none: 0 to 100. */
@@ -103,6 +111,34 @@ public final class Kind<P, R> {
   /** Sets the pause before the first retry, which doubles up to {@code longest}. */
   public Kind<P, R> backoff(Duration first, Duration longest) {
     return with(policy.backoff(first, longest));
+  }
+
+  /**
+   * Lets these exceptions and their subclasses count as a {@code PermanentFailure}, in the handler
+   * and in all its steps. Adds to those of earlier calls.
+   */
+  @SafeVarargs
+  public final Kind<P, R> doNotRetry(Class<? extends Exception>... types) {
+    Set<Class<?>> all = new HashSet<>(permanent);
+    for (Class<?> it : types) {
+      all.add(it);
+    }
+    return new Kind<>(
+        payloadType,
+        resultType,
+        policy,
+        concurrency,
+        keepAlive,
+        retention,
+        rigour,
+        isOnlyState,
+        Set.copyOf(all));
+  }
+
+  /** Returns whether {@link #doNotRetry} covers this failure. */
+  @API(status = API.Status.INTERNAL)
+  public boolean doesNotRetry(Throwable failure) {
+    return permanent.stream().anyMatch(it -> it.isInstance(failure));
   }
 
   /** Fails a run of the handler that takes longer than this. Its waits do not count. */
@@ -118,7 +154,15 @@ public final class Kind<P, R> {
               .formatted(count, name(), MAX_CONCURRENCY));
     }
     return new Kind<>(
-        payloadType, resultType, policy, count, keepAlive, retention, rigour, isOnlyState);
+        payloadType,
+        resultType,
+        policy,
+        count,
+        keepAlive,
+        retention,
+        rigour,
+        isOnlyState,
+        permanent);
   }
 
   /**
@@ -133,7 +177,15 @@ public final class Kind<P, R> {
               .formatted(name(), runs, MAX_CONCURRENCY));
     }
     return new Kind<>(
-        payloadType, resultType, policy, concurrency, runs, retention, rigour, isOnlyState);
+        payloadType,
+        resultType,
+        policy,
+        concurrency,
+        runs,
+        retention,
+        rigour,
+        isOnlyState,
+        permanent);
   }
 
   /**
@@ -155,7 +207,8 @@ public final class Kind<P, R> {
         keepAlive,
         Optional.of(time),
         rigour,
-        isOnlyState);
+        isOnlyState,
+        permanent);
   }
 
   /**
@@ -186,17 +239,41 @@ public final class Kind<P, R> {
    */
   public Kind<P, R> onlyState() {
     return new Kind<>(
-        payloadType, resultType, policy, concurrency, keepAlive, retention, rigour, true);
+        payloadType,
+        resultType,
+        policy,
+        concurrency,
+        keepAlive,
+        retention,
+        rigour,
+        true,
+        permanent);
   }
 
   private Kind<P, R> with(Rigour next) {
     return new Kind<>(
-        payloadType, resultType, policy, concurrency, keepAlive, retention, next, isOnlyState);
+        payloadType,
+        resultType,
+        policy,
+        concurrency,
+        keepAlive,
+        retention,
+        next,
+        isOnlyState,
+        permanent);
   }
 
   private Kind<P, R> with(Task next) {
     return new Kind<>(
-        payloadType, resultType, next, concurrency, keepAlive, retention, rigour, isOnlyState);
+        payloadType,
+        resultType,
+        next,
+        concurrency,
+        keepAlive,
+        retention,
+        rigour,
+        isOnlyState,
+        permanent);
   }
 
   /** Returns a task of this kind with a random id. */

@@ -1,6 +1,7 @@
 package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import java.util.Map;
 import java.util.Objects;
 
 /**
@@ -27,6 +28,19 @@ public final class Request<Q, A> {
      * continueAsNew}.
      */
     void reply(A answer);
+
+    /** Returns the headers of the request's sender. */
+    default Map<String, String> headers() {
+      return Map.of();
+    }
+
+    /**
+     * Refuses the request in place of a reply, and lets the handler go on. The caller gets the
+     * reason. Only exact kinds accept this call.
+     */
+    default void reject(String reason) {
+      throw new UnsupportedOperationException(getClass().getName() + " does not implement reject");
+    }
   }
 
   private final Signal<Q> signal;

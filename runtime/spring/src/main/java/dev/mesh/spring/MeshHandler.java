@@ -48,6 +48,9 @@ public @interface MeshHandler {
   /** The first and the longest pause before a retry, like {@code {"1s", "1m"}}. */
   String[] backoff() default {};
 
+  /** The exceptions after which neither a step nor the task is retried. */
+  Class<? extends Exception>[] doNotRetry() default {};
+
   /** How long a run may take, like {@code 30s}. */
   String timeout() default "";
 

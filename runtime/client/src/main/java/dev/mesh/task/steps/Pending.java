@@ -43,8 +43,9 @@ public interface Pending<T> {
   }
 
   /**
-   * Cancels a child of an exact kind's handler. The child may complete all the same, which {@link
-   * #get} tells.
+   * Cancels a child or a step of an exact kind's handler. A step's try is interrupted, unless the
+   * step starts at most once, and no further try begins. Either may complete all the same, which
+   * {@link #get} tells. Otherwise a step fails with {@link StepStopped}.
    */
   default void cancel() {
     throw new UnsupportedOperationException(getClass().getName() + " does not implement cancel");

@@ -3,6 +3,8 @@ package dev.mesh.task.steps;
 import com.fasterxml.jackson.core.type.TypeReference;
 import java.lang.reflect.Type;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.apiguardian.api.API;
@@ -39,6 +41,12 @@ public final class Step<T> {
 
   private record Pauses(Duration first, Duration longest) {}
 
+  /** The rules by which a try fails, and fails for good. */
+  private record Tries(
+      Optional<Duration> timeout, Optional<Duration> heartbeatTimeout, List<Class<?>> permanent) {
+    static final Tries UNBOUNDED = new Tries(Optional.empty(), Optional.empty(), List.of());
+  }
+
   /** The reasons for which the work may start again, after the step's own retries. */
   private enum Repeats {
     AFTER_FAILURE_OR_CRASH,
@@ -52,7 +60,7 @@ public final class Step<T> {
   private final Optional<Resumable<T>> resumable;
   private final Optional<Integer> retries;
   private final Optional<Pauses> pauses;
-  private final Optional<Duration> timeout;
+  private final Tries tries;
   private final Repeats repeats;
   private final Optional<Undo<T>> undo;
 
@@ -63,7 +71,7 @@ public final class Step<T> {
     this.resumable = resumable;
     this.retries = Optional.empty();
     this.pauses = Optional.empty();
-    this.timeout = Optional.empty();
+    this.tries = Tries.UNBOUNDED;
     this.repeats = Repeats.AFTER_FAILURE_OR_CRASH;
     this.undo = Optional.empty();
   }
@@ -72,7 +80,7 @@ public final class Step<T> {
       Step<T> other,
       Optional<Integer> retries,
       Optional<Pauses> pauses,
-      Optional<Duration> timeout,
+      Tries tries,
       Repeats repeats,
       Optional<Undo<T>> undo) {
     if (repeats == Repeats.NEVER && retries.orElse(0) > 0) {
@@ -86,7 +94,7 @@ public final class Step<T> {
     this.resumable = other.resumable;
     this.retries = retries;
     this.pauses = pauses;
-    this.timeout = timeout;
+    this.tries = tries;
     this.repeats = repeats;
     this.undo = undo;
   }
@@ -143,7 +151,7 @@ public final class Step<T> {
       throw new IllegalArgumentException(
           "step '%s' has %d retries; choose 0 to %d".formatted(name, count, MAX_RETRIES));
     }
-    return new Step<>(this, Optional.of(count), pauses, timeout, repeats, undo);
+    return new Step<>(this, Optional.of(count), pauses, tries, repeats, undo);
   }
 
   /**
@@ -157,8 +165,7 @@ public final class Step<T> {
           "step '%s' has a back-off from %s to %s; choose 0 to 365 days, the shorter pause first"
               .formatted(name, first, longest));
     }
-    return new Step<>(
-        this, retries, Optional.of(new Pauses(first, longest)), timeout, repeats, undo);
+    return new Step<>(this, retries, Optional.of(new Pauses(first, longest)), tries, repeats, undo);
   }
 
   /**
@@ -166,11 +173,46 @@ public final class Step<T> {
    * thread of its own, which is then interrupted; if it goes on, it may overlap the next try.
    */
   public Step<T> timeout(Duration limit) {
+    return with(new Tries(checkedTimeout(limit), tries.heartbeatTimeout(), tries.permanent()));
+  }
+
+  /**
+   * Lets a try {@linkplain #timeout(Duration) time out} that goes so long without a call of {@code
+   * steps.heartbeat()}, a checkpoint or a chunk.
+   */
+  public Step<T> heartbeatTimeout(Duration limit) {
+    return with(new Tries(tries.timeout(), checkedTimeout(limit), tries.permanent()));
+  }
+
+  private Optional<Duration> checkedTimeout(Duration limit) {
     if (limit.compareTo(Duration.ofMillis(1)) < 0 || limit.compareTo(MAX_PAUSE) > 0) {
       throw new IllegalArgumentException(
           "step '%s' has the time-out %s; choose 1 ms to 365 days".formatted(name, limit));
     }
-    return new Step<>(this, retries, pauses, Optional.of(limit), repeats, undo);
+    return Optional.of(limit);
+  }
+
+  /**
+   * Lets these exceptions and their subclasses count as a {@code PermanentFailure}, beside those of
+   * earlier calls and of the kind. The handler gets the exception itself.
+   */
+  @SafeVarargs
+  public final Step<T> doNotRetry(Class<? extends Exception>... types) {
+    List<Class<?>> all = new ArrayList<>(tries.permanent());
+    for (Class<?> it : types) {
+      all.add(it);
+    }
+    return with(new Tries(tries.timeout(), tries.heartbeatTimeout(), List.copyOf(all)));
+  }
+
+  /** Returns whether {@link #doNotRetry} covers this failure. */
+  @API(status = API.Status.INTERNAL)
+  public boolean doesNotRetry(Throwable failure) {
+    return tries.permanent().stream().anyMatch(it -> it.isInstance(failure));
+  }
+
+  private Step<T> with(Tries next) {
+    return new Step<>(this, retries, pauses, next, repeats, undo);
   }
 
   /**
@@ -181,7 +223,7 @@ public final class Step<T> {
   public Step<T> finalFailure() {
     return isAtMostOnce()
         ? this
-        : new Step<>(this, retries, pauses, timeout, Repeats.AFTER_CRASH, undo);
+        : new Step<>(this, retries, pauses, tries, Repeats.AFTER_CRASH, undo);
   }
 
   /**
@@ -190,7 +232,7 @@ public final class Step<T> {
    * runs it again.
    */
   public Step<T> atMostOnce() {
-    return new Step<>(this, retries, pauses, timeout, Repeats.NEVER, undo);
+    return new Step<>(this, retries, pauses, tries, Repeats.NEVER, undo);
   }
 
   /**
@@ -198,7 +240,7 @@ public final class Step<T> {
    * starts only when the mesh has stored that start. Only exact kinds accept such a step.
    */
   public Step<T> undo(Undo<T> code) {
-    return new Step<>(this, retries, pauses, timeout, repeats, Optional.of(code));
+    return new Step<>(this, retries, pauses, tries, repeats, Optional.of(code));
   }
 
   public Optional<Undo<T>> undo() {
@@ -212,7 +254,7 @@ public final class Step<T> {
         this,
         retries.or(() -> Optional.of(hasFinalFailure() ? 0 : count)),
         pauses.or(() -> Optional.of(new Pauses(first, longest))),
-        timeout,
+        tries,
         repeats,
         undo);
   }
@@ -238,7 +280,11 @@ public final class Step<T> {
   }
 
   public Optional<Duration> timeout() {
-    return timeout;
+    return tries.timeout();
+  }
+
+  public Optional<Duration> heartbeatTimeout() {
+    return tries.heartbeatTimeout();
   }
 
   public String name() {
