@@ -8,6 +8,7 @@ import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.usercode.Interceptors;
@@ -47,8 +48,8 @@ record PeerDoor(Tasks tasks, Interceptors interceptors, Runnable closing, Boolea
   }
 
   @Override
-  public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
-    return tasks.postSignal(id, name, signalId, value);
+  public CompletionStage<Boolean> signal(OutgoingSignal signal) {
+    return tasks.send(signal, true).thenApply(it -> !it.isRepeat());
   }
 
   @Override
@@ -67,14 +68,18 @@ record PeerDoor(Tasks tasks, Interceptors interceptors, Runnable closing, Boolea
   }
 
   @Override
-  public CompletionStage<Optional<Bytes>> request(
-      String id, String name, String requestId, byte[] value, Duration wait) {
-    return tasks.request(id, name, requestId, value, wait);
+  public CompletionStage<Optional<Bytes>> request(OutgoingSignal request, Duration wait) {
+    return tasks.ask(request, wait);
   }
 
   @Override
-  public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
-    return tasks.postSignalOrStart(task, name, signalId, value);
+  public CompletionStage<?> signalOrStart(Task task, OutgoingSignal signal) {
+    return tasks.sendOrStart(task, signal, true);
+  }
+
+  @Override
+  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
+    return tasks.readReply(id, name, requestId);
   }
 
   @Override

@@ -1,7 +1,9 @@
 package dev.mesh.client;
 
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.json.NewTask;
+import dev.mesh.task.json.SignalFields;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.SafeForm;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import javax.net.ssl.SSLException;
  * @param isTemporary whether the same request may succeed later
  * @param code see {@link ClientException#code}
  * @param subject see {@link Refusal#subject}; may be empty
+ * @param rejection becomes the cause of the exception
  */
 record Failure(
     URI peer,
@@ -32,7 +35,8 @@ record Failure(
     String remedy,
     boolean isTemporary,
     String code,
-    String subject) {
+    String subject,
+    Optional<TasksException.Rejected> rejection) {
   /** The JDK's message for a connection that the server closed. */
   private static final String CONNECTION_CLOSED = "HTTP/1.1 header parser received no bytes";
 
@@ -44,7 +48,7 @@ record Failure(
   private static final Set<Integer> GATEWAY_STATUS = Set.of(502, 503, 504);
 
   private Failure(URI peer, Reason reason, String why, String remedy, boolean isTemporary) {
-    this(peer, reason, why, remedy, isTemporary, "", "");
+    this(peer, reason, why, remedy, isTemporary, "", "", Optional.empty());
   }
 
   /**
@@ -72,6 +76,10 @@ record Failure(
     } else if (message.startsWith("this request has no query parameter '" + NewTask.WITH_HEADERS)) {
       message =
           "the peer at %s knows no headers; upgrade all peers to 0.5 (%s)".formatted(peer, message);
+    } else if (message.startsWith(
+        "this request has no query parameter '" + SignalFields.WITH_HEADERS)) {
+      message =
+          "the peer at %s knows no headers of signals; upgrade all peers to 0.6".formatted(peer);
     } else if (NEW_PARAMETER.matcher(message).lookingAt()
         && response.headers().firstValue(SafeForm.API_HEADER).isEmpty()) {
       message =
@@ -86,7 +94,12 @@ record Failure(
           default -> Reason.FAILED;
         };
     boolean isTemporary = RETRIED_STATUS.contains(status) && !code.equals(Refusal.NO_ROOM);
-    return new Failure(peer, reason, message, "", isTemporary, code, subject);
+    Optional<TasksException.Rejected> rejection =
+        problem
+            .reason()
+            .filter(any -> code.equals(Refusal.REJECTED))
+            .map(it -> new TasksException.Rejected(problem.message(), it, problem.setAside()));
+    return new Failure(peer, reason, message, "", isTemporary, code, subject, rejection);
   }
 
   /** Returns whether a proxy says that it could not reach a peer, or has lost it. */
@@ -141,13 +154,16 @@ record Failure(
   }
 
   ClientException alone(boolean outcomeKnown) {
-    return new ClientException(
-        reason,
-        remedy.isEmpty() ? why : peer + ": " + why + "; " + remedy,
-        outcomeKnown,
-        isTemporary,
-        code,
-        subject);
+    ClientException failure =
+        new ClientException(
+            reason,
+            remedy.isEmpty() ? why : peer + ": " + why + "; " + remedy,
+            outcomeKnown,
+            isTemporary,
+            code,
+            subject);
+    rejection.ifPresent(failure::initCause);
+    return failure;
   }
 
   /**

@@ -65,7 +65,7 @@ public final class MeshClient {
   private static final String JSON = "application/json";
   private static final String OCTETS = "application/octet-stream";
   private static final String NDJSON = "application/x-ndjson";
-  private static final Map<String, String> MINIMAL = Map.of("Prefer", "return=minimal");
+  static final Map<String, String> MINIMAL = Map.of("Prefer", "return=minimal");
 
   private final List<URI> peers;
   private final Optional<String> token;
@@ -225,6 +225,11 @@ public final class MeshClient {
     return send("POST", path, body, wait);
   }
 
+  JsonNode postJson(String path, JsonNode body, Map<String, String> headers) {
+    BodyPublisher content = BodyPublishers.ofString(types.write(path, body));
+    return fetch(new Call("POST", path, Duration.ZERO, JSON, content, headers, true));
+  }
+
   public JsonNode put(String path, JsonNode body) {
     return send("PUT", path, body, Duration.ZERO);
   }
@@ -247,12 +252,7 @@ public final class MeshClient {
     return postValue(path, body, wait, Map.of());
   }
 
-  /** Posts bytes for a caller that does not need the steps of a task in the answer. */
-  JsonNode postBriefly(String path, Bytes body, Duration wait) {
-    return postValue(path, body, wait, MINIMAL);
-  }
-
-  private JsonNode postValue(String path, Bytes value, Duration wait, Map<String, String> headers) {
+  JsonNode postValue(String path, Bytes value, Duration wait, Map<String, String> headers) {
     Optional<String> signal = types.wrapSignal(path, value);
     if (signal.isEmpty()) {
       return fetch(new Call("POST", path, wait, OCTETS, publisherOf(value), headers, true));

@@ -20,12 +20,14 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.RefusedKeys;
+import dev.mesh.task.json.SignalFields;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.telemetry.TraceHeaders;
 import java.net.URI;
@@ -258,14 +260,20 @@ public record RemoteMesh(MeshClient client) {
     return task(id).state().map(json -> MeshJson.read(json.toArray(), type.getType()));
   }
 
-  /** Sends a signal, of which only the first value counts; see {@link Tasks#signal}. */
+  /** Sends a signal without an id; see {@link Tasks#signal}. */
   public TaskView signal(String id, String name, byte[] value) {
-    return calls().signal(id, name, Optional.empty(), value).value();
+    Reply<TaskView> task = new SignalCalls(client).send(OutgoingSignal.copyOf(id, name, value));
+    if (SignalCalls.isRepeat(task.json())) {
+      SignalFields.logRepeat(id, name);
+    }
+    return task.value();
   }
 
   /** Queues a signal once for each {@code signalId}; see {@link Tasks#queueSignal}. */
   public TaskView queueSignal(String id, String name, String signalId, byte[] value) {
-    return calls().signal(id, name, Optional.of(signalId), value).value();
+    return new SignalCalls(client)
+        .send(OutgoingSignal.copyOf(id, name, value).id(signalId))
+        .value();
   }
 
   /**
@@ -275,7 +283,10 @@ public record RemoteMesh(MeshClient client) {
    */
   public Optional<Bytes> request(
       String id, String name, String requestId, byte[] value, Duration wait) {
-    return new WorkflowCalls(client).request(id, name, requestId, value, wait).value().reply();
+    return new SignalCalls(client)
+        .request(OutgoingSignal.copyOf(id, name, value).id(requestId), wait)
+        .value()
+        .reply();
   }
 
   /** Queues a signal, and first starts its task if need be; see {@link Tasks#signalOrStart}. */
@@ -287,8 +298,10 @@ public record RemoteMesh(MeshClient client) {
   private Tasks.Submitted signalOrStartIntercepted(
       Task task, String name, String signalId, byte[] value) {
     TransactionWarning.check(task.kind());
-    return new WorkflowCalls(client)
-        .signalOrStart(NewTask.write(TraceHeaders.traced(task)), name, signalId, value)
+    return new SignalCalls(client)
+        .sendOrStart(
+            NewTask.write(TraceHeaders.traced(task)),
+            OutgoingSignal.copyOf(task.id(), name, value).id(signalId))
         .value();
   }
 

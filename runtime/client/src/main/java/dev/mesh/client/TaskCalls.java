@@ -1,7 +1,6 @@
 package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeyStatus;
@@ -201,14 +200,6 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   /** Runs a failed task again, at most once. */
   Reply<TaskView> retryOnce(String id) {
     return view(client.writeForJson("POST", path(id) + "/retry", new byte[0]));
-  }
-
-  /** Sends a signal. With an id, the signal is queued. */
-  public Reply<TaskView> signal(String id, String name, Optional<String> signalId, byte[] value) {
-    String query = parameter("?id=", signalId);
-    Bytes stored = values().store(id, Optional.empty(), Bytes.wrap(value));
-    return view(
-        client.post(path(id) + "/signals/" + Urls.encode(name) + query, stored, Duration.ZERO));
   }
 
   /**

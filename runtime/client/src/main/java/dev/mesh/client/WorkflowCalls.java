@@ -1,112 +1,27 @@
 package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
-import dev.mesh.task.TasksException;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.HistoryJson;
-import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Requests;
 import dev.mesh.task.json.StreamJson;
-import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import org.apiguardian.api.API;
 
-/** The routes of replies, streams, histories, repairs and retentions. Thread-safe. */
+/** The routes of streams, histories, repairs and retentions. Thread-safe. */
 @API(status = API.Status.INTERNAL)
 public record WorkflowCalls(TaskCalls tasks) {
   public WorkflowCalls(MeshClient client) {
     this(new TaskCalls(client));
-  }
-
-  /** Queues a signal, and waits for the reply. If the wait is over, the JSON is the task. */
-  public Reply<Answers.Replied> request(
-      String id, String name, String requestId, byte[] value, Duration wait) {
-    Bytes stored = tasks.values().store(id, Optional.empty(), Bytes.wrap(value));
-    return poll(id, name, requestId, wait, (path, next) -> tasks.client().post(path, stored, next));
-  }
-
-  /** Does the same with a value from {@link ValueCalls#store}, and does not ask for the steps. */
-  public Reply<Answers.Replied> requestStored(
-      String id, String name, String requestId, Bytes value, Duration wait) {
-    return poll(
-        id, name, requestId, wait, (path, next) -> tasks.client().postBriefly(path, value, next));
-  }
-
-  private static Reply<Answers.Replied> poll(
-      String id,
-      String name,
-      String requestId,
-      Duration wait,
-      BiFunction<String, Duration, JsonNode> post) {
-    String path = signalPath(id, name) + "?id=" + Urls.encode(requestId) + "&wait=";
-    try {
-      return TaskCalls.poll(
-          wait,
-          next -> Reply.of(post.apply(path + next, next), Answers.Replied.class),
-          it -> it.reply().isPresent());
-    } catch (ClientException e) {
-      if (ProcessCompat.isRelease04() && e.code().equals(Optional.of(Refusal.NO_REPLY_YET))) {
-        String why = new TasksException.NoReply(id, TaskStatus.FAILED).getMessage();
-        throw new ClientException(
-            e.reason(), why, true, false, Refusal.NO_REPLY, TaskStatus.FAILED.text());
-      }
-      throw e;
-    }
-  }
-
-  /** Queues a signal, and does not ask for the task. */
-  public void postSignal(String id, String name, String signalId, byte[] value) {
-    Bytes stored = tasks.values().store(id, Optional.empty(), Bytes.wrap(value));
-    tasks
-        .client()
-        .postBriefly(signalPath(id, name) + "?id=" + Urls.encode(signalId), stored, Duration.ZERO);
-  }
-
-  /** Signals a task, which is the JSON of a {@link NewTask} with an id, or starts it. */
-  public Reply<Tasks.Submitted> signalOrStart(
-      JsonNode task, String name, String signalId, byte[] value) {
-    JsonNode answer = tasks.client().post(startPath(task, name, signalId), startBody(task, value));
-    return new Reply<>(
-        new Tasks.Submitted(tasks.view(answer).value(), answer.path("existing").asBoolean()),
-        answer);
-  }
-
-  /** Works like {@link #signalOrStart}, and does not ask for the task. */
-  public void postSignalOrStart(JsonNode task, String name, String signalId, byte[] value) {
-    tasks.client().postBriefly(startPath(task, name, signalId), startBody(task, value));
-  }
-
-  private static String startPath(JsonNode task, String name, String signalId) {
-    boolean hasHeaders = TaskCalls.anyHas(NewTask.HEADERS, List.of(task));
-    return signalPath(NewTask.idOf(task), name)
-        + "/start?id="
-        + Urls.encode(signalId)
-        + (hasHeaders ? "&" + NewTask.WITH_HEADERS + "=true" : "");
-  }
-
-  private JsonNode startBody(JsonNode task, byte[] value) {
-    Optional<String> kind = Optional.of(task.path("kind").asText());
-    return Wire.write(
-        new Requests.SignalOrStart(
-            (ObjectNode) tasks.values().storePayload(task),
-            tasks.values().store(NewTask.idOf(task), kind, Bytes.wrap(value))));
-  }
-
-  private static String signalPath(String id, String name) {
-    return TaskCalls.path(id) + "/signals/" + Urls.encode(name);
   }
 
   /** Returns the events after a number, when there are any or after {@code wait}. */

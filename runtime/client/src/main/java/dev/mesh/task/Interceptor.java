@@ -1,10 +1,11 @@
 package dev.mesh.task;
 
+import dev.mesh.task.data.OutgoingSignal;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Code around each start of a task, each run of a handler and each try of a step.
+ * Code around each start of a task, each signal, each run of a handler and each try of a step.
  *
  * <pre>{@code
  * class Users implements Interceptor {
@@ -70,6 +71,18 @@ public interface Interceptor {
    */
   default void start(Task task, Consumer<Task> next) {
     next.accept(task);
+  }
+
+  /**
+   * Wraps the sending of a typed signal or request, on the sender's thread. An exception refuses
+   * the signal. A signal that may start its task comes here inside {@link #start}, with that task's
+   * headers.
+   *
+   * @param next takes the same signal, perhaps with more headers. It returns with a blocking call,
+   *     and otherwise at once
+   */
+  default void signal(OutgoingSignal signal, Consumer<OutgoingSignal> next) {
+    next.accept(signal);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.mesh.task;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.data.TaskFailure;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
@@ -232,6 +233,14 @@ public record TaskView(
    */
   public boolean isStuck() {
     return entry("stuck:").isPresent();
+  }
+
+  /**
+   * Returns the class and the fields of the exception with which an exact task has failed; empty in
+   * listings.
+   */
+  public Optional<TaskFailure> failure() {
+    return entry("failure:").flatMap(it -> TaskFailure.read(it.asUtf8()));
   }
 
   private Optional<Bytes> entry(String name) {

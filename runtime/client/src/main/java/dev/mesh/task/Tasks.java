@@ -2,6 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.StreamItem;
 import dev.mesh.task.data.TaskHistory;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apiguardian.api.API;
 
 /**
  * The tasks of the mesh.
@@ -143,7 +145,7 @@ public interface Tasks extends HandlerRegistry {
    * Sends a signal to a task, whose handler gets it by {@link DurableSteps#signal}, now or later.
    * Returns the task's state. Only the first value sent under a name counts: the stage fails with
    * {@code CONFLICT} if an open task already has a different value, or if the task has ended
-   * without the signal.
+   * without the signal. A task of an exact kind instead queues each such signal.
    */
   CompletionStage<TaskView> signal(String id, String name, byte[] value);
 
@@ -163,7 +165,8 @@ public interface Tasks extends HandlerRegistry {
    * Queues a signal like {@link #queueSignal}, and waits for the handler's reply; empty if the wait
    * is over. A repeated call gets the same reply. Fails with {@link TasksException.NoReply} if the
    * task has ended without one, with {@code GONE} if none can come, and with {@link
-   * TasksException.NoReplyYet} if the task has failed.
+   * TasksException.NoReplyYet} if the task has failed. A request that the handler refuses or cannot
+   * read fails with {@link TasksException.Rejected}.
    */
   default CompletionStage<Optional<Bytes>> request(
       String id, String name, String requestId, byte[] value, Duration wait) {
@@ -194,6 +197,46 @@ public interface Tasks extends HandlerRegistry {
   default CompletionStage<Boolean> postSignalOrStart(
       Task task, String name, String signalId, byte[] value) {
     return signalOrStart(task, name, signalId, value).thenApply(Submitted::existing);
+  }
+
+  /**
+   * The answer to a signal.
+   *
+   * @param existing false if the signal has started the task
+   * @param isRepeat whether the task had the signal already
+   */
+  @API(status = API.Status.INTERNAL)
+  record Signalled(TaskView view, boolean existing, boolean isRepeat) {}
+
+  /**
+   * Sends any signal.
+   *
+   * @param isBrief whether the answer may lack the task's steps and large values
+   */
+  @API(status = API.Status.INTERNAL)
+  default CompletionStage<Signalled> send(OutgoingSignal signal, boolean isBrief) {
+    return unsupported("send");
+  }
+
+  /**
+   * Works like {@link #send} and {@link #signalOrStart}. A signal without headers gets those of the
+   * task.
+   */
+  @API(status = API.Status.INTERNAL)
+  default CompletionStage<Signalled> sendOrStart(
+      Task task, OutgoingSignal signal, boolean isBrief) {
+    return unsupported("sendOrStart");
+  }
+
+  /** Works like {@link #request} for a signal that may have headers. */
+  @API(status = API.Status.INTERNAL)
+  default CompletionStage<Optional<Bytes>> ask(OutgoingSignal request, Duration wait) {
+    return unsupported("ask");
+  }
+
+  /** Works like {@link #request} without a wait, but sends no signal. */
+  default CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
+    return unsupported("readReply");
   }
 
   /**

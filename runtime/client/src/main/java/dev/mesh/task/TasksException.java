@@ -1,6 +1,10 @@
 package dev.mesh.task;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.MeshException;
+import dev.mesh.task.data.TaskFailure;
+import java.util.Map;
+import java.util.Optional;
 import org.apiguardian.api.API;
 
 /** A call on {@link Tasks} has failed. The message says what is wrong and what to do. */
@@ -69,11 +73,25 @@ public class TasksException extends MeshException {
    */
   @API(status = API.Status.INTERNAL)
   public static TasksException notCompleted(TaskView task, String message) {
-    TasksException exception = new TasksException(Code.NOT_COMPLETED, message);
+    TasksException exception = withError(message, task.failure());
     task.stack()
         .filter(any -> task.status() == TaskStatus.FAILED)
         .ifPresent(it -> exception.addSuppressed(new HandlerStack(it)));
     return exception;
+  }
+
+  /**
+   * Returns the exception for a failed child, whose worker has stored this JSON of its exception.
+   */
+  @API(status = API.Status.INTERNAL)
+  public static TasksException notCompleted(String message, Bytes cause) {
+    return withError(message, TaskFailure.inException(cause.asUtf8()));
+  }
+
+  private static TasksException withError(String message, Optional<TaskFailure> error) {
+    return error.isPresent()
+        ? new Failed(message, error.get().toJson().toString())
+        : new TasksException(Code.NOT_COMPLETED, message);
   }
 
   /**
@@ -93,6 +111,25 @@ public class TasksException extends MeshException {
   }
 
   /**
+   * Returns the simple class name of the exception with which a task of an exact kind has failed,
+   * in any language.
+   */
+  public Optional<String> errorType() {
+    return failure().map(TaskFailure::type);
+  }
+
+  /**
+   * Returns the fields of that exception as plain JSON values; empty without an {@link #errorType}.
+   */
+  public Map<String, Object> errorFields() {
+    return failure().map(TaskFailure::fields).orElse(Map.of());
+  }
+
+  private Optional<TaskFailure> failure() {
+    return this instanceof Failed it ? TaskFailure.read(it.failure) : Optional.empty();
+  }
+
+  /**
    * Returns false if the mesh may have carried out the call, or may still do so. It is safe to
    * repeat the call with the same id.
    */
@@ -104,6 +141,51 @@ public class TasksException extends MeshException {
   @Override
   public boolean isTemporary() {
     return code.isTemporary();
+  }
+
+  /**
+   * A failure with an {@link #errorType}. It has its own class, so that all others keep their
+   * stored form.
+   */
+  @API(status = API.Status.INTERNAL)
+  public static final class Failed extends TasksException {
+    private static final long serialVersionUID = 1L;
+
+    private final String failure;
+
+    public Failed(String message, String failure) {
+      super(Code.NOT_COMPLETED, message);
+      this.failure = failure;
+    }
+  }
+
+  /**
+   * The handler has refused a request, or could not read its value. The task goes on. The code is
+   * {@code INVALID}.
+   */
+  public static final class Rejected extends TasksException {
+    private static final long serialVersionUID = 1L;
+
+    private final String reason;
+    private final boolean isSetAside;
+
+    public Rejected(String message, String reason, boolean isSetAside) {
+      super(Code.INVALID, message);
+      this.reason = reason;
+      this.isSetAside = isSetAside;
+    }
+
+    /** Returns the handler's reason, or why the value does not fit. */
+    public String reason() {
+      return reason;
+    }
+
+    /**
+     * Returns whether the value does not fit its type. The task then lists the request as unread.
+     */
+    public boolean isSetAside() {
+      return isSetAside;
+    }
   }
 
   /**

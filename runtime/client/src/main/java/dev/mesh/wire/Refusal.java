@@ -9,9 +9,16 @@ import java.util.Optional;
  * @param outcomeKnown only with a status from 500 on: whether the request certainly had no effect
  * @param subject what the error is about, where a program must tell two errors of one code apart.
  *     Peers of 0.3 do not send it
+ * @param reason only with {@link #REJECTED}: the words of the handler or of its library
+ * @param setAside whether the value of the rejected request does not fit its type
  */
 public record Refusal(
-    String error, String message, Optional<Boolean> outcomeKnown, Optional<String> subject) {
+    String error,
+    String message,
+    Optional<Boolean> outcomeKnown,
+    Optional<String> subject,
+    Optional<String> reason,
+    @Wire.Sparse boolean setAside) {
 
   /** The subject of a {@code not-found} whose route does not exist. */
   public static final String ROUTE = "route";
@@ -32,4 +39,12 @@ public record Refusal(
    * take a status there for a final answer.
    */
   public static final String NO_REPLY_YET = "no-reply-yet";
+
+  /** The error of a request that its handler has refused, or could not read. */
+  public static final String REJECTED = "rejected";
+
+  public Refusal(
+      String error, String message, Optional<Boolean> outcomeKnown, Optional<String> subject) {
+    this(error, message, outcomeKnown, subject, Optional.empty(), false);
+  }
 }

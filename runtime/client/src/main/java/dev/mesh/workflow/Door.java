@@ -7,6 +7,7 @@ import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.usercode.Interceptors;
@@ -23,7 +24,9 @@ import org.apiguardian.api.API;
 public interface Door {
   void handle(KindHandler<?, ?> handler);
 
-  /** Returns the interceptors of the peer, client or kit. No start of a door passes them. */
+  /**
+   * Returns the interceptors of the peer, client or kit. No start or signal of a door passes them.
+   */
   Interceptors interceptors();
 
   /** Returns the id that the mesh gives to a new task. A team's token may add the team. */
@@ -56,9 +59,8 @@ public interface Door {
   }
 
   /** Sends a request, and returns its reply however long that takes. */
-  default CompletionStage<Bytes> awaitReply(
-      String id, String name, String requestId, byte[] value) {
-    return repeat(() -> request(id, name, requestId, value, longestWait()), Optional::isPresent)
+  default CompletionStage<Bytes> awaitReply(OutgoingSignal request) {
+    return repeat(() -> request(request, longestWait()), Optional::isPresent)
         .thenApply(Optional::orElseThrow);
   }
 
@@ -84,7 +86,8 @@ public interface Door {
     return Duration.ofDays(1);
   }
 
-  CompletionStage<?> signal(String id, String name, String signalId, byte[] value);
+  /** Sends a signal with an id, and returns false if it was a repeat. */
+  CompletionStage<Boolean> signal(OutgoingSignal signal);
 
   CompletionStage<?> cancel(String id);
 
@@ -92,12 +95,13 @@ public interface Door {
 
   CompletionStage<KeyStatus> key(String name);
 
-  default CompletionStage<Optional<Bytes>> request(
-      String id, String name, String requestId, byte[] value, Duration wait) {
+  default CompletionStage<Optional<Bytes>> request(OutgoingSignal request, Duration wait) {
     return unsupported("request");
   }
 
-  default CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
+  CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId);
+
+  default CompletionStage<?> signalOrStart(Task task, OutgoingSignal signal) {
     return unsupported("signalOrStart");
   }
 

@@ -5,10 +5,14 @@ import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.json.TransactionWarning;
+import dev.mesh.task.usercode.Interceptors;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import javax.sql.DataSource;
 
@@ -53,30 +57,72 @@ record DoorWorkflows(Door door) implements Workflows {
   @Override
   public <R, T> TaskHandle<R> signalOrStart(
       TypedTask<R> task, Signal<T> signal, T value, String signalId) {
-    return intercepted(
-        task.with(door::named),
-        it -> TaskHandle.join(signalOrStart(door.blocking(), it, signal, value, signalId)));
+    return task(task.kind, sendOrStart(task, signal, value, signalId).taskId());
   }
 
   @Override
   public <R, T> CompletionStage<TaskHandle<R>> signalOrStartAsync(
       TypedTask<R> task, Signal<T> signal, T value, String signalId) {
-    return door.interceptors()
-        .startAsync(
-            door.named(task.untyped()),
-            it -> signalOrStart(door, task.with(any -> it), signal, value, signalId));
+    return sendOrStartAsync(task, signal, value, signalId)
+        .thenApply(sent -> task(task.kind, sent.taskId()));
   }
 
-  private <R, T> CompletionStage<TaskHandle<R>> signalOrStart(
-      Door through, TypedTask<R> task, Signal<T> signal, T value, String signalId) {
-    TransactionWarning.check(task.kind.name());
-    return through
-        .signalOrStart(
-            task.untyped(),
-            signal.name(),
-            TaskHandle.checked(signalId),
-            signal.write(value, task.kind))
-        .thenApply(stored -> task(task.kind, task.untyped().id()));
+  /** The wait repeats the signal as a plain request, which cannot start a second task. */
+  @Override
+  public <Q, A> A requestOrStart(
+      TypedTask<?> task, Request<Q, A> request, Q value, String requestId) {
+    OutgoingSignal sent = sendOrStart(task, request.signal(), value, requestId);
+    return TaskHandle.join(
+        task(task.kind, sent.taskId()).awaitReply(door.blocking(), request, sent));
+  }
+
+  @Override
+  public <Q, A> A requestOrStart(
+      TypedTask<?> task, Request<Q, A> request, Q value, String requestId, Duration timeout)
+      throws TimeoutException {
+    Duration wait = TaskHandle.bounded(timeout);
+    OutgoingSignal sent = sendOrStart(task, request.signal(), value, requestId);
+    return task(task.kind, sent.taskId())
+        .timelyReply(
+            request, requestId, timeout, TaskHandle.join(door.blocking().request(sent, wait)));
+  }
+
+  @Override
+  public <Q, A> CompletionStage<A> requestOrStartAsync(
+      TypedTask<?> task, Request<Q, A> request, Q value, String requestId) {
+    return sendOrStartAsync(task, request.signal(), value, requestId)
+        .thenCompose(sent -> task(task.kind, sent.taskId()).awaitReply(door, request, sent));
+  }
+
+  /** Signals or starts a task inside the interceptors, and returns the signal as it was sent. */
+  private <T> OutgoingSignal sendOrStart(
+      TypedTask<?> task, Signal<T> signal, T value, String signalId) {
+    Task named = door.named(task.untyped());
+    OutgoingSignal given = task(task.kind, named.id()).outgoing(signal, value, signalId);
+    Interceptors all = door.interceptors();
+    return all.start(
+        named,
+        it ->
+            all.startingSignal(
+                it, given, sent -> TaskHandle.join(deliver(door.blocking(), it, sent))));
+  }
+
+  private <T> CompletionStage<OutgoingSignal> sendOrStartAsync(
+      TypedTask<?> task, Signal<T> signal, T value, String signalId) {
+    Interceptors all = door.interceptors();
+    return all.startAsync(
+        door.named(task.untyped()),
+        it ->
+            all.startingSignal(
+                it,
+                task(task.kind, it.id()).outgoing(signal, value, signalId),
+                sent -> deliver(door, it, sent)));
+  }
+
+  private static CompletionStage<OutgoingSignal> deliver(
+      Door through, Task task, OutgoingSignal signal) {
+    TransactionWarning.check(task.kind());
+    return through.signalOrStart(task, signal).thenApply(stored -> signal);
   }
 
   @Override

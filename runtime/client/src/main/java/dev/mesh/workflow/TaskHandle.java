@@ -3,16 +3,19 @@ package dev.mesh.workflow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -32,11 +35,17 @@ public final class TaskHandle<R> {
   private final Door door;
   private final Kind<?, R> kind;
   private final String id;
+  private final Map<String, String> headers;
 
   TaskHandle(Door door, Kind<?, R> kind, String id) {
+    this(door, kind, id, Map.of());
+  }
+
+  private TaskHandle(Door door, Kind<?, R> kind, String id, Map<String, String> headers) {
     this.door = door;
     this.kind = kind;
     this.id = id;
+    this.headers = headers;
   }
 
   public String id() {
@@ -100,6 +109,11 @@ public final class TaskHandle<R> {
     }
   }
 
+  /** Returns a handle of the same task whose signals and requests carry these headers. */
+  public TaskHandle<R> withHeaders(Map<String, String> ofSignals) {
+    return new TaskHandle<>(door, kind, id, TaskMetadata.NONE.withHeaders(ofSignals).headers());
+  }
+
   /** Sends a signal. The handler gets the signals of one name in their order. */
   public <T> void signal(Signal<T> signal, T value) {
     signal(signal, value, UUID.randomUUID().toString());
@@ -111,7 +125,23 @@ public final class TaskHandle<R> {
    * @param signalId 1 to 100 characters of {@code [A-Za-z0-9._-]}
    */
   public <T> void signal(Signal<T> signal, T value, String signalId) {
-    join(door.blocking().signal(id, signal.name(), checked(signalId), signal.write(value, kind)));
+    send(signal, value, signalId);
+  }
+
+  /**
+   * Sends a signal like {@link #signal}, and returns false if the task had this {@code signalId}
+   * already. Below feature level 4, it always returns true.
+   */
+  public <T> boolean send(Signal<T> signal, T value, String signalId) {
+    return door.interceptors()
+        .signal(outgoing(signal, value, signalId), it -> join(door.blocking().signal(it)));
+  }
+
+  <T> OutgoingSignal outgoing(Signal<T> signal, T value, String signalId) {
+    checked(signalId);
+    return OutgoingSignal.of(id, signal.name(), Bytes.wrap(signal.write(value, kind)))
+        .id(signalId)
+        .headers(headers);
   }
 
   public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value) {
@@ -119,7 +149,8 @@ public final class TaskHandle<R> {
   }
 
   public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value, String signalId) {
-    return door.signal(id, signal.name(), checked(signalId), signal.write(value, kind))
+    return door.interceptors()
+        .signalAsync(outgoing(signal, value, signalId), door::signal)
         .thenRun(() -> {});
   }
 
@@ -132,6 +163,7 @@ public final class TaskHandle<R> {
   /**
    * Sends a request, and waits for the handler's reply.
    *
+   * @throws TasksException.Rejected if the handler refuses the request, or cannot read it
    * @throws TasksException.NoReply if the task ends first
    * @throws TasksException.NoReplyYet if the task fails first; its message has the id to repeat
    */
@@ -141,22 +173,26 @@ public final class TaskHandle<R> {
 
   /** Sends a request once for each {@code requestId}. A repeated call gets the same reply. */
   public <Q, A> A request(Request<Q, A> request, Q value, String requestId) {
-    return join(awaitReply(door.blocking(), request, value, requestId));
+    return door.interceptors()
+        .signal(
+            outgoing(request.signal(), value, requestId),
+            it -> join(awaitReply(door.blocking(), request, it)));
   }
 
   /** Waits for the reply for at most {@code timeout}. The request stays queued after that. */
   public <Q, A> A request(Request<Q, A> request, Q value, String requestId, Duration timeout)
       throws TimeoutException {
-    Signal<Q> signal = request.signal();
     Optional<Bytes> reply =
-        join(
-            door.blocking()
-                .request(
-                    id,
-                    signal.name(),
-                    checked(requestId),
-                    signal.write(value, kind),
-                    bounded(timeout)));
+        door.interceptors()
+            .signal(
+                outgoing(request.signal(), value, requestId),
+                it -> join(door.blocking().request(it, bounded(timeout))));
+    return timelyReply(request, requestId, timeout, reply);
+  }
+
+  <A> A timelyReply(
+      Request<?, A> request, String requestId, Duration timeout, Optional<Bytes> reply)
+      throws TimeoutException {
     if (reply.isEmpty()) {
       throw new TimeoutException(
           "task '%s' has not replied to '%s' within %s; ask again with the id '%s'"
@@ -166,15 +202,24 @@ public final class TaskHandle<R> {
   }
 
   public <Q, A> CompletionStage<A> requestAsync(Request<Q, A> request, Q value, String requestId) {
-    return awaitReply(door, request, value, requestId);
+    return door.interceptors()
+        .signalAsync(
+            outgoing(request.signal(), value, requestId), it -> awaitReply(door, request, it));
   }
 
-  private <Q, A> CompletionStage<A> awaitReply(
-      Door through, Request<Q, A> request, Q value, String requestId) {
+  <A> CompletionStage<A> awaitReply(Door through, Request<?, A> request, OutgoingSignal signal) {
     return through
-        .awaitReply(
-            id, request.signal().name(), checked(requestId), request.signal().write(value, kind))
+        .awaitReply(signal)
         .thenApply(reply -> read("reply", reply, request.replyType().getType()));
+  }
+
+  /**
+   * Returns the reply to an earlier request, and sends nothing; empty if there is none yet, or if
+   * it is null. Throws like {@link #request}.
+   */
+  public <A> Optional<A> reply(Request<?, A> request, String requestId) {
+    return join(door.blocking().readReply(id, request.signal().name(), checked(requestId)))
+        .map(reply -> read("reply", reply, request.replyType().getType()));
   }
 
   /** Returns a reader of what the handler emits, from the first chunk on. */
@@ -211,7 +256,7 @@ public final class TaskHandle<R> {
     return join(door.blocking().repair(id, repair));
   }
 
-  static String checked(String signalId) {
+  private static String checked(String signalId) {
     return Task.checkSignalId(Objects.requireNonNull(signalId, "the signal's id is null"));
   }
 

@@ -5,8 +5,10 @@ import dev.mesh.task.KeyStatus;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 import javax.sql.DataSource;
 
 /**
@@ -57,6 +59,32 @@ public interface Workflows extends AutoCloseable {
   default <R, T> CompletionStage<TaskHandle<R>> signalOrStartAsync(
       TypedTask<R> task, Signal<T> signal, T value, String signalId) {
     throw unsupported("signalOrStartAsync");
+  }
+
+  /**
+   * Works like {@link #signalOrStart}, and then waits for the reply like {@link
+   * TaskHandle#request}.
+   */
+  default <Q, A> A requestOrStart(TypedTask<?> task, Request<Q, A> request, Q value) {
+    return requestOrStart(task, request, value, UUID.randomUUID().toString());
+  }
+
+  /** Sends the request once for each {@code requestId}. A repeated call gets the same reply. */
+  default <Q, A> A requestOrStart(
+      TypedTask<?> task, Request<Q, A> request, Q value, String requestId) {
+    throw unsupported("requestOrStart");
+  }
+
+  /** Waits for the reply for at most {@code timeout}. The request stays queued after that. */
+  default <Q, A> A requestOrStart(
+      TypedTask<?> task, Request<Q, A> request, Q value, String requestId, Duration timeout)
+      throws TimeoutException {
+    throw unsupported("requestOrStart");
+  }
+
+  default <Q, A> CompletionStage<A> requestOrStartAsync(
+      TypedTask<?> task, Request<Q, A> request, Q value, String requestId) {
+    throw unsupported("requestOrStartAsync");
   }
 
   /** Returns a page of tasks, as in {@code search(TaskSearch.all().tag("customer", "ada"))}. */

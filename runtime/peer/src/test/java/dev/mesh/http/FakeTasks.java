@@ -17,6 +17,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.data.OutgoingSignal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -208,6 +209,12 @@ public final class FakeTasks implements Tasks {
           signals.put(id + "/" + name, value);
           return find(id);
         });
+  }
+
+  @Override
+  public CompletionStage<Signalled> send(OutgoingSignal signal, boolean isBrief) {
+    return signal(signal.taskId(), signal.name(), signal.value().toArray())
+        .thenApply(task -> new Signalled(task, true, false));
   }
 
   /** Returns the value of a signal, or null. */

@@ -5,15 +5,18 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
-import dev.mesh.client.WorkflowCalls;
+import dev.mesh.client.SignalCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.json.Answers;
+import dev.mesh.task.json.SignalFields;
 import dev.mesh.wire.Refusal;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,7 +28,7 @@ import picocli.CommandLine.Parameters;
     name = "signal",
     description =
         "Send a signal to a task. The signal is kept until the task's handler asks for it. Only"
-            + " the first value sent under each name counts, unless --id queues it.")
+            + " the first value sent under each name counts, unless the kind is exact or --id queues it.")
 public final class SignalCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 
@@ -61,8 +64,14 @@ public final class SignalCommand implements Runnable {
       names = "--wait",
       paramLabel = "DURATION",
       description =
-          "Queue the signal as a request, wait this long for the handler's reply, and print it. Exit code 1: no reply will come, 4: no reply yet.")
+          "Queue the signal as a request, wait this long for the handler's reply, and print it. Exit code 1: it is rejected or no reply will come, 4: no reply yet.")
   private Duration wait;
+
+  @Option(
+      names = "--header",
+      paramLabel = "NAME=VALUE",
+      description = "A header of the signal, such as its sender. May be repeated.")
+  private Map<String, String> headers = new LinkedHashMap<>();
 
   @Override
   public void run() {
@@ -71,18 +80,24 @@ public final class SignalCommand implements Runnable {
       return;
     }
     Reply<TaskView> task =
-        mesh.tasks().signal(id, name, Optional.ofNullable(signalId), content().toArray());
+        new SignalCalls(mesh.tasks()).send(signalId == null ? signal() : signal().id(signalId));
+    if (SignalCalls.isRepeat(task.json())) {
+      mesh.console()
+          .report(
+              signalId == null
+                  ? "mesh: warning: " + SignalFields.warningOfRepeat(id, name)
+                  : "mesh: the task had the signal with this id already");
+    }
     mesh.print(
         task.json(),
         "task %s has the signal; it is %s".formatted(id, TaskText.status(task.value())));
   }
 
   private void request(String requestId) {
-    WorkflowCalls calls = new WorkflowCalls(mesh.tasks());
+    SignalCalls calls = new SignalCalls(mesh.tasks());
     Reply<Answers.Replied> answer =
         ClientException.unless(
-                Refusal.NO_REPLY_YET,
-                () -> calls.request(id, name, requestId, content().toArray(), wait))
+                Refusal.NO_REPLY_YET, () -> calls.request(signal().id(requestId), wait))
             .orElseThrow(
                 () ->
                     CliException.timedOut(
@@ -101,6 +116,10 @@ public final class SignalCommand implements Runnable {
     if (!mesh.json()) {
       mesh.console().printData(TaskText.textOf(reply));
     }
+  }
+
+  private OutgoingSignal signal() {
+    return OutgoingSignal.of(id, name, content()).headers(headers);
   }
 
   private Bytes content() {

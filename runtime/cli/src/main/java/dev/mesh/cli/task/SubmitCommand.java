@@ -1,5 +1,6 @@
 package dev.mesh.cli.task;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
@@ -8,8 +9,9 @@ import dev.mesh.cli.client.TagOptions;
 import dev.mesh.cli.job.UnhandledKinds;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
+import dev.mesh.client.SignalCalls;
 import dev.mesh.client.TaskCalls;
-import dev.mesh.client.WorkflowCalls;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.DurationText;
 import dev.mesh.task.Agreement;
 import dev.mesh.task.Task;
@@ -17,6 +19,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.Turns;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.wire.JsonFields;
@@ -196,13 +199,14 @@ public final class SubmitCommand implements Callable<Integer> {
       throw CliException.wrongUsage("a signal needs --signal NAME and the task's --id; give both");
     }
     String[] parts = signal.split("=", 2);
-    Reply<Tasks.Submitted> answer =
-        new WorkflowCalls(mesh.tasks())
-            .signalOrStart(
-                task(),
+    JsonNode task = task();
+    OutgoingSignal outgoing =
+        OutgoingSignal.of(
+                NewTask.idOf(task),
                 parts[0],
-                signalId == null ? UUID.randomUUID().toString() : signalId,
-                parts.length == 1 ? new byte[0] : ValueInput.of("--signal", parts[1]).toArray());
+                parts.length == 1 ? Bytes.EMPTY : ValueInput.of("--signal", parts[1]))
+            .id(signalId == null ? UUID.randomUUID().toString() : signalId);
+    Reply<Tasks.Submitted> answer = new SignalCalls(mesh.tasks()).sendOrStart(task, outgoing);
     String taskId = answer.value().view().id();
     if (answer.value().existing()) {
       mesh.console().report("mesh: the task was there already, and has the signal");

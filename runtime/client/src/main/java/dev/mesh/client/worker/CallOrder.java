@@ -30,7 +30,7 @@ final class CallOrder {
    * Makes a call when the earlier ones have their answers. If one of them fails for the moment, the
    * calls behind it fail too, so that they cannot overtake its repetition.
    */
-  CompletionStage<?> add(String subject, Supplier<CompletionStage<?>> send) {
+  <T> CompletionStage<T> add(String subject, Supplier<CompletionStage<T>> send) {
     if (!room.tryAcquire()) {
       return CompletableFuture.failedStage(
           new TasksException(Code.TOO_MUCH, "too many calls are waiting; wait for some of them"));
@@ -38,7 +38,7 @@ final class CallOrder {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
     return Optional.ofNullable(latest.put(subject, answered))
         .orElseGet(() -> CompletableFuture.completedFuture(true))
-        .thenComposeAsync(mayFollow -> mayFollow ? send.get().thenRun(() -> {}) : heldBack(subject))
+        .thenComposeAsync(mayFollow -> mayFollow ? send.get() : heldBack(subject))
         .whenComplete(
             (done, failure) -> {
               latest.remove(subject, answered);
@@ -51,7 +51,7 @@ final class CallOrder {
             });
   }
 
-  private static CompletionStage<Void> heldBack(String subject) {
+  private static <T> CompletionStage<T> heldBack(String subject) {
     return CompletableFuture.failedStage(
         new TasksException(
             Code.TOO_MUCH,

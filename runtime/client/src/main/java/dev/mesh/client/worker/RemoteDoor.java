@@ -2,9 +2,8 @@ package dev.mesh.client.worker;
 
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.SignalCalls;
 import dev.mesh.client.TaskWaits;
-import dev.mesh.client.ValueCalls;
-import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.KeyStatus;
@@ -16,6 +15,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.json.NewTask;
@@ -35,7 +35,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -147,71 +146,64 @@ record RemoteDoor(
   }
 
   @Override
-  public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
-    return inOrder(
-        Optional.of(id),
-        () -> {
-          new WorkflowCalls(mesh.client()).postSignal(id, name, signalId, value);
-          return id;
-        });
+  public CompletionStage<Boolean> signal(OutgoingSignal signal) {
+    return inOrder(Optional.of(signal.taskId()), () -> signals().post(signal));
   }
 
   @Override
-  public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
+  public CompletionStage<?> signalOrStart(Task task, OutgoingSignal signal) {
     Task traced = TraceHeaders.traced(task); // on the caller's thread
     return inOrder(
         Optional.of(task.id()),
         () -> {
           TransactionWarning.check(task.kind());
-          new WorkflowCalls(mesh.client())
-              .postSignalOrStart(NewTask.write(traced), name, signalId, value);
+          signals().postOrStart(NewTask.write(traced), signal);
           return task.id();
         });
   }
 
   @Override
-  public CompletionStage<Optional<Bytes>> request(
-      String id, String name, String requestId, byte[] value, Duration wait) {
-    return begin(id, name, requestId, value)
-        .thenCompose(ask -> waitAt(id, wait, () -> ask.apply(wait)));
+  public CompletionStage<Optional<Bytes>> request(OutgoingSignal request, Duration wait) {
+    return begin(request).thenCompose(ask -> waitAt(request.taskId(), wait, () -> ask.apply(wait)));
   }
 
   @Override
-  public CompletionStage<Bytes> awaitReply(String id, String name, String requestId, byte[] value) {
-    return begin(id, name, requestId, value).thenCompose(ask -> askUntilReplied(id, ask));
+  public CompletionStage<Bytes> awaitReply(OutgoingSignal request) {
+    return begin(request).thenCompose(ask -> askUntilReplied(request.taskId(), ask));
   }
 
   /**
    * Uploads the value of a request once, and returns the wait for its reply. The request of a
    * caller that does not block takes its place among the signals now.
    */
-  private CompletionStage<Function<Duration, Optional<Bytes>>> begin(
-      String id, String name, String requestId, byte[] value) {
-    AtomicReference<Bytes> stored = new AtomicReference<>();
-    Function<Duration, Optional<Bytes>> ask =
-        wait -> {
-          try {
-            return new WorkflowCalls(mesh.client())
-                .requestStored(id, name, requestId, stored.get(), wait)
-                .value()
-                .reply();
-          } catch (ClientException e) {
-            throw new TasksException.NoReply(
-                id,
-                Stream.of(TaskStatus.values())
-                    .filter(it -> e.isAbout(it.text()))
-                    .findAny()
-                    .orElseThrow(() -> e));
-          }
-        };
+  private CompletionStage<Function<Duration, Optional<Bytes>>> begin(OutgoingSignal request) {
+    String id = request.taskId();
     return inOrder(
-            Optional.of(id),
-            () -> {
-              stored.set(
-                  new ValueCalls(mesh.client()).store(id, Optional.empty(), Bytes.wrap(value)));
-              return isBlocking ? Optional.empty() : ask.apply(Duration.ZERO);
-            })
-        .thenApply(sent -> ask);
+        Optional.of(id),
+        () -> {
+          OutgoingSignal stored = signals().stored(request);
+          Function<Duration, Optional<Bytes>> ask =
+              wait -> replyOf(id, () -> signals().requestStored(stored, wait));
+          Optional<Bytes> early = isBlocking ? Optional.empty() : ask.apply(Duration.ZERO);
+          return wait -> early.or(() -> ask.apply(wait));
+        });
+  }
+
+  private SignalCalls signals() {
+    return new SignalCalls(mesh.client());
+  }
+
+  private static Optional<Bytes> replyOf(String id, Supplier<Optional<Bytes>> call) {
+    try {
+      return call.get();
+    } catch (ClientException e) {
+      throw new TasksException.NoReply(
+          id,
+          Stream.of(TaskStatus.values())
+              .filter(it -> e.isAbout(it.text()))
+              .findAny()
+              .orElseThrow(() -> e));
+    }
   }
 
   private CompletionStage<Bytes> askUntilReplied(
@@ -229,6 +221,11 @@ record RemoteDoor(
             it ->
                 it.map(CompletableFuture::completedStage)
                     .orElseGet(() -> askUntilReplied(id, ask)));
+  }
+
+  @Override
+  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
+    return call(calls, () -> replyOf(id, () -> signals().readReply(id, name, requestId)));
   }
 
   @Override
@@ -257,7 +254,7 @@ record RemoteDoor(
   }
 
   /** Makes a call after the earlier ones of the same task, or of any task with its key. */
-  private CompletionStage<?> inOrder(Optional<String> id, Supplier<?> request) {
+  private <T> CompletionStage<T> inOrder(Optional<String> id, Supplier<T> request) {
     Optional<String> subject = id.map(this::idOfNew).map(Serial::laneOf);
     if (subject.isPresent() && !isBlocking) {
       return order.add(subject.get(), () -> call(calls, request));
@@ -306,6 +303,9 @@ record RemoteDoor(
 
   /** Gives a failure the form that it has at a peer. */
   private static TasksException translate(ClientException failure) {
+    if (failure.getCause() instanceof TasksException.Rejected it) {
+      return it;
+    }
     String name = failure.code().orElse("").replace('-', '_').toUpperCase(Locale.ROOT);
     Code code =
         Stream.of(Code.values())

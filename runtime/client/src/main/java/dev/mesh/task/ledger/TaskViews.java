@@ -144,20 +144,6 @@ public final class TaskViews {
     return new TaskResult(task.id(), task.result().get(), task.peer(), task.attempt());
   }
 
-  /** Returns the task that a signal was sent to, or throws if the signal came too late. */
-  public static TaskView signalled(Answer.Found answer, String name, Optional<String> signalId) {
-    TaskView task = of(answer.task(), true);
-    String entry =
-        signalId.map(it -> EntryNames.sent(name, it)).orElse(HistoryEntry.signalName(name));
-    if (task.status().terminal() && !answer.task().record().history().has(entry)) {
-      throw new TasksException(
-          TasksException.Code.CONFLICT,
-          "task '%s' ended as %s before the signal '%s' came"
-              .formatted(task.id(), task.status().text(), name));
-    }
-    return task;
-  }
-
   /** Reads the answer to {@link ContentCall.GetReply}; empty if the wait is over. */
   public static Optional<Bytes> replyIn(Answer answer, String requestId, Compat compat) {
     if (answer instanceof Answer.Value reply) {

@@ -2,12 +2,15 @@ package dev.mesh.task.usercode;
 
 import dev.mesh.task.Interceptor;
 import dev.mesh.task.Task;
+import dev.mesh.task.data.OutgoingSignal;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The interceptors of a peer, a client or a test kit. Holds them to their rules. Thread-safe. */
@@ -46,11 +49,15 @@ public final class Interceptors {
   /** Works like {@link #start(Task, Function)}, and gives an interceptor's refusal as a stage. */
   public <T> CompletionStage<T> startAsync(
       Task task, Function<Task, ? extends CompletionStage<T>> submit) {
+    return staged(() -> start(task, submit));
+  }
+
+  private <T> CompletionStage<T> staged(Supplier<CompletionStage<T>> call) {
     if (isEmpty()) {
-      return submit.apply(task);
+      return call.get();
     }
     try {
-      return start(task, submit);
+      return call.get();
     } catch (RuntimeException refusal) {
       return CompletableFuture.failedStage(refusal);
     }
@@ -78,6 +85,42 @@ public final class Interceptors {
               .formatted(by.getClass().getName(), task.id()));
     }
     return changed;
+  }
+
+  /** Sends a signal inside the interceptors. */
+  public <T> T signal(OutgoingSignal signal, Function<OutgoingSignal, T> send) {
+    return signal(all, signal, send);
+  }
+
+  private static <T> T signal(
+      List<Interceptor> left, OutgoingSignal signal, Function<OutgoingSignal, T> send) {
+    if (left.isEmpty()) {
+      return send.apply(signal);
+    }
+    Passage<T> passage = new Passage<>(left.get(0), "signal");
+    Consumer<OutgoingSignal> next =
+        changed -> passage.enter(() -> signal(rest(left), signal.headers(changed.headers()), send));
+    return passage.through(() -> left.get(0).signal(signal, next));
+  }
+
+  /**
+   * Works like {@link #signal(OutgoingSignal, Function)}, and gives an interceptor's refusal as a
+   * stage.
+   */
+  public <T> CompletionStage<T> signalAsync(
+      OutgoingSignal signal, Function<OutgoingSignal, CompletionStage<T>> send) {
+    return staged(() -> signal(signal, send));
+  }
+
+  /**
+   * Sends a signal that may start a task. The interceptors see it with the task's headers. If they
+   * change none, it goes without any, because those are the default at each feature level.
+   */
+  public <T> T startingSignal(Task task, OutgoingSignal signal, Function<OutgoingSignal, T> send) {
+    Map<String, String> ofTask = task.metadata().headers();
+    return signal(
+        signal.headers(ofTask),
+        it -> send.apply(it.headers().equals(ofTask) ? it.headers(Map.of()) : it));
   }
 
   public <T, E extends Throwable> T run(Interceptor.Run run, Work<T, E> handler) throws E {

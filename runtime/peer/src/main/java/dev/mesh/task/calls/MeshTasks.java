@@ -33,10 +33,12 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.Tasks.Submitted;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.calls.WatchedSubmissions.Watched;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.json.HistoryJson;
+import dev.mesh.task.json.SignalFields;
 import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.task.service.AwaitedTasks;
@@ -297,57 +299,82 @@ public final class MeshTasks
   }
 
   @Override
+  public CompletionStage<Signalled> send(OutgoingSignal signal, boolean isBrief) {
+    return signals.send(signal, isBrief);
+  }
+
+  @Override
+  public CompletionStage<Signalled> sendOrStart(Task task, OutgoingSignal signal, boolean isBrief) {
+    return signals.sendOrStart(task, signal, isBrief);
+  }
+
+  @Override
   public CompletionStage<TaskView> signal(String id, String name, byte[] value) {
-    return signals.send(id, name, Optional.empty(), value);
+    return send(OutgoingSignal.copyOf(id, name, value), false)
+        .thenApply(
+            sent -> {
+              if (sent.isRepeat()) {
+                SignalFields.logRepeat(id, name);
+              }
+              return sent.view();
+            });
   }
 
   @Override
   public CompletionStage<TaskView> queueSignal(
       String id, String name, String signalId, byte[] value) {
-    return signals.send(id, name, Optional.of(Task.checkSignalId(signalId)), value);
+    return send(queued(id, name, signalId, value), false).thenApply(Signalled::view);
+  }
+
+  private static OutgoingSignal queued(String id, String name, String signalId, byte[] value) {
+    return OutgoingSignal.copyOf(id, name, value).id(Task.checkSignalId(signalId));
   }
 
   @Override
   public CompletionStage<Optional<Bytes>> request(
       String id, String name, String requestId, byte[] value, Duration wait) {
-    Compat compat = ProcessCompat.isRelease04() ? Compat.RELEASE_04 : Compat.RELEASE_05;
-    return request(id, name, requestId, value, wait, compat);
-  }
-
-  private CompletionStage<Optional<Bytes>> request(
-      String id, String name, String requestId, byte[] value, Duration wait, Compat compat) {
-    return AwaitedTasks.awaiting(
-        id,
-        signals.request(
-            id, name, Task.checkSignalId(requestId), value, LedgerClient.bounded(wait), compat));
+    return ask(queued(id, name, requestId, value), wait);
   }
 
   @Override
-  public CompletionStage<Optional<Bytes>> requestForClient(
-      String id, String name, String requestId, byte[] value, Duration wait) {
-    return request(id, name, requestId, value, wait, Compat.RELEASE_05);
+  public CompletionStage<Optional<Bytes>> ask(OutgoingSignal request, Duration wait) {
+    Compat compat = ProcessCompat.isRelease04() ? Compat.RELEASE_04 : Compat.RELEASE_05;
+    return AwaitedTasks.awaiting(
+        request.taskId(), signals.request(request, LedgerClient.bounded(wait), compat));
+  }
+
+  @Override
+  public CompletionStage<Signalled> sendRequest(OutgoingSignal request) {
+    return signals.sendRequest(request);
+  }
+
+  @Override
+  public CompletionStage<Optional<Bytes>> awaitReply(OutgoingSignal request, Duration wait) {
+    return signals.readReply(request.taskId(), request.name(), request.id().orElseThrow(), wait);
   }
 
   @Override
   public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
-    return signals.readReply(Task.checkId(id), name, Task.checkSignalId(requestId));
+    return signals.readReply(id, name, requestId, Duration.ZERO);
   }
 
   @Override
   public CompletionStage<Submitted> signalOrStart(
       Task task, String name, String signalId, byte[] value) {
-    return signals.signalOrStart(task, name, Task.checkSignalId(signalId), value);
+    return sendOrStart(task, queued(task.id(), name, signalId, value), false)
+        .thenApply(it -> new Submitted(it.view(), it.existing()));
   }
 
   @Override
   public CompletionStage<Void> postSignal(String id, String name, String signalId, byte[] value) {
-    return signals.post(id, name, Task.checkSignalId(signalId), value);
+    return send(queued(id, name, signalId, value), true).thenRun(() -> {});
   }
 
   @Override
   public CompletionStage<Boolean> postSignalOrStart(
       Task task, String name, String signalId, byte[] value) {
-    return signals.postOrStart(task, name, Task.checkSignalId(signalId), value);
+    return sendOrStart(task, queued(task.id(), name, signalId, value), true)
+        .thenApply(Signalled::existing);
   }
 
   @Override

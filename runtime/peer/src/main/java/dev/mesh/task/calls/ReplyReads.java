@@ -2,19 +2,15 @@ package dev.mesh.task.calls;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.data.OutgoingSignal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Reads the replies that handlers have given. Thread-safe. */
+/** The two halves of {@link Tasks#request}, for the HTTP server. Thread-safe. */
 public interface ReplyReads {
-  /** Works like {@link Tasks#request} without a wait, but sends no signal. */
-  CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId);
+  CompletionStage<Tasks.Signalled> sendRequest(OutgoingSignal request);
 
-  /**
-   * Works like {@link Tasks#request}, but ignores this peer's {@code MESH_COMPAT}, because a client
-   * has its own.
-   */
-  CompletionStage<Optional<Bytes>> requestForClient(
-      String id, String name, String requestId, byte[] value, Duration wait);
+  /** Waits for a reply. Ignores this peer's {@code MESH_COMPAT}, because a client has its own. */
+  CompletionStage<Optional<Bytes>> awaitReply(OutgoingSignal request, Duration wait);
 }

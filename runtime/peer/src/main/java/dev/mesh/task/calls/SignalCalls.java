@@ -8,12 +8,13 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.ledger.ArgumentChecks;
+import dev.mesh.task.ledger.SignalMessages;
 import dev.mesh.task.ledger.TaskContents;
 import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.service.TaskSettings;
@@ -38,41 +39,47 @@ final class SignalCalls {
     this.settings = settings;
   }
 
-  CompletionStage<TaskView> send(String id, String name, Optional<String> signalId, byte[] value) {
-    return deliver(id, name, signalId, value, false)
-        .thenCompose(
-            answer -> values.shown(TaskViews.signalled((Answer.Found) answer, name, signalId)));
+  /** Sends a signal. The cost of a brief answer does not grow with the history. */
+  CompletionStage<Tasks.Signalled> send(OutgoingSignal given, boolean isBrief) {
+    OutgoingSignal signal = SignalMessages.checked(given);
+    return deliver(signal, isBrief)
+        .thenCompose(answer -> shown(SignalMessages.readTimely(answer, signal), isBrief));
   }
 
-  /** Queues a signal at a cost that does not grow with the history. */
-  CompletionStage<Void> post(String id, String name, String signalId, byte[] value) {
-    Optional<String> queued = Optional.of(signalId);
-    return deliver(id, name, queued, value, mayBeBrief())
-        .thenAccept(answer -> TaskViews.signalled((Answer.Found) answer, name, queued));
+  private CompletionStage<Tasks.Signalled> shown(Tasks.Signalled sent, boolean isBrief) {
+    return isBrief
+        ? CompletableFuture.completedStage(sent)
+        : values
+            .shown(sent.view())
+            .thenApply(view -> new Tasks.Signalled(view, sent.existing(), sent.isRepeat()));
   }
 
-  private boolean mayBeBrief() {
-    return Behaviour.BRIEF_ANSWERS.isAt(ledgers.level());
-  }
-
-  /** Asks for the reply even if the task has ended, because the request may be a repeated one. */
-  CompletionStage<Optional<Bytes>> request(
-      String id, String name, String requestId, byte[] value, Duration wait, Compat compat) {
+  /** Sends a request. Its task may have ended, because a repeated request still gets its reply. */
+  CompletionStage<Tasks.Signalled> sendRequest(OutgoingSignal given) {
+    OutgoingSignal request = SignalMessages.checked(given);
     return ledgers
-        .needing(
-            Behaviour.REQUESTS,
-            "replies",
-            () -> deliver(id, name, Optional.of(requestId), value, mayBeBrief()))
-        .thenCompose(sent -> awaitReply(id, name, requestId, wait, compat));
+        .needing(Behaviour.REQUESTS, "replies", () -> deliver(request, true))
+        .thenApply(SignalMessages::read);
   }
 
-  /** Reads the reply to an earlier request, and sends no signal. */
-  CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
+  CompletionStage<Optional<Bytes>> request(OutgoingSignal request, Duration wait, Compat compat) {
+    return sendRequest(request)
+        .thenCompose(
+            sent ->
+                awaitReply(
+                    request.taskId(), request.name(), request.id().orElseThrow(), wait, compat));
+  }
+
+  /** Waits for the reply to an earlier request, and sends no signal. */
+  CompletionStage<Optional<Bytes>> readReply(
+      String id, String name, String requestId, Duration wait) {
+    Task.checkId(id);
+    Task.checkSignalId(requestId);
     Task.checkStep(name);
     return ledgers.needing(
         Behaviour.REQUESTS,
         "replies",
-        () -> awaitReply(id, name, requestId, Duration.ZERO, Compat.RELEASE_05));
+        () -> awaitReply(id, name, requestId, wait, Compat.RELEASE_05));
   }
 
   private CompletionStage<Optional<Bytes>> awaitReply(
@@ -85,27 +92,11 @@ final class SignalCalls {
         .thenApply(answer -> TaskViews.replyIn(answer, requestId, compat));
   }
 
-  CompletionStage<Tasks.Submitted> signalOrStart(
-      Task task, String name, String signalId, byte[] value) {
-    return signalOrStart(task, name, signalId, value, false)
-        .thenCompose(
-            found ->
-                values
-                    .shown(TaskViews.found(found))
-                    .thenApply(view -> new Tasks.Submitted(view, found.existing())));
-  }
-
-  /** Works like {@link #post}, and returns whether the task was there before. */
-  CompletionStage<Boolean> postOrStart(Task task, String name, String signalId, byte[] value) {
-    return signalOrStart(task, name, signalId, value, mayBeBrief())
-        .thenApply(Answer.Found::existing);
-  }
-
-  private CompletionStage<Answer.Found> signalOrStart(
-      Task task, String name, String signalId, byte[] value, boolean isBrief) {
+  CompletionStage<Tasks.Signalled> sendOrStart(Task task, OutgoingSignal given, boolean isBrief) {
+    OutgoingSignal signal = SignalMessages.checked(given);
     TransactionWarning.check(task.kind());
     Optional<TasksException> refusal =
-        refusal(name, value)
+        refusal(signal)
             .or(() -> ArgumentChecks.obstacleToStart(task))
             .or(() -> settings.refusal(task, ledgers.level()));
     if (refusal.isPresent()) {
@@ -115,12 +106,12 @@ final class SignalCalls {
         .needing(
             Behaviour.REQUESTS,
             "signals that start a task",
-            () -> start(task, name, signalId, Bytes.wrap(value.clone()), isBrief))
-        .thenApply(Answer.Found.class::cast);
+            () -> start(task, SignalMessages.starting(task, signal, ledgers.level()), isBrief))
+        .thenCompose(answer -> shown(SignalMessages.read(answer), isBrief));
   }
 
-  private CompletionStage<Answer> start(
-      Task task, String name, String signalId, Bytes value, boolean isBrief) {
+  private CompletionStage<Answer> start(Task task, OutgoingSignal signal, boolean isBrief) {
+    Bytes value = signal.value();
     String id = task.id();
     Optional<Trace> trace = TraceHeaders.traceOf(task); // of the caller's thread
     Function<List<Bytes>, CompletionStage<Answer>> call =
@@ -129,8 +120,7 @@ final class SignalCalls {
                 ledgers.ledgerOf(id),
                 number ->
                     new ContentCall.SignalOrStart(
-                        new ContentCall.Signal(
-                            number, id, name, Optional.of(signalId), stored.get(1), isBrief),
+                        callOf(number, signal.value(stored.get(1)), isBrief),
                         TaskContents.of(task.payload(stored.get(0)), trace)),
                 Duration.ZERO);
     List<Bytes> both = List.of(task.payload(), value);
@@ -154,14 +144,14 @@ final class SignalCalls {
     return values.batches().isBusy() ? values.batches().send(List.of(id), false, call) : call.get();
   }
 
-  private CompletionStage<Answer> deliver(
-      String id, String name, Optional<String> signalId, byte[] value, boolean isBrief) {
-    int ledger = ledgers.ledgerOf(Task.checkId(id));
-    Optional<TasksException> refusal = refusal(name, value);
+  private CompletionStage<Answer> deliver(OutgoingSignal signal, boolean isBrief) {
+    String id = signal.taskId();
+    int ledger = ledgers.ledgerOf(id);
+    Optional<TasksException> refusal = refusal(signal);
     return refusal.isPresent()
         ? CompletableFuture.failedStage(refusal.get())
         : RepeatedPayloads.sendSignal(
-            Bytes.wrap(value.clone()),
+            signal.value(),
             form ->
                 inTurn(
                     id,
@@ -174,16 +164,22 @@ final class SignalCalls {
                             stored ->
                                 ledgers.call(
                                     ledger,
-                                    number ->
-                                        new ContentCall.Signal(
-                                            number, id, name, signalId, stored, isBrief),
+                                    number -> callOf(number, signal.value(stored), isBrief),
                                     Duration.ZERO))));
   }
 
-  private Optional<TasksException> refusal(String name, byte[] value) {
-    Task.checkStep(name);
+  private ContentCall.Signal callOf(long number, OutgoingSignal signal, boolean isBrief) {
+    int level = ledgers.level();
+    return SignalMessages.call(
+        number, signal, isBrief && Behaviour.BRIEF_ANSWERS.isAt(level), level);
+  }
+
+  private Optional<TasksException> refusal(OutgoingSignal signal) {
     return ledgers
         .refusal()
-        .or(() -> settings.sizeRefusal("the signal", name, Bytes.wrap(value), ledgers.level()));
+        .or(
+            () ->
+                settings.sizeRefusal("the signal", signal.name(), signal.value(), ledgers.level()))
+        .or(() -> SignalMessages.refusal(signal, ledgers.level()));
   }
 }

@@ -79,6 +79,9 @@ public final class Problem extends RuntimeException {
     if (failure instanceof TasksException.NoReplyYet it) {
       return new Problem(424, Refusal.NO_REPLY_YET, it.getMessage(), false, it);
     }
+    if (failure instanceof TasksException.Rejected it) {
+      return new Problem(422, Refusal.REJECTED, it.getMessage(), true, it);
+    }
     if (failure instanceof TasksException.NoRoom it) {
       return new Problem(TOO_MANY_REQUESTS, Refusal.NO_ROOM, it.getMessage());
     }
@@ -154,6 +157,16 @@ public final class Problem extends RuntimeException {
 
   /** Writes the problem as clients see it. */
   public ObjectNode json() {
+    if (getCause() instanceof TasksException.Rejected it) {
+      return Wire.write(
+          new Refusal(
+              code,
+              getMessage(),
+              Optional.empty(),
+              Optional.empty(),
+              Optional.of(it.reason()),
+              it.isSetAside()));
+    }
     Optional<Boolean> isKnown = Optional.of(outcomeKnown).filter(any -> status >= 500);
     ObjectNode json =
         Wire.write(new Refusal(code, getMessage(), isKnown, Optional.ofNullable(subject)));

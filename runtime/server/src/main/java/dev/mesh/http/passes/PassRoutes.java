@@ -15,6 +15,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.calls.ReplyReads;
+import dev.mesh.task.data.OutgoingSignal;
+import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -137,6 +139,8 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
   private static String forPeople(Problem problem) {
     if (problem.retryAfterSeconds().isPresent()) {
       return "The service is busy. Please try again in a moment.";
+    } else if (problem.code().equals(Refusal.REJECTED)) {
+      return "Your answer was not accepted.";
     }
     return problem.status() == 409
         ? "This request has already been answered, or is closed."
@@ -171,7 +175,7 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     }
     return call.exchange()
         .readLargeBody((int) length, Pass.tooLarge(MAX_BODY_BYTES))
-        .thenCompose(body -> send(pass, valueOf(pass, body).toArray(), wait))
+        .thenCompose(body -> send(pass, valueOf(pass, body), wait))
         .thenApply(
             reply ->
                 accepts(call, "text/html")
@@ -188,11 +192,14 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     return pass.grant().value().orElseGet(() -> Pass.checkValue(body, MAX_BODY_BYTES));
   }
 
-  private CompletionStage<Optional<Bytes>> send(Pass pass, byte[] value, Optional<Duration> wait) {
-    String name = pass.grant().signal().orElseThrow();
-    String id = pass.grant().signalId().orElseThrow();
-    return wait.isPresent()
-        ? ((ReplyReads) mesh.tasks()).requestForClient(pass.task(), name, id, value, wait.get())
-        : mesh.tasks().postSignal(pass.task(), name, id, value).thenApply(done -> Optional.empty());
+  private CompletionStage<Optional<Bytes>> send(Pass pass, Bytes value, Optional<Duration> wait) {
+    OutgoingSignal signal =
+        OutgoingSignal.of(pass.task(), pass.grant().signal().orElseThrow(), value)
+            .id(pass.grant().signalId().orElseThrow());
+    if (wait.isEmpty()) {
+      return mesh.tasks().send(signal, true).thenApply(sent -> Optional.empty());
+    }
+    ReplyReads replies = (ReplyReads) mesh.tasks();
+    return replies.sendRequest(signal).thenCompose(sent -> replies.awaitReply(signal, wait.get()));
   }
 }

@@ -1,6 +1,5 @@
 package dev.mesh.http.workflows;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
@@ -17,34 +16,41 @@ import dev.mesh.http.values.Inliner;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
+import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.BriefReads;
 import dev.mesh.task.calls.ReplyReads;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Requests;
+import dev.mesh.task.json.SignalFields;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.TypeFields;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
 
 /** The routes that signal a task, ask it for a reply, or start it with a signal. */
 public record SignalRoutes(
     ServedPeer mesh, Duration maxWait, Inliner inliner, Admission admission) {
+  private static final Pattern DELIVERY = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+
   public List<Route> routes() {
     ScopeRule changes = new Reach(mesh).changes();
     return List.of(
         Route.post("/v1/tasks/{id}/signals/{name}", this::signal)
-            .taking("id", "wait", TypeFields.WITH_TYPES)
+            .taking("id", "wait", TypeFields.WITH_TYPES, SignalFields.WITH_HEADERS)
             .scoped(changes),
         Route.get("/v1/tasks/{id}/signals/{name}/reply", this::readReply)
             .taking("id")
             .scoped(new Reach(mesh).reads()),
         Route.post("/v1/tasks/{id}/signals/{name}/start", this::signalOrStart)
-            .taking("id", NewTask.WITH_HEADERS)
+            .taking("id", "wait", NewTask.WITH_HEADERS, SignalFields.WITH_HEADERS)
             .scoped(ScopeRule.IN_HANDLER));
   }
 
@@ -63,34 +69,85 @@ public record SignalRoutes(
   }
 
   private CompletionStage<Response> signal(Call call, byte[] value) {
-    String id = Task.checkId(call.path("id"));
-    String name = call.path("name");
+    OutgoingSignal signal = signalOf(call, Task.checkId(call.path("id")), Bytes.wrap(value));
     Optional<Duration> wait = call.waitUpTo(maxWait);
     if (wait.isPresent()) {
-      return ((ReplyReads) mesh.tasks())
-          .requestForClient(id, name, signalId(call), value, wait.get())
-          .thenCompose(reply -> replied(call, id, reply));
+      return replies()
+          .sendRequest(signal.id(signalId(call)))
+          .thenCompose(sent -> awaitReply(call, signal, wait.get(), factsOf(sent)));
     }
-    if (call.prefersMinimal() && call.parameter("id").isPresent()) {
-      return mesh.tasks()
-          .postSignal(id, name, signalId(call), value)
-          .thenApply(done -> JsonResponses.ok(minimal(id)));
+    boolean isBrief = call.prefersMinimal() && signal.id().isPresent();
+    return mesh.tasks()
+        .send(signal, isBrief)
+        .thenCompose(
+            sent ->
+                isBrief
+                    ? minimal(signal, factsOf(sent))
+                    : whole(call, signal, sent, factsOf(sent)));
+  }
+
+  private static OutgoingSignal signalOf(Call call, String taskId, Bytes value) {
+    Optional<String> headers = call.header(SignalFields.HEADERS);
+    if (call.flag(SignalFields.WITH_HEADERS).orElse(false) && headers.isEmpty()) {
+      throw Problem.invalid(
+          "the request has %s, but no header %s; send that header, and let each proxy pass it on"
+              .formatted(SignalFields.WITH_HEADERS, SignalFields.HEADERS));
     }
+    OutgoingSignal signal =
+        OutgoingSignal.of(taskId, call.path("name"), value)
+            .headers(headers.map(SignalFields::readHeaders).orElse(Map.of()));
     return call.parameter("id")
-        .map(signalId -> mesh.tasks().queueSignal(id, name, signalId, value))
-        .orElseGet(() -> mesh.tasks().signal(id, name, value))
-        .thenCompose(task -> inliner.answer(call, 200, TaskJson.write(task)));
+        .map(signal::id)
+        .or(() -> call.header(SignalFields.DELIVERY).map(it -> signal.delivery(checkDelivery(it))))
+        .orElse(signal);
+  }
+
+  private static String checkDelivery(String token) {
+    if (!DELIVERY.matcher(token).matches()) {
+      throw Problem.invalid(
+          "the header %s is '%.100s'; use 1 to 64 letters, digits, '.', '_' or '-'"
+              .formatted(SignalFields.DELIVERY, token));
+    }
+    return token;
+  }
+
+  /** Returns the fields that each form of the answer has. */
+  private static ObjectNode factsOf(Tasks.Signalled sent) {
+    ObjectNode facts = JsonResponses.object();
+    return sent.isRepeat() ? facts.put(SignalFields.REPEAT, true) : facts;
+  }
+
+  private static CompletionStage<Response> minimal(OutgoingSignal signal, ObjectNode facts) {
+    ObjectNode json = JsonResponses.object().put("id", signal.taskId()).setAll(facts);
+    return CompletableFuture.completedStage(JsonResponses.ok(json));
+  }
+
+  private CompletionStage<Response> whole(
+      Call call, OutgoingSignal signal, Tasks.Signalled sent, ObjectNode facts) {
+    ObjectNode json = TaskJson.write(sent.view()).setAll(facts);
+    if (sent.isRepeat() && signal.id().isEmpty()) {
+      json.withArrayProperty("warnings")
+          .add(SignalFields.warningOfRepeat(signal.taskId(), signal.name()));
+    }
+    return inliner.answer(call, 200, json);
+  }
+
+  private ReplyReads replies() {
+    return (ReplyReads) mesh.tasks();
+  }
+
+  private CompletionStage<Response> awaitReply(
+      Call call, OutgoingSignal request, Duration wait, ObjectNode facts) {
+    return replies()
+        .awaitReply(request, wait)
+        .thenCompose(reply -> replied(call, request.taskId(), reply, facts));
   }
 
   private CompletionStage<Response> readReply(Call call) {
     String id = call.path("id");
-    return ((ReplyReads) mesh.tasks())
+    return mesh.tasks()
         .readReply(id, call.path("name"), signalId(call))
-        .thenCompose(reply -> replied(call, id, reply));
-  }
-
-  private static ObjectNode minimal(String id) {
-    return JsonNodeFactory.instance.objectNode().put("id", id);
+        .thenCompose(reply -> replied(call, id, reply, JsonResponses.object()));
   }
 
   private static String signalId(Call call) {
@@ -101,12 +158,14 @@ public record SignalRoutes(
                     "the signal has no id; add one like ?id=r1, so that a repeated call counts once"));
   }
 
-  private CompletionStage<Response> replied(Call call, String id, Optional<Bytes> reply) {
+  private CompletionStage<Response> replied(
+      Call call, String id, Optional<Bytes> reply, ObjectNode facts) {
     return reply.isPresent()
         ? CompletableFuture.completedStage(
-            JsonResponses.ok(Wire.write(new Answers.Replied(id, reply))))
+            JsonResponses.ok(Wire.write(new Answers.Replied(id, reply)).<ObjectNode>setAll(facts)))
         : (call.prefersMinimal() ? BriefReads.glance(mesh.tasks(), id) : mesh.tasks().get(id))
-            .thenCompose(task -> inliner.answer(call, 202, TaskJson.write(task)));
+            .thenCompose(
+                task -> inliner.answer(call, 202, TaskJson.write(task).<ObjectNode>setAll(facts)));
   }
 
   private CompletionStage<Response> signalOrStart(Call call) {
@@ -124,17 +183,19 @@ public record SignalRoutes(
 
   private CompletionStage<Response> signalOrStart(
       Call call, Task task, Requests.SignalOrStart asked) {
-    if (call.prefersMinimal()) {
-      return mesh.tasks()
-          .postSignalOrStart(task, call.path("name"), signalId(call), asked.value().toArray())
-          .thenApply(existing -> JsonResponses.ok(minimal(task.id()).put("existing", existing)));
-    }
+    OutgoingSignal signal = signalOf(call, task.id(), asked.value()).id(signalId(call));
+    Optional<Duration> wait = call.waitUpTo(maxWait);
+    boolean isBrief = call.prefersMinimal() || wait.isPresent();
     return mesh.tasks()
-        .signalOrStart(task, call.path("name"), signalId(call), asked.value().toArray())
+        .sendOrStart(task, signal, isBrief)
         .thenCompose(
-            it ->
-                inliner.answer(
-                    call, 200, TaskJson.write(it.view()).put("existing", it.existing())));
+            sent -> {
+              ObjectNode facts = factsOf(sent).put("existing", sent.existing());
+              if (wait.isPresent()) {
+                return awaitReply(call, signal, wait.get(), facts);
+              }
+              return isBrief ? minimal(signal, facts) : whole(call, signal, sent, facts);
+            });
   }
 
   private Task taskOf(Call call, ObjectNode json) {

@@ -19,11 +19,13 @@ import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.StreamItem;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.ledger.ArgumentChecks;
 import dev.mesh.task.ledger.ListCursor;
+import dev.mesh.task.ledger.SignalMessages;
 import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Door;
@@ -76,8 +78,8 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   @Override
-  public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
-    return now(() -> kit.queueSignal(id, name, signalId, value));
+  public CompletionStage<Boolean> signal(OutgoingSignal signal) {
+    return now(() -> !kit.send(signal).isRepeat());
   }
 
   @Override
@@ -96,29 +98,30 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   @Override
-  public CompletionStage<Optional<Bytes>> request(
-      String id, String name, String requestId, byte[] value, Duration wait) {
-    return now(() -> kit.poll(wait, ask(id, name, requestId, value), Optional::isPresent));
+  public CompletionStage<Optional<Bytes>> request(OutgoingSignal request, Duration wait) {
+    return now(() -> kit.poll(wait, ask(request), Optional::isPresent));
   }
 
   @Override
-  public CompletionStage<Bytes> awaitReply(String id, String name, String requestId, byte[] value) {
-    return now(
-        () -> kit.await(id, ask(id, name, requestId, value), Optional::isPresent).orElseThrow());
+  public CompletionStage<Bytes> awaitReply(OutgoingSignal request) {
+    return now(() -> kit.await(request.taskId(), ask(request), Optional::isPresent).orElseThrow());
   }
 
   /** Sends a request, and returns the way to look for its reply. */
-  private Supplier<Optional<Bytes>> ask(String id, String name, String requestId, byte[] value) {
-    kit.call(kit.signalOf(id, name, Optional.of(requestId), value));
-    return () ->
-        TaskViews.replyIn(
-            kit.call(number -> new ContentCall.GetReply(number, id, name, requestId, 0)),
-            requestId,
-            ledger.compat());
+  private Supplier<Optional<Bytes>> ask(OutgoingSignal request) {
+    kit.call(kit.signalOf(request));
+    return () -> replyTo(request.taskId(), request.name(), request.id().orElseThrow());
+  }
+
+  private Optional<Bytes> replyTo(String id, String name, String requestId) {
+    return TaskViews.replyIn(
+        kit.call(number -> new ContentCall.GetReply(number, id, name, requestId, 0)),
+        requestId,
+        ledger.compat());
   }
 
   @Override
-  public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
+  public CompletionStage<?> signalOrStart(Task task, OutgoingSignal signal) {
     return now(
         () -> {
           ArgumentChecks.obstacleToStart(task)
@@ -127,12 +130,18 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
                     throw why;
                   });
           TaskContent content = kit.contentOf(task);
-          LongFunction<Call> signal = kit.signalOf(task.id(), name, Optional.of(signalId), value);
+          LongFunction<Call> call =
+              kit.signalOf(SignalMessages.starting(task, signal, ledger.level()));
           return kit.call(
               number ->
-                  new ContentCall.SignalOrStart(
-                      (ContentCall.Signal) signal.apply(number), content));
+                  new ContentCall.SignalOrStart((ContentCall.Signal) call.apply(number), content));
         });
+  }
+
+  @Override
+  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
+    return now(
+        () -> kit.poll(Duration.ZERO, () -> replyTo(id, name, requestId), Optional::isPresent));
   }
 
   @Override

@@ -3,7 +3,6 @@ package dev.mesh.testkit.workflow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
-import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
@@ -18,8 +17,10 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.cache.RunCache;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.ledger.LedgerRefusals;
 import dev.mesh.task.ledger.Notification;
+import dev.mesh.task.ledger.SignalMessages;
 import dev.mesh.task.ledger.TaskContents;
 import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.ledger.WinnerKind;
@@ -244,27 +245,29 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
 
   /** Sends a signal, see {@link Tasks#signal}. */
   public TaskView signal(String id, String name, byte[] value) {
-    return send(id, name, Optional.empty(), value);
+    return whole(send(OutgoingSignal.copyOf(id, name, value)).view());
   }
 
   /** Queues a signal, see {@link Tasks#queueSignal}. */
   public TaskView queueSignal(String id, String name, String signalId, byte[] value) {
-    return send(id, name, Optional.of(Task.checkStep(signalId)), value);
+    return whole(send(OutgoingSignal.copyOf(id, name, value).id(Task.checkStep(signalId))).view());
   }
 
-  private TaskView send(String id, String name, Optional<String> signalId, byte[] value) {
-    return whole(
-        TaskViews.signalled(
-            (Answer.Found) call(signalOf(id, name, signalId, value)), name, signalId));
+  Tasks.Signalled send(OutgoingSignal signal) {
+    return SignalMessages.readTimely(call(signalOf(signal)), signal);
   }
 
-  LongFunction<Call> signalOf(String id, String name, Optional<String> signalId, byte[] value) {
-    Task.checkId(id);
-    Task.checkStep(name);
-    KitWorker.tooLarge("the signal '%s'".formatted(name), value.length)
+  LongFunction<Call> signalOf(OutgoingSignal given) {
+    OutgoingSignal signal = SignalMessages.checked(given);
+    SignalMessages.refusal(signal, ledger.level())
+        .ifPresent(
+            why -> {
+              throw why;
+            });
+    KitWorker.tooLarge("the signal '%s'".formatted(signal.name()), signal.value().length())
         .ifPresent(WorkflowKit::refuse);
-    Bytes stored = ledger.pack(id, KitWorker.SESSION, Bytes.wrap(value.clone()));
-    return number -> new ContentCall.Signal(number, id, name, signalId, stored);
+    Bytes stored = ledger.pack(signal.taskId(), KitWorker.SESSION, signal.value());
+    return number -> SignalMessages.call(number, signal.value(stored), false, ledger.level());
   }
 
   /**
