@@ -150,9 +150,14 @@ sealed interface Api {
           : Api.super.withIdOf(op);
     }
 
+    private TypedTask<String> taskOf(Op child) {
+      TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
+      return child.flag() == Flag.OWN_ID ? task.id("own") : task;
+    }
+
     @Override
     public Pending<String> startChild(Op child) {
-      TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
+      TypedTask<String> task = taskOf(child);
       String name = child.callName();
       boolean isDetached = child.flag() == Flag.DETACHED;
       return withIdOf(child)
@@ -161,7 +166,7 @@ sealed interface Api {
     }
 
     Pending<String> startChild(Op child, Undo<String> undo) {
-      TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
+      TypedTask<String> task = taskOf(child);
       return withIdOf(child)
           .map(it -> it.start(child.callName(), task, undo))
           .orElseGet(() -> steps.start(child.callName(), task, undo));
@@ -169,7 +174,7 @@ sealed interface Api {
 
     @Override
     public String runChild(Op child) throws Exception {
-      TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
+      TypedTask<String> task = taskOf(child);
       Optional<StepsWithId> withId = withIdOf(child);
       return withId.isPresent() ? withId.get().run(task) : steps.run(task);
     }

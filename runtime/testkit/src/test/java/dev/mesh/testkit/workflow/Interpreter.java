@@ -8,6 +8,7 @@ import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.RetryAfter;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.StepStopped;
 import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.testkit.workflow.Op.Flag;
@@ -102,6 +103,7 @@ final class Interpreter {
   private final Api api;
   private final Steps steps;
   private final World world;
+  private final MailStatements mail;
   private final List<String> seen = new ArrayList<>();
   private final Map<String, Item> started = new HashMap<>();
 
@@ -125,6 +127,7 @@ final class Interpreter {
     this.api = api;
     this.steps = (Steps) api.steps();
     this.world = world;
+    this.mail = new MailStatements(steps, seen, results);
   }
 
   static String valueOf(Op op) {
@@ -191,6 +194,12 @@ final class Interpreter {
       case RESULT_OF -> get(op.id(), new Item(op, steps.resultOf(op.name()).as(String.class)));
       case WINNER -> call(op.id(), op, List.of(), () -> steps.winner(TYPED, supersededBy));
       case ATTEMPT -> steps.attempt();
+      case UNTAG -> steps.untag(op.name());
+      case RETIRE -> steps.retireVersion(op.name());
+      case REPLAYING -> see(op.id(), op, List.of(), "" + steps.isReplaying());
+      case LISTEN -> mail.listen(op, it -> hear(op, it));
+      case CLOSE -> mail.close(op);
+      case UNTIL, REJECT, SENDER, LAST_SENDER -> call(op.id(), op, List.of(), () -> mail.call(op));
       case BRANCHES -> throw new AssertionError("a Java handler has no branches");
       case PUBLISH -> steps.publish(seen.size());
       case CONTINUE -> call(op.id(), op, List.of(), () -> steps.continueAsNew(valueOf(op)));
@@ -210,8 +219,15 @@ final class Interpreter {
     };
   }
 
+  private void hear(Op listener, Request.Taken<String, String> request) throws Exception {
+    results.put(listener.id(), request);
+    see(listener.id(), listener, List.of(), textOf(request));
+    block(listener.body());
+  }
+
   private String reply(Op op) {
-    api.reply(started.get(op.name()).pending(), results.get(op.name()), op.id());
+    Item wait = started.get(op.name()); // none for a listener
+    api.reply(wait == null ? null : wait.pending(), results.get(op.name()), op.id());
     return REPLIED;
   }
 
@@ -253,7 +269,7 @@ final class Interpreter {
   }
 
   private boolean isRequest(Op signal) {
-    return Op.all(program).anyMatch(it -> it.op() == Verb.REPLY && it.name().equals(signal.id()));
+    return Op.all(program).anyMatch(it -> MailStatements.usesRequest(it, signal));
   }
 
   private Step<?> step(Op op) {
@@ -270,6 +286,11 @@ final class Interpreter {
     if (!op.other().isEmpty()) {
       step = step.undo(undoOf(op));
     }
+    if (op.flag() == Flag.NOT_RETRIED) {
+      return step.doNotRetry(Declined.class);
+    } else if (op.flag() == Flag.BEATS) {
+      return step.heartbeatTimeout(Duration.ofHours(1));
+    }
     return op.flag() == Flag.FINAL
         ? step.finalFailure()
         : op.flag() == Flag.ONCE ? step.atMostOnce() : step;
@@ -279,6 +300,8 @@ final class Interpreter {
     int code = world.work(op, steps::emit);
     if (op.flag() == Flag.ASKS) {
       world.asked(steps.idempotencyKey(), steps.tryNumber());
+    } else if (op.flag() == Flag.BEATS) {
+      steps.heartbeat();
     }
     return outcomeOf(op, code);
   }
@@ -322,6 +345,8 @@ final class Interpreter {
       return Optional.of(UNKNOWN + Op.drawnIdOf(failure.getMessage().split("'", 3)[1]));
     } else if (failure instanceof TasksException.Superseded it) {
       return Optional.of("superseded " + it.supersededBy());
+    } else if (failure instanceof StepStopped) {
+      return Optional.of("stopped");
     } else if (failure instanceof Cancelled) {
       return Optional.of(CANCELLED);
     }

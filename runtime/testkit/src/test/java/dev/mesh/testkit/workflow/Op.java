@@ -72,6 +72,15 @@ record Op(
     RESULT_OF,
     WINNER,
     ATTEMPT,
+    UNTAG,
+    RETIRE,
+    REPLAYING,
+    LISTEN,
+    CLOSE,
+    UNTIL,
+    REJECT,
+    SENDER,
+    LAST_SENDER,
     /** Only other libraries have branches. */
     BRANCHES,
     CONTINUE,
@@ -95,7 +104,13 @@ record Op(
     ASKS,
     /** The failure of a step names its pause. */
     RETRY_AFTER,
+    /** The step names its exception as one that is not retried. */
+    NOT_RETRIED,
+    /** The step has a heartbeat time-out, and gives a heartbeat. */
+    BEATS,
     DETACHED,
+    /** The child has a task id of its own. */
+    OWN_ID,
     /** A {@code try} throws the failure again after its {@code other} block. */
     RETHROWS
   }

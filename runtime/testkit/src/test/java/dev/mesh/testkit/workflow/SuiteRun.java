@@ -24,6 +24,7 @@ import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.OutcomeUnknown;
+import dev.mesh.task.steps.StepStopped;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
@@ -186,6 +187,7 @@ record SuiteRun(
     return switch (words[0]) {
       case "declined" -> new Interpreter.Declined(Integer.parseInt(words[1]));
       case "permanent" -> new PermanentFailure("declined " + words[1]);
+      case "stopped" -> new StepStopped(text);
       case "superseded" -> new TasksException.Superseded(text, words[1]);
       default -> new TasksException(TasksException.Code.NOT_COMPLETED, text);
     };
@@ -245,7 +247,7 @@ record SuiteRun(
         boolean isExact = history.contains("mesh.exact=true") || trace.contains("mesh.exact=true");
         if (it.entry().equals("note:calls") ? isExact : !UNTRACED.contains(it.entry())) {
           trace.add(
-              it.entry().matches("mesh\\.(now|uuid|random).*")
+              it.entry().matches("mesh\\.(now|uuid|random).*|aside:.*")
                   ? it.entry() + "=?"
                   : describeRequest(it));
         }
@@ -254,12 +256,13 @@ record SuiteRun(
 
     private String describeRequest(StepRequest request) {
       if (request instanceof StepRequest.Child it) {
-        return "child %s %s %s %s"
+        return "child %s %s %s %s%s"
             .formatted(
                 it.name(),
                 it.task().kind(),
                 it.task().payload().asUtf8(),
-                it.isDetached() ? "detached" : "attached");
+                it.isDetached() ? "detached" : "attached",
+                it.hasOwnId() ? " " + it.task().id() : "");
       }
       StepCommand command = ((StepRequest.Plain) request).command();
       return command instanceof StepCommand.StartTimer it
