@@ -13,6 +13,7 @@ from ._transport import _Call, _Peers
 _MAX_HEADERS = 16
 _MAX_HEADER_BYTES = 8192  # of all names and values
 _WITH_HEADERS = "withHeaders"
+_SIGNAL_HEADERS = "Mesh-Signal-Headers"
 
 
 def _checked_headers(headers: object) -> dict[str, str]:

@@ -32,6 +32,9 @@ class _EntryKind(enum.Enum):
     UNSEEN = "unseen:", _BY_HANDLER, _REPLAYED
     START = "start:", _BY_HANDLER, _REPLAYED, _CALL  # the start of a retry is no call, see _is_of_call()
     TAKEN = "taken:", _BY_HANDLER, _REPLAYED, _CALL
+    HEARD = "heard:", _BY_HANDLER, _REPLAYED, _CALL
+    ASIDE = "aside:", _BY_HANDLER
+    REJECTED = "rejected:", _BY_HANDLER, _REPLAYED, _CALL
     FIRST = "first:", _BY_HANDLER, _REPLAYED, _CALL
     VERSION = "version:", _BY_HANDLER, _REPLAYED, _CALL
     REPLY = "reply:", _BY_HANDLER, _REPLAYED, _CALL
@@ -59,6 +62,7 @@ class _EntryKind(enum.Enum):
 
     # Requests that add no entry.
     TAG = "note:tag:"
+    UNTAG = "note:untag:"
     CHUNK = "note:chunk:"
     LATE = "note:late:"
     UNDO = "note:undo"
@@ -78,6 +82,7 @@ class _EntryKind(enum.Enum):
     CHILD = "child:", _REPLAYED, _EVENT
     RUN = "run:", _REPLAYED  # a child that only the Java library starts
     SIGNAL = "signal:", _EVENT
+    SENT = "sent:"
     ENDED = "ended:", _EVENT
     AFTER = "after:"
     CAUSE = "cause:"

@@ -11,20 +11,23 @@ from typing import Any, Callable
 
 from .._core._errors import MeshError
 from .._core._values import Json, _bytes_of, _field
+from .._http._headers import _SIGNAL_HEADERS
 from .._http._transport import _Answer, _Call
-from .._stored._entries import _EntryKind, _signal_entry
+from .._stored._entries import _EntryKind
 from ._endings import _EndingLedger
 from ._ledger import _conflict
-from ._record import _check_modelled, _check_name, _duration, _Record, _require, _unmodelled
+from ._mailbox import _Mailbox, _redeliver, _with_unread
+from ._record import _check_modelled, _duration, _Record, _require, _unmodelled
 from ._scheduler import _Scheduler
 
 _STATUSES = ("queued", "awarded", "running", "completed", "failed", "cancelled", "expired")
 
 
 class _Door:
-    """Each route gets the query, the body, and the names in its path."""
+    """Each route gets the query, the body, and the names in its path. The query also has the headers of a signal."""
 
-    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler) -> None:
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact: Callable[[str], bool]) -> None:
+        mailbox = _Mailbox(ledger, scheduler, is_exact)
         self._ledger = ledger
         self._scheduler = scheduler
         self._values: dict[str, bytes] = {}
@@ -36,8 +39,9 @@ class _Door:
             "POST /v1/tasks/*/retry": (self._retry, ""),
             "POST /v1/tasks/*/repairs": (self._repair, ""),
             "POST /v1/tasks/*/skip": (self._skip, ""),
-            "POST /v1/tasks/*/signals/*": (self._signal, "id wait"),
-            "POST /v1/tasks/*/signals/*/start": (self._signal_or_start, "id withHeaders"),
+            "POST /v1/tasks/*/signals/*": (mailbox.signal, "id wait withSignalHeaders"),
+            "POST /v1/tasks/*/signals/*/start": (mailbox.signal_or_start, "id wait withHeaders withSignalHeaders"),
+            "GET /v1/tasks/*/signals/*/reply": (mailbox.reply, "id"),
             "GET /v1/tasks/*/stream": (self._stream, "after wait"),
             "POST /v1/tasks/*/values": (self._upload, "kind"),
             "GET /v1/tasks/*/values/*": (lambda query, body, task_id, name: self._values[name], ""),
@@ -65,6 +69,7 @@ class _Door:
         for pattern, (route, parameters) in self._routes.items():
             if match := re.fullmatch(pattern.replace("*", "([^/]*)"), f"{call.method} {path}"):
                 _check_modelled("parameter", query, parameters)
+                query.update(it for it in call.headers.items() if it[0] == _SIGNAL_HEADERS)
                 value = copy.deepcopy(route(query, body, *map(urllib.parse.unquote, match.groups())))
                 return value if isinstance(value, _Answer) else _Answer(200, value, None)
         raise _unmodelled(f"{call.method} {path}")
@@ -88,6 +93,9 @@ class _Door:
             view["stopping"] = True
         if task.is_stuck():
             view["stuck"] = True
+        cause = task.history.get(_EntryKind.LAST_FAILURE.entry(), b"").partition(b" ")[2]
+        if status == "failed" and (failure := json.loads(cause or "{}").get("error")):
+            view["failure"] = failure
         if task.superseded_by:
             view["supersededBy"] = task.superseded_by
         if status == "completed":
@@ -105,18 +113,12 @@ class _Door:
         return self._get(query, None, task.id)
 
     def _get(self, query: Json, body: None, task_id: str) -> Json:
-        if task_id not in self._ledger.tasks and (own := self._stopping_behind(task_id)):
+        if (own := self._ledger.find_addressed(task_id)).id != task_id:
             self._wait(query, own)
             status = "completed" if own.end and not own.is_stuck() else self._view(own)["status"]
             return {**self._view(own), "id": task_id, "status": status}
-        task = self._ledger.find(task_id)
-        self._wait(query, task)
-        return self._view(task)
-
-    def _stopping_behind(self, task_id: str) -> _Record | None:
-        """Returns the cancelled exact task that ID:cleanup is a view of."""
-        task = self._ledger.tasks.get(task_id.removesuffix(":cleanup"))
-        return task if task and task.stops_as else None
+        self._wait(query, own)
+        return _with_unread(self._view(own), own)
 
     def _list(self, query: Json, body: None) -> list[Json]:
         _require(query.get("status") in (None, *_STATUSES), "status", query.get("status"), f"one of {_STATUSES}")
@@ -136,12 +138,15 @@ class _Door:
         return self._view(task)
 
     def _retry(self, query: Json, body: None, task_id: str) -> Json:
-        self._ledger.retry(task := self._stopping_behind(task_id) or self._ledger.find(task_id))
+        self._ledger.retry(task := self._ledger.find_addressed(task_id))
         return self._view(task)
 
     def _repair(self, query: Json, body: Json, task_id: str) -> Json:
-        _check_modelled("repair", ["preview" if body.get("preview") else body["action"]], "terminate supply")
+        _check_modelled("repair", ["preview" if body.get("preview") else body["action"]], "terminate supply redeliver")
         task = self._ledger.find(task_id)
+        if body["action"] == "redeliver":
+            _redeliver(task, body.get("entry", ""))
+            return {}
         if body["action"] == "supply":
             _require(body.get("entry"), "the entry", None, "the name of a call")
             self._ledger.supply(task, body["entry"], _bytes_of(body, "result"), body.get("failure", ""))
@@ -158,67 +163,6 @@ class _Door:
             raise _conflict(f"task '{task_id}' is stuck; retry or terminate it")
         self._ledger.release_key(task)
         return self._view(task)
-
-    def _signal(self, query: Json, value: bytes, task_id: str, name: str) -> _Answer:
-        _check_name("the name of a signal", name)
-        task, sender = self._stopping_behind(task_id) or self._ledger.find(task_id), (name, query.get("id", ""))
-        if task.cleanup and sender not in task.signals and (not task.cleanup.end or sender in task.cleanup.signals):
-            task = task.cleanup
-        known = task.signals.get(sender) if "id" in query else task.history.get(_signal_entry(name, 1))
-        if known is None and not task.end:
-            task.add_signal(name, value, sender if "id" in query else None)
-        elif known is None and "wait" not in query:
-            raise _conflict(f"task '{task_id}' has ended as {task.end}; it takes no more signals")
-        elif known not in (None, value):
-            raise _conflict(f"task '{task_id}' has the signal '{name}' with another value; queue it with a new id")
-        return self._reply(query, task_id, sender) if "wait" in query else _Answer(200, {"id": task_id}, None)
-
-    def _replier(self, task_id: str, sender: tuple[str, str]) -> _Record:
-        """Returns the task that has a request now, which may be the next one with this id, or a clean-up."""
-        task = self._ledger.find(task_id)
-        cleanup = None if self._ledger.acts_as_0_4 and sender in task.signals else task.cleanup
-        return cleanup if cleanup and sender not in task.replies and sender in cleanup.senders.values() else task
-
-    def _reply(self, query: Json, task_id: str, sender: tuple[str, str]) -> _Answer:
-        def is_over() -> bool:
-            it = self._replier(task_id, sender)
-            return bool(it.end) or sender in it.replies or sender not in it.senders.values()
-
-        if _duration("wait", query["wait"]):
-            self._scheduler.run_until(self._replier(task_id, sender), is_over)
-        task, end = self._replier(task_id, sender), self._ledger.find(task_id).end
-        if sender in task.replies:
-            return _Answer(200, {"id": task_id, **_field("reply", task.replies[sender])}, None)
-        why = f"task '{task_id}' has not replied to '{sender[0]}', and has "
-        if task.end == "failed":
-            raise MeshError(f"{why}failed; after a retry, repeat the request with the same id '{sender[1]}'", 424,
-                            "no-reply-yet")
-        if task.end:
-            return _Answer(409, {"error": "no-reply", "message": f"{why}ended as {end}", "status": end}, None)
-        if sender not in task.senders.values():
-            return _Answer(410, {"error": "gone", "message": why + "started afresh"}, None)
-        return _Answer(202, self._view(task), None)
-
-    def _signal_or_start(self, query: Json, body: Json, task_id: str, name: str) -> Json:
-        _check_name("the name of a signal", name)
-        old, new = self._ledger.tasks.get(task_id), _Record(body["task"], self._ledger.now)
-        _require(not new.mode, "serialMode", new.mode, "none to a task that a signal starts")
-        sender = (name, query["id"])
-        last = old and (old.cleanup or old)
-        is_new = not last or sender not in last.signals or (
-            last.end not in ("", "failed") and sender in last.unused_signals() and not self._ledger.acts_as_0_4)
-        if not old:
-            self._ledger.accept(new)
-        elif is_new:
-            if old.end == "failed" or old.kind != new.kind or (old.cleanup and not old.cleanup.end):
-                raise _conflict(f"task '{task_id}' has failed, cleans up or is of another kind; choose another id")
-            if old.end:
-                self._ledger.replace(old, new)
-        self._signal(query, _bytes_of(body, "value"), task_id, name)
-        task = self._ledger.tasks[task_id]
-        if is_new or (not task.end and sender in task.unused_signals() and sender not in task.starting):
-            task.mark_starting(sender, new.fields, is_first=task is new)
-        return {"id": task_id, "existing": task is old}
 
     def _stream(self, query: Json, body: None, task_id: str) -> Json:
         task, after = self._ledger.find(task_id), int(query.get("after", 0))

@@ -7,6 +7,7 @@ import math
 from .._core._values import Json, _bytes_of
 from .._stored._entries import _announces_undo, _EntryKind, _kind_of
 from ._ledger import _conflict, _Ledger
+from ._letters import _Letter
 from ._record import _Record
 
 _CANCEL, _UNWIND = _EntryKind.CANCEL.entry(), _EntryKind.UNWIND.entry()
@@ -14,6 +15,11 @@ _CANCEL, _UNWIND = _EntryKind.CANCEL.entry(), _EntryKind.UNWIND.entry()
 
 class _EndingLedger(_Ledger):
     """A ledger in which an exact task stays open until its work has stopped and is undone."""
+
+    def find_addressed(self, task_id: str) -> _Record:
+        """Like find(), but ID:cleanup stands for a cancelled exact task."""
+        task = self.tasks.get(task_id.removesuffix(":cleanup"))
+        return task if task and task.stops_as and task_id not in self.tasks else self.find(task_id)
 
     def carry_out(self, task: _Record, requests: list[Json]) -> None:
         if not requests:
@@ -26,20 +32,20 @@ class _EndingLedger(_Ledger):
                 self.keys.states[task.key] = value
             elif is_new and (kind is _EntryKind.UNWIND or (kind is _EntryKind.CHILD and task.stops_as)):
                 self._cancel_children(task)
-            elif is_new and kind is _EntryKind.STOP:
+            elif is_new and _EntryKind.STOP.wraps(name, _EntryKind.CHILD):
                 self._cancel_child(self._child_of(task, kind.subject(name)))
             elif is_new and kind is _EntryKind.SEND:
                 self._send(task, name, value)
 
     def _child_of(self, parent: _Record, entry: str) -> _Record:
-        return self.tasks[parent.history[_EntryKind.START.entry(entry)].decode().partition(" ")[0]]
+        return next(it for it in reversed(parent.children) if it.entry == entry)
 
     def _send(self, parent: _Record, entry: str, value: bytes) -> None:
         call, signal, _ = _EntryKind.SEND.subject(entry).rsplit(":", 2)
         if (child := self._child_of(parent, call)).end:
             parent.warn(f"the signal '{signal}' has not reached task '{child.id}', which has ended as {child.end}")
         else:
-            child.add_signal(signal, value, (signal, entry))
+            child.add_signal(_Letter(signal, entry, value, parent.headers, self.now))
 
     def end_run(self, task: _Record, end: Json) -> None:
         settled = next((it for it in end.get("steps", ()) if it["name"] == _EntryKind.SETTLED.entry()), None)

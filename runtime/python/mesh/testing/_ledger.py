@@ -12,6 +12,7 @@ from .._codec._kinds import _WINNER_KIND
 from .._core._errors import _MAX_TEXT, MeshError
 from .._core._values import Json, _bytes_of, _dump
 from .._http._large import _LONGEST_REFERENCE
+from .._http._routes import _id_with_key
 from .._replay.calls._votes import _VOTE_KIND
 from .._stored._entries import _EntryKind, _kind_of, _step_of_chunk
 from ._keys import _key_held_for, _Keys
@@ -80,12 +81,15 @@ class _Ledger:
 
     def _pass_signals_on(self, task: _Record) -> None:
         if left := [it for it in task.unused_signals() if it in task.starting]:
-            new = _Record(task.next_fields, self.now)
+            headers = {"taskHeaders": task.signals[left[0]].headers} if task.is_exact() else {}
+            new = _Record({**task.next_fields, **headers}, self.now)
             new.deadline = new.deadline if new.deadline > self.now else math.inf
             self.replace(task, new)
             for sender in left:
-                new.add_signal(sender[0], task.signals[sender], sender)
+                new.add_signal(task.signals[sender])
                 new.mark_starting(sender, task.next_fields, is_first=True)
+            for entry in [entry for entry, it in task.senders.items() if it in left]:
+                del task.senders[entry]
 
     def _supersede(self, loser: _Record, winner: _Record) -> None:
         loser.superseded_by = winner.id
@@ -176,10 +180,10 @@ class _Ledger:
                 task.tag(kind.subject(name), value.decode())
             elif kind is _EntryKind.UNDO:
                 task.undo(value.decode())
-            elif kind is _EntryKind.REPLY:
-                task.store(name)
-                if sender := task.senders.get(kind.subject(name)):
-                    task.replies[sender] = value
+            elif kind is _EntryKind.UNTAG:
+                task.tags.pop(kind.subject(name), None)
+            elif kind in (_EntryKind.REPLY, _EntryKind.REJECTED, _EntryKind.ASIDE):
+                task.store_answer(name, value)
             else:
                 if kind is _EntryKind.CHECKPOINTS and not self.acts_as_0_4:
                     task.stream.follow_checkpoints(task.token, task.history.get(name, b""), value)
@@ -302,15 +306,13 @@ class _Ledger:
     # -- children and keys
 
     def _start_child(self, parent: _Record, request: Json) -> None:
-        entry, fields = request["name"], request["task"]
-        child = _Record({"fairTenant": parent.fields.get("fairTenant"), **fields,
-                         "id": self._free_id(f"{parent.id}:{_EntryKind.CHILD.subject(entry)}"),
-                         "taskHeaders": {**parent.headers, **(fields.get("taskHeaders") or {})},
-                         "tags": {**parent.tags, **(fields.get("tags") or {})}}, self.now)
-        child.parent, child.entry, child.is_attached = parent, entry, not request.get("detached")
-        tie = "attached" if child.is_attached else "detached"
-        parent.store(_EntryKind.START.entry(entry), f"{child.id} {request['check']} {tie}".encode())
-        parent.children.append(child)
+        own = _id_with_key({**request["task"], "id": request["taskId"]}) if "taskId" in request else ""
+        usual = f"{parent.id}:{_EntryKind.CHILD.subject(request['name'])}"
+        child = parent.add_child(own if own and own not in self.tasks else self._free_id(usual), request, self.now)
+        if own in self.tasks:
+            self.tasks[child.id] = child
+            return self.fail(child, f"another task already has the id '{own}'; choose another id, or delete that task"
+                                    " if it has ended", is_permanent=True)
         if child.kind == _VOTE_KIND:
             self._open_vote(child)
         self.accept(child)

@@ -11,7 +11,7 @@ from datetime import datetime
 from typing import Any, Iterable
 
 from .._core._errors import MeshError
-from .._core._values import Json, _bytes_of, _field, _millis
+from .._core._values import Json, _bytes_of, _dump, _field, _millis
 from .._http._headers import _checked_headers
 from .._stored._entries import (
     _EXACT_STEP,
@@ -23,6 +23,7 @@ from .._stored._entries import (
     _starts_pause,
     _WaitNote,
 )
+from ._letters import _Letter, _Rejection, _Sender
 
 _FIELDS = ("id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait"
            " fairTenant tags taskHeaders traceparent tracestate")
@@ -164,11 +165,12 @@ class _Record:
         self.timers: dict[str, float] = {}
         self.awaited: list[str] = []
         self.has_begun = False  # whether a cancel leads to a clean-up
-        self.signals: dict[tuple[str, str], bytes] = {}  # by name and id, like the replies
-        self.replies: dict[tuple[str, str], bytes] = {}
-        self.senders: dict[str, tuple[str, str]] = {}  # by the entry of the signal
-        self.starting: set[tuple[str, str]] = set()  # the signals of signal-or-start
-        self.first_signals: set[tuple[str, str]] = set()  # those with which the task has begun
+        self.signals: dict[_Sender, _Letter] = {}
+        self.replies: dict[_Sender, bytes | _Rejection] = {}
+        self.senders: dict[str, _Sender] = {}  # by the entry of the signal
+        self.kept_aside: dict[str, _Sender] = {}  # the same for those that an earlier history has set aside
+        self.starting: set[_Sender] = set()  # the signals of signal-or-start
+        self.first_signals: set[_Sender] = set()  # those with which the task has begun
         self.next_fields: Json = {}  # the task that they start if the handler leaves them
         self.stream = _Stream()
         self.parent: _Record | None = None
@@ -232,6 +234,17 @@ class _Record:
             retries, backoff = self.retries, self.backoff
         return [retries, self.timeout or timeout, *backoff]
 
+    def add_child(self, child_id: str, request: Json, now: float) -> _Record:
+        fields = request["task"]
+        child = _Record({"fairTenant": self.fields.get("fairTenant"), **fields, "id": child_id,
+                         "taskHeaders": {**self.headers, **(fields.get("taskHeaders") or {})},
+                         "tags": {**self.tags, **(fields.get("tags") or {})}}, now)
+        child.parent, child.entry, child.is_attached = self, request["name"], not request.get("detached")
+        tie = "attached" if child.is_attached else "detached"
+        self.store(_EntryKind.START.entry(child.entry), f"{child.id} {request['check']} {tie}".encode())
+        self.children.append(child)
+        return child
+
     # -- the history
 
     def page(self, first: int = 0) -> list[Json]:
@@ -283,26 +296,39 @@ class _Record:
         note = self._wait_note()
         if note.lapsed and note.lapsed not in self.history:
             for name in self.history:
-                if name in note.awaited[1:]:
+                if name in note.awaited[1:] and not self._is_aside(name):
                     self.store(note.lapsed, name.encode())
                     return True
         return False
 
-    def add_signal(self, name: str, value: bytes, sender: tuple[str, str] | None) -> None:
-        entry = next(it for n in itertools.count(1) if (it := _signal_entry(name, n)) not in self.history)
-        self.history[entry] = value
-        if sender:
-            self.signals[sender], self.senders[entry] = value, sender
+    def add_signal(self, letter: _Letter) -> None:
+        entry = next(it for n in itertools.count(1) if (it := _signal_entry(letter.name, n)) not in self.history)
+        if letter.headers:  # a run reads neither the id nor the checksum
+            self.history[_EntryKind.SENT.entry(f"{letter.name}:{uuid.uuid4()}")] = b"0\n" + _dump(letter.headers)
+        self.history[entry], self.signals[letter.sender], self.senders[entry] = letter.value, letter, letter.sender
 
-    def mark_starting(self, sender: tuple[str, str], fields: Json, is_first: bool) -> None:
+    def store_answer(self, name: str, value: bytes) -> None:
+        """Stores reply:X, rejected:X or aside:X, and keeps the answer for the sender of X."""
+        is_aside = (kind := _kind_of(name)) is _EntryKind.ASIDE
+        self.store(name, value if is_aside else b"")
+        if sender := self.senders.get(kind.subject(name)):
+            self.replies[sender] = value if kind is _EntryKind.REPLY else _Rejection(value.decode(), is_aside)
+
+    def has_taken(self, signal: str) -> bool:
+        return any(it.entry(signal) in self.history for it in (_EntryKind.TAKEN, _EntryKind.HEARD))
+
+    def _is_aside(self, signal: str) -> bool:
+        return _EntryKind.ASIDE.entry(signal) in self.history
+
+    def mark_starting(self, sender: _Sender, fields: Json, is_first: bool) -> None:
         self.starting.add(sender)
         self.next_fields = fields
         if is_first:
             self.first_signals.add(sender)
 
-    def unused_signals(self) -> list[tuple[str, str]]:
+    def unused_signals(self) -> list[_Sender]:
         """Returns the signals without an effect. A task that takes none of its first ones uses up the oldest."""
-        spent = {it for entry, it in self.senders.items() if _EntryKind.TAKEN.entry(entry) in self.history}
+        spent = {it for entry, it in self.senders.items() if self.has_taken(entry) or self._is_aside(entry)}
         if not spent & self.first_signals:
             spent.update([it for it in self.senders.values() if it in self.first_signals][:1])
         return [it for it in self.senders.values() if it not in spent]
@@ -322,9 +348,12 @@ class _Record:
         for entry, value in old.items():
             if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry(), _EXACT_STEP, _EntryKind.CANCEL.entry()):
                 self.history[entry] = value
-            elif entry in last_taken:
+            elif entry in senders and _EntryKind.ASIDE.entry(entry) in old:
+                places = (f"parked:{_signal_in(entry)}:{it}" for it in itertools.count(1))
+                self.kept_aside[next(it for it in places if it not in self.kept_aside)] = senders[entry]
+            elif entry in senders and _signal_in(entry) not in taking:
+                self.add_signal(self.signals[senders[entry]])
+            if entry in last_taken:
                 taking.remove(_signal_in(entry))
-            elif _kind_of(entry) is _EntryKind.SIGNAL and (name := _signal_in(entry)) not in taking:
-                self.add_signal(name, value, senders.get(entry))
         if not self.first_signals <= set(self.senders.values()):
             self.first_signals.clear()

@@ -1,7 +1,7 @@
 /** An operator's change to one task. See docs/repair.md. */
 export interface Repair {
-  readonly action: "rerun" | "copy" | "dropSignal" | "delete" | "supply" | "terminate";
-  /** The step, child, timer or taken signal from which the workflow runs again, by default its start; or the signal to drop; or the call whose outcome is supplied. */
+  readonly action: "rerun" | "copy" | "dropSignal" | "delete" | "supply" | "terminate" | "redeliver";
+  /** The step, child, timer or taken signal from which the workflow runs again, by default its start; or the signal to drop or to deliver again; or the call whose outcome is supplied. */
   readonly entry?: string;
   /** The supplied value. For a call that returns nothing, write `result: undefined`. */
   readonly result?: unknown;

@@ -7,11 +7,13 @@ import type { Answer, Call, Transport } from "../http/transport.js";
 import { bytesOf, type Data, dataOf, field, textOf } from "../values/data.js";
 import { parseJson } from "../values/json.js";
 import { stringifyJson } from "../values/writer.js";
+import type { TaskHeaders } from "../workflow/headers.js";
 import { repair } from "./endings.js";
 import type { Ledger } from "./ledger.js";
+import { unreadView } from "./mailbox.js";
 import { replace, unusedSignals } from "./next-tasks.js";
 import { type Fields, TaskRecord } from "./record.js";
-import { check, checkModelled, checkName, NotModelled, Refusal } from "./refusals.js";
+import { check, checkModelled, checkName, NotModelled, Refusal, Rejection } from "./refusals.js";
 import type { Scheduler } from "./scheduler.js";
 
 const STATUSES = ["queued", "awarded", "running", "completed", "failed", "cancelled", "expired"];
@@ -22,6 +24,7 @@ interface Asked {
   readonly name: string;
   readonly query: URLSearchParams;
   readonly body: Data;
+  readonly signalHeaders: TaskHeaders | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -35,8 +38,9 @@ export class Door implements Transport {
     "POST /v1/tasks/*/retry": [(it) => this.#change(it, (task) => this.ledger.retry(task))],
     "POST /v1/tasks/*/repairs": [(it) => this.#repair(it)],
     "POST /v1/tasks/*/skip": [(it) => this.#change(it, (task) => this.#skip(task))],
-    "POST /v1/tasks/*/signals/*": [(it) => this.#signal(it), "id wait"],
-    "POST /v1/tasks/*/signals/*/start": [(it) => this.#signalOrStart(it), "id withHeaders"],
+    "POST /v1/tasks/*/signals/*": [(it) => this.#signal(it), "id wait withSignalHeaders"],
+    "POST /v1/tasks/*/signals/*/start": [(it) => this.#signalOrStart(it), "id wait withHeaders withSignalHeaders"],
+    "GET /v1/tasks/*/signals/*/reply": [(it) => this.#reply(it), "id"],
     "GET /v1/tasks/*/stream": [(it) => this.#stream(it), "after wait"],
     "POST /v1/tasks/*/values": [(it) => ({ "mesh.value": this.ledger.upload(bytesOf(it.body)) }), "kind"],
     "GET /v1/tasks/*/values/*": [(it) => this.ledger.download(it.name)],
@@ -73,7 +77,8 @@ export class Door implements Transport {
       if (!match) continue;
       checkModelled("parameter", query.keys(), parameters);
       const [id = "", name = ""] = match.slice(1).map(decodeURIComponent);
-      return route({ id, name, query, body, signal });
+      const headers = call.headers?.["mesh-signal-headers"];
+      return route({ id, name, query, body, signal, signalHeaders: headers ? (JSON.parse(headers) as TaskHeaders) : undefined });
     }
     throw new NotModelled(`${method} ${path}`);
   }
@@ -98,7 +103,7 @@ export class Door implements Transport {
     await this.#wait(asked, found);
     // An exact task stands for its clean-up only until it has ended.
     const task = found.id === asked.id ? found : this.ledger.find(asked.id);
-    return { ...view(task), ...task.context(), ...field("payload", task.payload), ...(task.end === "completed" && field("result", task.result)) };
+    return { ...view(task), ...unreadView(task), ...task.context(), ...field("payload", task.payload), ...(task.end === "completed" && field("result", task.result)) };
   }
 
   #list({ query }: Asked): object[] {
@@ -139,14 +144,14 @@ export class Door implements Transport {
     checkName("the name of a signal", name);
     const [named, sender] = [this.ledger.find(id), `${name}:${query.get("id")}`];
     const task = named.cleanup && !named.signals.has(sender) && (!named.cleanup.end || named.cleanup.signals.has(sender)) ? named.cleanup : named;
-    const known = task.signals.get(sender);
+    const known = task.signals.get(sender)?.value;
     if (known === undefined) {
-      if (!task.end) task.addSignal(name, body, sender);
+      if (!task.end) task.addSignal({ name, id: String(query.get("id")), value: body, headers: asked.signalHeaders, at: this.ledger.now });
       else if (!query.has("wait")) throw new Refusal(`task '${id}' has ended as ${task.end}; it takes no more signals`);
     } else if (Buffer.compare(bytesOf(known), bytesOf(body)) !== 0) {
       throw new Refusal(`task '${id}' has the signal '${name}' with another value; send it with a new id`);
     }
-    return query.has("wait") ? this.#reply(asked, sender) : { id };
+    return { id, ...(query.has("wait") && (await this.#reply(asked))), repeat: known !== undefined || undefined };
   }
 
   /** Returns the task that has a request now, which may be the next one with this id, or a clean-up. */
@@ -156,12 +161,16 @@ export class Door implements Transport {
     return task.cleanup && !task.replies.has(sender) && [...task.cleanup.senders.values()].includes(sender) ? task.cleanup : task;
   }
 
-  async #reply({ id, name, query, signal }: Asked, sender: string): Promise<object> {
+  async #reply({ id, name, query, signal }: Asked): Promise<object> {
+    const sender = `${name}:${query.get("id")}`;
     const isDone = (it: TaskRecord) => !!it.end || it.replies.has(sender) || ![...it.senders.values()].includes(sender);
-    await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)), signal);
+    if (query.has("wait")) await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)), signal);
     signal?.throwIfAborted();
     const [task, { end }] = [this.#replier(id, sender), this.ledger.find(id)];
-    if (task.replies.has(sender)) return { id, ...field("reply", task.replies.get(sender) ?? "") };
+    const reply = task.replies.get(sender);
+    if (reply instanceof Rejection) throw reply;
+    if (reply !== undefined) return { id, ...field("reply", reply) };
+    if (!isDone(task)) throw new Refusal("there is no reply yet", 202, "");
     const why = `task '${id}' has not replied to '${name}', and has`;
     if (task.end === "failed") {
       throw new Refusal(`${why} failed; after a retry, repeat the request with the same id '${query.get("id")}'`, 424, "no-reply-yet");
@@ -188,8 +197,8 @@ export class Door implements Transport {
     }
     const task = this.ledger.find(id);
     if (isNew || (isUnused && !task.starting.has(sender))) task.markStarting(sender, fresh.fields, task === fresh);
-    await this.#signal({ ...asked, body: dataOf(body, "value") });
-    return { id, existing: task === old };
+    const signalHeaders = asked.signalHeaders ?? fresh.fields.taskHeaders;
+    return { ...(await this.#signal({ ...asked, signalHeaders, body: dataOf(body, "value") })), existing: task === old };
   }
 
   async #stream(asked: Asked): Promise<object> {
@@ -221,6 +230,7 @@ function view(task: TaskRecord, withState = true): object {
     warnings: task.text("note:warnings") ? task.text("note:warnings").split("\n") : undefined,
     stack: (task.end !== "completed" && task.text("note:stack")) || undefined,
     error: task.end === "completed" ? undefined : task.error,
+    failure: task.end === "failed" ? (parseJson(task.text("note:failure").replace(/^\d+ /, "") || "{}") as { error?: object }).error : undefined,
     supersededBy: task.supersededBy,
     progress: task.token ? task.progress : undefined,
   };

@@ -3,6 +3,7 @@
 import type { Repair, RepairPlan } from "../client/repairs.js";
 import { type Data, dataOf } from "../values/data.js";
 import type { Ledger } from "./ledger.js";
+import { redeliver } from "./mailbox.js";
 import { partOf, type TaskRecord } from "./record.js";
 import { check, NotModelled, Refusal } from "./refusals.js";
 
@@ -25,10 +26,10 @@ export function applyEntry(ledger: Ledger, task: TaskRecord, name: string, value
   if (name === "note:key" && task.key) ledger.states.set(task.key, value);
   if (task.history.has(name)) return value;
   if (name.startsWith("unwind:")) cancelChildren(ledger, task);
-  const child = /^(stop|send):/.test(name) && task.children.findLast((it) => it.entry === `child:${partOf(name, 2)}`);
+  const child = /^(stop|send):child:/.test(name) && task.children.findLast((it) => it.entry === `child:${partOf(name, 2)}`);
   if (!child) return value;
   if (name.startsWith("stop:")) ledger.stopChild(child);
-  else if (!child.end || child.end === "failed") child.addSignal(partOf(name, 3), value, `${partOf(name, 3)}:${name}`);
+  else if (!child.end || child.end === "failed") child.addSignal({ name: partOf(name, 3), id: name, value, headers: task.fields.taskHeaders, at: ledger.now });
   else task.warn(`the signal '${partOf(name, 3)}' has not reached task '${child.id}', which has ended`);
   return "";
 }
@@ -45,6 +46,10 @@ export function checkRetry(task: TaskRecord): void {
 export function repair(ledger: Ledger, task: TaskRecord, asked: Repair & { readonly preview?: boolean }): RepairPlan {
   const plan = { task: task.id, again: [], cancels: [], unlisted: 0, stopsRun: task.token > 0, check: "", done: true };
   if (asked.preview) throw new NotModelled("the plan of a repair");
+  if (asked.action === "redeliver") {
+    redeliver(task, asked.entry);
+    return plan;
+  }
   if (asked.action !== "terminate" && asked.action !== "supply") throw new NotModelled(`the repair '${asked.action}'`);
   if (task.end && !task.isStuck) throw new Refusal(`task '${task.id}' has ended as ${task.end}; name an open or a stuck task`);
   if (asked.action === "terminate") return { ...plan, skips: terminate(ledger, task, "") };

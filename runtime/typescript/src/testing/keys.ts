@@ -70,3 +70,8 @@ export function findDeadlock(ledger: Tasks, start: TaskRecord): [victim: TaskRec
     : `and the tasks that hold '${keys}' wait for each other, which is a deadlock; call these keys from a task without a key`;
   return [victim, `it did not run: it needs the key '${victim.key}', ${why}`];
 }
+
+/** Returns the id that the mesh gives to a task: KEY~ID if the task has a key. */
+export function idWithKey(key: string | undefined, id: string): string {
+  return key === undefined || id.startsWith(`${key}~`) ? id : `${key}~${id}`;
+}

@@ -5,7 +5,8 @@ import type { End, StepRequest } from "../replay/host/run.js";
 import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
 import { applyEntry, cancelExact, checkRetry } from "./endings.js";
-import { awaitedChildren, findDeadlock, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
+import { awaitedChildren, findDeadlock, idWithKey, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
+import { storeAnswer } from "./mailbox.js";
 import { passSignalsOn } from "./next-tasks.js";
 import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
@@ -197,6 +198,7 @@ export class Ledger {
       if (request.task) this.#startChild(task, request);
       else if (name.startsWith("note:chunk:")) task.stream.emit(task.token, partOf(name, 3), value);
       else if (name.startsWith("note:tag:")) task.tag(partOf(name, 2), textOf(value));
+      else if (name.startsWith("note:untag:")) task.tags.delete(partOf(name, 2));
       else if (name === "note:last") task.isLastAttempt = true;
       else if (name === "note:settled") task.settled = textOf(value);
       else if (name === "note:undo") task.undo(textOf(value));
@@ -204,10 +206,8 @@ export class Ledger {
         task.store(`start:${name}`);
         task.timers.set(name, this.now + request.timerMillis);
         if (name.startsWith("retry:")) task.stream.finish(undefined, partOf(name));
-      } else if (name.startsWith("reply:")) {
-        task.store(name);
-        const sender = task.senders.get(name.slice("reply:".length));
-        if (sender) task.replies.set(sender, value);
+      } else if (/^(reply|rejected|aside):/.test(name)) {
+        storeAnswer(task, name, value);
       } else {
         if (name === "note:checkpoints" && !this.isAs04(task)) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
         else if (name.startsWith("failed:") && !this.isAs04(task)) task.stream.finish(undefined, name.slice("failed:".length));
@@ -325,12 +325,14 @@ export class Ledger {
 
   #startChild(parent: TaskRecord, request: StepRequest): void {
     const fields = request.task as Omit<Fields, "id">;
-    const id = this.#freeId(`${parent.id}:${partOf(request.name)}`);
+    const own = request.taskId && idWithKey(fields.serialKey, request.taskId);
+    const id = own && !this.tasks.has(own) ? own : this.#freeId(`${parent.id}:${partOf(request.name)}`);
     const tags = { ...Object.fromEntries(parent.tags), ...fields.tags };
     const taskHeaders = { ...parent.fields.taskHeaders, ...fields.taskHeaders };
     const child = new TaskRecord({ fairTenant: parent.fields.fairTenant, ...fields, id, tags, taskHeaders }, this.now);
     [child.parent, child.entry, child.isAttached] = [parent, request.name, !request.detached];
     parent.store(`start:${child.entry}`, `${id} ${request.check} ${child.isAttached ? "attached" : "detached"}`);
+    if (own && own !== id) return this.fail(child, { error: `another task already has the id '${own}'; choose another id, or delete that task if it has ended`, permanent: true });
     if (child.kind === VOTE_KIND) this.#openVote(child);
     parent.children.push(this.accept(child));
     if (child.isAttached && parent.isStopping) this.stopChild(child);

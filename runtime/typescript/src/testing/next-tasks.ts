@@ -1,7 +1,7 @@
 /** Starts a task with signals, under an id that an ended task has. */
 
 import type { Ledger } from "./ledger.js";
-import { partOf, TaskRecord } from "./record.js";
+import { TaskRecord } from "./record.js";
 
 /** Adds a task in the place of an ended one, which hands its signals' ids, its replies and its stream on. */
 export function replace(ledger: Ledger, ended: TaskRecord, fresh: TaskRecord): void {
@@ -22,21 +22,23 @@ export function replace(ledger: Ledger, ended: TaskRecord, fresh: TaskRecord): v
 
 /** Returns the entries of the signals without an effect, by sender. A task that takes none of its first ones uses up the oldest. */
 export function unusedSignals(task: TaskRecord): Map<string, string> {
-  const isTaken = (entry: string) => task.history.has(`taken:${entry}`);
+  const isUsed = (entry: string) => task.hasTaken(entry) || task.history.has(`aside:${entry}`);
   const first = [...task.senders].filter(([, sender]) => task.firstSignals.has(sender)).map(([entry]) => entry);
-  const spent = first.some(isTaken) ? undefined : first[0];
-  return new Map([...task.senders].filter(([entry]) => !isTaken(entry) && entry !== spent).map(([entry, sender]) => [sender, entry]));
+  const spent = first.some(isUsed) ? undefined : first[0];
+  return new Map([...task.senders].filter(([entry]) => !isUsed(entry) && entry !== spent).map(([entry, sender]) => [sender, entry]));
 }
 
 /** Starts the next task with the signals of signalOrStart that a completed task has left. */
 export function passSignalsOn(ledger: Ledger, task: TaskRecord): void {
   const left = [...unusedSignals(task)].filter(([sender]) => task.starting.has(sender));
   if (!task.nextFields || left.length === 0) return;
-  const wanted = new TaskRecord(task.nextFields, ledger.now);
-  const fresh = wanted.deadline > ledger.now ? wanted : new TaskRecord({ ...task.nextFields, deadline: undefined }, ledger.now);
+  const fields = task.isExact ? { ...task.nextFields, taskHeaders: task.signals.get(left[0]![0])?.headers } : task.nextFields;
+  const wanted = new TaskRecord(fields, ledger.now);
+  const fresh = wanted.deadline > ledger.now ? wanted : new TaskRecord({ ...fields, deadline: undefined }, ledger.now);
   replace(ledger, task, fresh);
   for (const [sender, entry] of left) {
-    fresh.addSignal(partOf(entry), task.history.get(entry)!, sender);
+    task.senders.delete(entry);
+    fresh.addSignal(task.signals.get(sender)!);
     fresh.markStarting(sender, task.nextFields, true);
   }
 }

@@ -6,11 +6,11 @@ import { type Data, dataOf, field, textOf } from "../values/data.js";
 import { type Duration, millis } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
 import { checkHeaders, type TaskHeaders } from "../workflow/headers.js";
-import { check, checkModelled, checkName, Refusal } from "./refusals.js";
+import { check, checkModelled, checkName, Refusal, type Rejection } from "./refusals.js";
 
 export const MONTH_MILLIS = millis("30d");
-export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|first|version|reply|cancelled|start|announced|unwind|undone|stop|send):/;
-const OF_A_CALL = /^(taken|first|version|reply|cancelled|stop|send|unwind):|^start:(?!retry:|lost:)/;
+export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|heard|aside|rejected|first|version|reply|cancelled|start|announced|unwind|undone|stop|send):/;
+const OF_A_CALL = /^(taken|heard|rejected|first|version|reply|cancelled|stop|send|unwind):|^start:(?!retry:|lost:)/;
 const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags taskHeaders traceparent tracestate";
 
 export interface Fields {
@@ -29,6 +29,15 @@ export interface Fields {
   readonly taskHeaders?: TaskHeaders;
   readonly traceparent?: string;
   readonly tracestate?: string;
+}
+
+/** A signal with all that its sender has said. */
+export interface Letter {
+  readonly name: string;
+  readonly id: string;
+  readonly value: Data;
+  readonly headers: TaskHeaders | undefined;
+  readonly at: number;
 }
 
 /** Returns a part of an entry's name, such as NAME in `retry:NAME:N`. */
@@ -144,10 +153,12 @@ export class TaskRecord {
   /** Whether a cancel leads to a clean-up. */
   hasBegun = false;
   /** By sender, which is NAME:ID, like the replies. */
-  signals = new Map<string, Data>();
-  replies = new Map<string, Data>();
+  signals = new Map<string, Letter>();
+  replies = new Map<string, Data | Rejection>();
   /** By the entry of the signal. */
   senders = new Map<string, string>();
+  /** The same for the signals that an earlier history has set aside. */
+  readonly keptAside = new Map<string, string>();
   /** The senders of the signals of signalOrStart, and of those with which the task has begun. */
   readonly starting = new Set<string>();
   readonly firstSignals = new Set<string>();
@@ -314,16 +325,24 @@ export class TaskRecord {
   takeLateSignal(): boolean {
     const [first = "", , ...signals] = this.text("note:").split(" ");
     const isLapsed = first.startsWith("first:") && !this.history.has(first);
-    const winner = isLapsed && [...this.history.keys()].find((it) => signals.includes(it));
+    const winner = isLapsed && [...this.history.keys()].find((it) => signals.includes(it) && !this.history.has(`aside:${it}`));
     if (winner) this.store(first, winner);
     return Boolean(winner);
   }
 
-  addSignal(name: string, value: Data, sender: string): void {
+  hasTaken(signal: string): boolean {
+    return this.history.has(`taken:${signal}`) || this.history.has(`heard:${signal}`);
+  }
+
+  addSignal(letter: Letter): void {
+    const { name, id, value, headers = {} } = letter;
+    const sender = `${name}:${id}`;
     let entry = `signal:${name}`;
     for (let number = 2; this.history.has(entry); number++) entry = `signal:${name}:${number}`;
+    // A run reads neither the id nor the checksum.
+    if (Object.keys(headers).length > 0) this.history.set(`sent:${name}:${randomUUID()}`, `0\n${JSON.stringify(headers)}`);
     this.history.set(entry, value);
-    this.signals.set(sender, value);
+    this.signals.set(sender, letter);
     this.senders.set(entry, sender);
   }
 
@@ -340,6 +359,12 @@ export class TaskRecord {
     for (const [name, value] of cancel < 0 ? [] : entries.slice(cancel)) if (!name.startsWith("child:")) this.append(name, value);
   }
 
+  #keepAside(name: string, sender: string): void {
+    let number = 1;
+    while (this.keptAside.has(`parked:${name}:${number}`)) number++;
+    this.keptAside.set(`parked:${name}:${number}`, sender);
+  }
+
   startAfresh(payload: Data, lastTaken: readonly string[]): void {
     const { history, senders } = this;
     const taking = new Set(lastTaken.map((it) => partOf(it)));
@@ -352,8 +377,9 @@ export class TaskRecord {
     for (const [entry, value] of history) {
       const sender = senders.get(entry);
       if (["mesh.exact", "cancel:", "state:", "note:warnings"].includes(entry)) this.store(entry, value);
-      else if (lastTaken.includes(entry)) taking.delete(partOf(entry));
-      else if (sender && !taking.has(partOf(entry))) this.addSignal(partOf(entry), value, sender);
+      else if (sender && history.has(`aside:${entry}`)) this.#keepAside(partOf(entry), sender);
+      else if (sender && !taking.has(partOf(entry))) this.addSignal(this.signals.get(sender)!);
+      if (lastTaken.includes(entry)) taking.delete(partOf(entry));
     }
     const left = new Set(this.senders.values());
     if ([...this.firstSignals].some((it) => !left.has(it))) this.firstSignals.clear();

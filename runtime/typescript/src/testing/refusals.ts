@@ -18,6 +18,14 @@ export class Refusal extends Error {
   }
 }
 
+/** The answer to a signal that the handler has rejected or set aside. */
+export class Rejection extends Refusal {
+  constructor(task: string, name: string, readonly reason: string, setAside: boolean) {
+    const what = setAside ? `set the signal '${name}' aside` : `rejected the request '${name}'`;
+    super(`task '${task}' has ${what}: ${reason}`, 422, "rejected", { reason, setAside });
+  }
+}
+
 export function checkModelled(what: string, names: Iterable<string>, modelled: string): void {
   for (const name of names) {
     if (!modelled.split(" ").includes(name)) throw new NotModelled(`the ${what} '${name}'`);

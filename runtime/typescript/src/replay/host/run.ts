@@ -23,6 +23,7 @@ export interface StepRequest extends WireEntry {
   readonly task?: Readonly<Record<string, unknown>>;
   readonly check?: string;
   readonly detached?: boolean;
+  readonly taskId?: string;
 }
 
 export interface HistoryPage {
