@@ -210,6 +210,10 @@ public enum Behaviour {
   FOLLOWERS_IN_KEY_ORDER(LEVEL_4),
   /** An exact task stays open until its work is stopped and undone. Before, it has a clean-up. */
   ENDINGS(LEVEL_4),
+  /**
+   * Signals have headers, can be set aside, and are listed if unread. Before, they have a value.
+   */
+  MAILBOX(LEVEL_4),
   /** A task that gets its key by a rerun sees the state of that key. Before, it sees no key. */
   KEY_STATE_IN_RERUN(LEVEL_4);
 

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -146,6 +147,10 @@ public final class LedgerCalls {
       return signal.value().length();
     } else if (call instanceof ContentCall.SignalOrStart it) {
       return it.content().length() + bytesOf(it.signal());
+    } else if (call instanceof ContentCall.Post it) {
+      return it.start().map(TaskContent::length).orElse(0)
+          + bytesOf(it.signal())
+          + (int) it.headers().bytes();
     } else if (call instanceof ContentCall.PutPiece it) {
       return it.piece().data().length();
     } else if (call instanceof Call.Deliver deliver) {

@@ -33,11 +33,17 @@ final class RefusedCalls {
   void add(Call call, long now) {
     probeAt = byKind.isEmpty() ? now + PROBE_EVERY_MILLIS : probeAt;
     probes.remove(call.number());
-    String kind =
-        call instanceof Call.Submit submit
-            ? shareOf(submit.content())
-            : call instanceof ContentCall.SignalOrStart it ? shareOf(it.content()) : "";
+    String kind = taskIn(call).map(RefusedCalls::shareOf).orElse("");
     byKind.computeIfAbsent(kind, any -> new TreeMap<>()).put(call.number(), call);
+  }
+
+  private static Optional<TaskContent> taskIn(Call call) {
+    if (call instanceof Call.Submit it) {
+      return Optional.of(it.content());
+    } else if (call instanceof ContentCall.SignalOrStart it) {
+      return Optional.of(it.content());
+    }
+    return call instanceof ContentCall.Post it ? it.start() : Optional.empty();
   }
 
   private static String shareOf(TaskContent task) {

@@ -31,6 +31,7 @@ import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.state.CleanupView;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Lookup;
 import dev.mesh.protocols.tasks.state.RetryRefusals;
 import dev.mesh.protocols.tasks.state.TaskLists;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -46,7 +47,7 @@ import java.util.function.BiConsumer;
  *
  * <ul>
  *   <li>whether a new task is accepted: {@link Submissions}; keys: {@link KeyCalls};
- *   <li>signals, histories and the results of programs: {@link WorkflowCalls};
+ *   <li>signals: {@link SenderCalls}; histories and the results of programs: {@link WorkflowCalls};
  *   <li>large values: {@link Uploads}; streams and replies: {@link Readers};
  *   <li>repairs: {@link OperatorCalls}; counts: {@link KindReport}; workers: {@link WorkerCalls};
  *   <li>letters between ledgers: {@link MailSender}.
@@ -71,6 +72,7 @@ public final class CallHandler {
   private final Timers overdue = new Timers();
   private final Claims claims;
   private final WorkflowCalls workflows;
+  private final SenderCalls senders;
   private final KeyCalls keys;
   private final WorkerCalls workers;
   private final Markets markets;
@@ -96,7 +98,8 @@ public final class CallHandler {
     this.replies = new Replies(books, dispatch);
     this.waiters = new Waiters(answers::send);
     this.submissions = new Submissions(books, dispatch, waiters, replies);
-    this.workflows = new WorkflowCalls(books, dispatch, replies, submissions, this::receive);
+    this.workflows = new WorkflowCalls(books, dispatch, replies);
+    this.senders = new SenderCalls(books, replies, submissions, this::receive);
     this.operators = new OperatorCalls(books, dispatch, replies, submissions);
     this.markets = dispatch.markets();
     this.workers = new WorkerCalls(books, dispatch);
@@ -126,7 +129,8 @@ public final class CallHandler {
     on(Call.CancelIfOpen.class, (caller, it) -> cancel(caller, it, it.id(), ""));
     on(Call.Retry.class, (caller, it) -> retry(caller, it, it.id(), ""));
     on(Call.OnBehalf.class, this::onBehalf);
-    on(ContentCall.Signal.class, workflows::signal);
+    on(ContentCall.Signal.class, senders::signal);
+    on(ContentCall.Post.class, senders::post);
     on(WorkerCall.ReadSteps.class, workflows::read);
     on(
         WorkerCall.Claim.class,
@@ -165,7 +169,7 @@ public final class CallHandler {
                 new Answer.Groups(it.number(), state.groups(it.prefix(), it.after(), it.limit()))));
     on(WorkerCall.ListHeld.class, (caller, it) -> answers.send(caller, listHeld(it)));
     on(Call.CancelGroup.class, (caller, it) -> cancelGroup(caller, it, it.group(), ""));
-    on(ContentCall.SignalOrStart.class, workflows::signalOrStart);
+    on(ContentCall.SignalOrStart.class, senders::signalOrStart);
     on(ContentCall.GetReply.class, (caller, it) -> readers.receive(caller, it, it.id()));
     on(ContentCall.ReadStream.class, (caller, it) -> readers.receive(caller, it, it.id()));
     on(ContentCall.PutPiece.class, uploads::put);
@@ -223,7 +227,12 @@ public final class CallHandler {
     groupWaiters.tick(now);
     cleanupWaiters.tick(now);
 
-    overdue.fire(now, id -> open(id).ifPresent(it -> waiters.answerOverdue(replies.view(it), now)));
+    overdue.fire(
+        now,
+        id ->
+            open(id)
+                .ifPresent(
+                    it -> waiters.answerOverdue(Lookup.withUnread(state, replies.view(it)), now)));
     readers.tick(now);
   }
 
@@ -237,7 +246,7 @@ public final class CallHandler {
   public void ended(TaskRecord task, End end, boolean hasSteps) {
     if (waiters.has(task.id())) {
       Optional<TaskRecord> stored = hasSteps ? stored(task, end) : Optional.empty();
-      waiters.ended(stored.orElseGet(() -> task.ended(end)));
+      waiters.ended(Lookup.withError(state, stored.orElseGet(() -> task.ended(end))));
     }
     groupWaiters.ended(task.content());
     readers.changed(task.id());

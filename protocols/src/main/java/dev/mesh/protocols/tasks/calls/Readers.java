@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.ended.Archive;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -18,6 +19,7 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.Chunks;
 import dev.mesh.protocols.tasks.values.EventLog;
+import dev.mesh.protocols.tasks.values.ReplyLog;
 import dev.mesh.protocols.tasks.values.Streams.Channel;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.LinkedHashMap;
@@ -161,10 +163,11 @@ public final class Readers {
       }
       return answers;
     }
-    Optional<StreamEvent> reply =
-        replyOf(id, sent).or(() -> cleanup.flatMap(it -> replyOf(it.id(), sent)));
+    ReplyLog log = state.attachments().replies();
+    Optional<ReplyLog.Reply> reply =
+        log.find(id, sent).or(() -> cleanup.flatMap(it -> log.find(it.id(), sent)));
     if (reply.isPresent()) {
-      answers.send(caller, new Answer.Value(call.number(), reply.get().data()));
+      answers.send(caller, answerWith(call, reply.get()));
     } else if (state.nextTasks().isDue(id)) {
       dueStarts.add(id); // the next task may get the request
       return false;
@@ -181,7 +184,10 @@ public final class Readers {
     return true;
   }
 
-  private Optional<StreamEvent> replyOf(String id, String sent) {
-    return state.attachments().streams().find(id, Channel.REPLIES).flatMap(it -> it.latestOf(sent));
+  private static Answer answerWith(Call call, ReplyLog.Reply reply) {
+    return reply.kind() == EntryKind.REPLY
+        ? new Answer.Value(call.number(), reply.value())
+        : new Answer.Rejected(
+            call.number(), reply.value().asUtf8(), reply.kind() == EntryKind.ASIDE);
   }
 }

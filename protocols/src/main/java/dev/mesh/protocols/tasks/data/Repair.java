@@ -10,8 +10,8 @@ import java.util.List;
  *
  * @param entry for {@link Action#RERUN} and {@link Action#COPY}, the step, child, timer or taken
  *     signal from which the workflow runs again, or empty text for its beginning; for {@link
- *     Action#DROP_SIGNAL}, the entry of the signal; for {@link Action#SUPPLY} and {@link
- *     Action#SUPPLY_FAILURE}, the step or the child
+ *     Action#DROP_SIGNAL} and {@link Action#REDELIVER}, the entry of the signal; for {@link
+ *     Action#SUPPLY} and {@link Action#SUPPLY_FAILURE}, the step or the child
  * @param copy the id of the copy, in the same ledger; empty text lets the ledger choose one
  * @param by who asks, and perhaps why, for the note in the task's attempts
  * @param check the {@link RepairPlan#check} that the operator has seen, so that nothing else is
@@ -40,7 +40,9 @@ public record Repair(
     DELETE,
     TERMINATE,
     SUPPLY,
-    SUPPLY_FAILURE;
+    SUPPLY_FAILURE,
+    /** Queues an unread signal again. It needs level 4. */
+    REDELIVER;
 
     public boolean isSupply() {
       return this == SUPPLY || this == SUPPLY_FAILURE;

@@ -46,6 +46,12 @@ public enum EntryKind {
   UNSEEN("unseen:", HANDLER, REPLAYED),
   /** {@code taken:X} says that the handler has acted on the signal X. */
   TAKEN("taken:", HANDLER, REPLAYED, CALL, ABOUT_AN_ENTRY),
+  /** {@code heard:X} takes the signal X for a listener, and says where the handler stood. */
+  HEARD("heard:", HANDLER, REPLAYED, CALL, ABOUT_AN_ENTRY),
+  /** {@code aside:X} says why the value of the signal X does not fit. No run takes that signal. */
+  ASIDE("aside:", HANDLER, SHOWN),
+  /** {@code rejected:X} refuses the request X. Like a reply, it lacks the reason. */
+  REJECTED("rejected:", HANDLER, REPLAYED, CALL, SHOWN),
   /** {@code first:NAME} has the name of the entry that came first. */
   FIRST("first:", HANDLER, REPLAYED, CALL, SHOWN),
   /** {@code reply:X} says that the handler has replied to the signal X. It lacks the reply. */
@@ -67,7 +73,7 @@ public enum EntryKind {
   UNWIND_CALL("unwind:", HANDLER, REPLAYED, CALL, SHOWN),
   /** {@code undone:X} says that the undo of X has returned. */
   UNDONE("undone:", HANDLER, REPLAYED, SHOWN),
-  /** {@code stop:X} cancels the child X. */
+  /** {@code stop:X} cancels the child or the step X. */
   STOP("stop:", HANDLER, REPLAYED, CALL, SHOWN),
   /** {@code send:X:SIGNAL:N} sends a signal to the child X. Only the request has the value. */
   SEND("send:", HANDLER, REPLAYED, CALL, SHOWN),
@@ -140,6 +146,8 @@ public enum EntryKind {
   UNDO("note:undo", 270, EXACT, REQUEST),
   /** {@code note:tag:NAME} sets a tag of the task. Tags have bounds of their own. */
   TAG("note:tag:", History.MAX_VALUE_BYTES, REQUEST),
+  /** {@code note:untag:NAME} removes a tag of the task. */
+  UNTAG("note:untag:", 0, REQUEST),
   /** Adds a chunk to the task's stream, see {@link EntryNames#chunk}. */
   CHUNK("note:chunk:", StreamEvent.MAX_CHUNK_BYTES, REQUEST),
   /** A note that this build does not know, and refuses from workers. */
@@ -151,6 +159,15 @@ public enum EntryKind {
   SIGNAL("signal:", SENDER, VALUE, SHOWN),
   /** {@code sent:NAME:ID} has a checksum of the signal with this id, see {@link Requests}. */
   SENT("sent:", SENDER, SHOWN),
+  /**
+   * {@code parked:NAME:N} is a signal that was set aside before a fresh start, see {@link
+   * SetAside}.
+   */
+  PARKED("parked:", SENDER, VALUE),
+  /** {@code label:X} has the id, the headers and the reason of the parked signal X. */
+  LABEL("label:", SENDER),
+  /** The number of the parked signals that have given way to later ones. */
+  DROPPED("dropped:", SENDER, EXACT),
 
   // ---- the outcomes that the ledger stores
 
@@ -217,6 +234,10 @@ public enum EntryKind {
   SIBLING("sibling:", LEDGER),
   /** In an ended task, {@code untaken:NAME} counts the signals of that name that have no mark. */
   UNTAKEN("untaken:", LEDGER, SHOWN, OF_LAST_RUN),
+  /** In an ended task and in answers, the signals that no handler has taken, see {@link Unread}. */
+  UNREAD("unread:", LEDGER, EXACT, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
+  /** {@code cleared:X} says that an operator has dealt with the signal X, which was set aside. */
+  CLEARED("cleared:", LEDGER),
   /**
    * The digest and the spec of the task that untaken signals start, see {@link StartingSignals}.
    */
@@ -235,6 +256,8 @@ public enum EntryKind {
   KEPT_FROM("was:", LEDGER, SHOWN, SHOWN_WHOLE, SELF_CONTAINED, OF_LAST_RUN),
   /** Says why the mesh would refuse a retry of a failed task. Only answers have this entry. */
   RETRY_REFUSAL("refusal:", LEDGER, EXACT, SHOWN, SHOWN_WHOLE),
+  /** The exception that has ended a failed task, as in {@link #CAUSE}. Only answers have it. */
+  ERROR("error:", LEDGER, EXACT, SHOWN, SHOWN_WHOLE),
   /** In a shortened history, the number of the oldest entries that are left out. */
   OMITTED("omitted:", LEDGER, SHOWN),
   /** At level 1, {@code earlier:ID} names a child from before the task was continued. */

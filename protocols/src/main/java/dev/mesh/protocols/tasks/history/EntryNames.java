@@ -58,6 +58,20 @@ public final class EntryNames {
     return EntryKind.SENT.entry(name + ":" + signalId);
   }
 
+  /** Returns the id for the token of a delivery. No id that a sender chooses begins like it. */
+  public static String idOfDelivery(String token) {
+    return CallName.MARK + token;
+  }
+
+  public static boolean isDelivery(String signalId) {
+    return signalId.indexOf(CallName.MARK) == 0;
+  }
+
+  /** Returns the id in the name of a {@link EntryKind#SENT}. */
+  public static String signalIdOf(String sent) {
+    return sent.substring(sent(signalOf(sent), "").length());
+  }
+
   /** Returns the step in the name of a {@link EntryKind#RETRY} or an {@link EntryKind#UNSEEN}. */
   public static String stepOf(String entry) {
     return secondPart(entry);

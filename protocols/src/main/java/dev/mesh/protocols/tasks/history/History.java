@@ -255,6 +255,12 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
     return others.size() == entries.size() ? this : new History(others, awaits, until);
   }
 
+  /** Returns the history without the entries of a name. */
+  public History without(String name) {
+    return new History(
+        entries.stream().filter(it -> !it.name().equals(name)).toList(), awaits, until);
+  }
+
   /** Returns the history with a published state or a note in the place of the previous one. */
   public History replacing(HistoryEntry step) {
     return new History(list().replacing(step), awaits, until);

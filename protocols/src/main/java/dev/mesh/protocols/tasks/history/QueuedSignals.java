@@ -18,7 +18,7 @@ public final class QueuedSignals {
   private QueuedSignals() {}
 
   /**
-   * Returns the signals that the handler has not taken, numbered from 1, and the latest ids.
+   * Returns the signals that are neither taken nor set aside, numbered from 1, and the latest ids.
    *
    * @param keepsPairs whether each id stays in front of its signal, see {@link Requests}; at level
    *     1, all ids come last
@@ -33,7 +33,7 @@ public final class QueuedSignals {
     Map<Integer, HistoryEntry> left = keepsPairs ? new TreeMap<>() : new LinkedHashMap<>();
     for (int i : positions(history, EntryKind.SIGNAL)) {
       String name = EntryNames.signalOf(all.get(i).name());
-      if (!taking.contains(name)) {
+      if (!taking.contains(name) && !SignalMarks.isAside(history, all.get(i).name())) {
         left.put(i, numbered(all.get(i), numbers.merge(name, 1, Integer::sum)));
       } else if (unreached.remove(all.get(i).name())) {
         taking.remove(name);
@@ -42,8 +42,10 @@ public final class QueuedSignals {
     int[] ids = positions(history, EntryKind.SENT);
     int firstKept = ids.length - left.size() - keptIds;
     for (int i = 0; i < ids.length; i++) {
-      if (i >= firstKept || (keepsPairs && left.containsKey(ids[i] + 1))) {
+      if (keepsPairs && left.containsKey(ids[i] + 1)) {
         left.put(ids[i], all.get(ids[i]));
+      } else if (i >= firstKept) {
+        left.put(ids[i], Requests.withoutHeaders(all.get(ids[i])));
       }
     }
     return List.copyOf(left.values());
@@ -55,6 +57,7 @@ public final class QueuedSignals {
     return Arrays.stream(ids)
         .skip(Math.max(0, ids.length - count))
         .mapToObj(history.entries()::get)
+        .map(Requests::withoutHeaders)
         .toList();
   }
 
@@ -64,30 +67,53 @@ public final class QueuedSignals {
    */
   public static History without(History history, String signal) {
     List<HistoryEntry> kept = new ArrayList<>();
-    int number = 0;
+
     for (HistoryEntry step : history.entries()) {
       boolean isItsWin =
           EntryKind.FIRST.matches(step.name()) && step.result().asUtf8().equals(signal);
       if (!isItsWin && !step.name().equals(signal)) {
-        boolean isInQueue =
-            step.isSignal() && EntryNames.signalOf(step.name()).equals(EntryNames.signalOf(signal));
-        kept.add(isInQueue ? numbered(step, ++number) : step);
+        kept.add(step);
       }
     }
-    return new History(kept, history.awaits(), history.until());
+    return new History(renumbered(kept), history.awaits(), history.until());
   }
 
-  /** Returns entries whose signals are numbered from 1. */
+  /**
+   * Returns entries whose signals are numbered from 1. Those that are set aside keep their marks.
+   */
   static List<HistoryEntry> renumbered(List<HistoryEntry> entries) {
     Map<String, Integer> numbers = new LinkedHashMap<>();
+    Map<String, String> names = new LinkedHashMap<>();
     List<HistoryEntry> all = new ArrayList<>();
     for (HistoryEntry it : entries) {
-      all.add(
-          it.isSignal()
-              ? numbered(it, numbers.merge(EntryNames.signalOf(it.name()), 1, Integer::sum))
-              : it);
+      EntryKind kind = it.kind();
+      HistoryEntry next = it;
+      if (kind == EntryKind.SIGNAL) {
+        next = numbered(it, numbers.merge(EntryNames.signalOf(it.name()), 1, Integer::sum));
+        names.put(it.name(), next.name());
+      } else if (kind == EntryKind.ASIDE || kind == EntryKind.CLEARED) {
+        String signal = kind.subjectOf(it.name());
+        next =
+            new HistoryEntry(
+                kind.entry(names.getOrDefault(signal, signal)), it.at(), it.result(), it.peer());
+      }
+      all.add(next);
     }
     return all;
+  }
+
+  /** Counts the signals of a name by a binary search, because their numbers have no gaps. */
+  public static int count(History history, String name) {
+    int count = 0;
+    for (int step = Integer.highestOneBit(History.MAX); step > 0; step /= 2) {
+      count += history.has(EntryNames.signal(name, count + step)) ? step : 0;
+    }
+    return count;
+  }
+
+  /** Returns a signal with the next number that its name has in a history. */
+  public static HistoryEntry asNext(History history, HistoryEntry signal) {
+    return numbered(signal, count(history, EntryNames.signalOf(signal.name())) + 1);
   }
 
   private static int[] positions(History history, EntryKind kind) {

@@ -1,13 +1,15 @@
 package dev.mesh.protocols.tasks.history;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Headers;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
  * Pairs the queued signals of a history with their ids. The entry with the id stands right in front
- * of its signal.
+ * of its signal. It has a checksum, a {@link Role}, and perhaps a line with the headers as JSON.
  */
 public final class Requests {
   /** What becomes of a signal that its task does not take. It follows the checksum. */
@@ -29,15 +31,43 @@ public final class Requests {
   private Requests() {}
 
   /** Returns the entry that remembers the id of a signal. */
-  public static HistoryEntry sent(HistoryEntry signal, String id, Role role) {
+  public static HistoryEntry sent(HistoryEntry signal, String id, Role role, Headers headers) {
     return new HistoryEntry(
         EntryNames.sent(EntryNames.signalOf(signal.name()), id),
         signal.at(),
-        valueOf(checksumOf(signal), role));
+        valueOf(checksumOf(signal), role, headers));
   }
 
-  private static Bytes valueOf(int checksum, Role role) {
-    return Bytes.utf8(Integer.toUnsignedString(checksum) + role.suffix);
+  private static Bytes valueOf(int checksum, Role role, Headers headers) {
+    return Bytes.utf8(
+        Integer.toUnsignedString(checksum)
+            + role.suffix
+            + (headers.isEmpty() ? "" : "\n" + JsonTexts.write(headers.all())));
+  }
+
+  /** Returns the sender's headers in the entry with an id. */
+  public static Headers headersIn(HistoryEntry sent) {
+    Bytes text = sent.result();
+    int end = endOfRole(text);
+    return end == text.length()
+        ? Headers.NONE
+        : new Headers(JsonTexts.read(text.slice(end, text.length() - end)));
+  }
+
+  /** Returns the entry with an id as it outlives its signal. */
+  static HistoryEntry withoutHeaders(HistoryEntry sent) {
+    int end = endOfRole(sent.result());
+    return end == sent.result().length()
+        ? sent
+        : sent.withResult(sent.result().slice(0, end).compact());
+  }
+
+  private static int endOfRole(Bytes text) {
+    int end = 0;
+    while (end < text.length() && text.at(end) != '\n') {
+      end++;
+    }
+    return end;
   }
 
   public static int checksumOf(HistoryEntry signal) {
@@ -50,7 +80,7 @@ public final class Requests {
   public static int checksumIn(HistoryEntry sent) {
     int checksum = 0;
     Bytes text = sent.result();
-    for (int i = 0; i < text.length() && text.at(i) != ' '; i++) {
+    for (int i = 0; i < text.length() && text.at(i) > ' '; i++) {
       checksum = 10 * checksum + text.at(i) - '0';
     }
     return checksum;
@@ -58,11 +88,11 @@ public final class Requests {
 
   static boolean hasRole(HistoryEntry entry, Role role) {
     return EntryKind.SENT.matches(entry.name())
-        && entry.result().equals(valueOf(checksumIn(entry), role));
+        && withoutHeaders(entry).result().equals(valueOf(checksumIn(entry), role, Headers.NONE));
   }
 
   static HistoryEntry withRole(HistoryEntry sent, Role role) {
-    return sent.withResult(valueOf(checksumIn(sent), role));
+    return sent.withResult(valueOf(checksumIn(sent), role, headersIn(sent)));
   }
 
   /**
@@ -95,6 +125,7 @@ public final class Requests {
   public static boolean isUnanswered(History history, String sent) {
     int position = history.positionOf(sent);
     return isPairAt(history, position)
-        && !history.has(EntryKind.REPLY.entry(history.entries().get(position + 1).name()));
+        && Stream.of(EntryKind.REPLY, EntryKind.REJECTED, EntryKind.ASIDE)
+            .noneMatch(it -> history.has(it.entry(history.entries().get(position + 1).name())));
   }
 }

@@ -129,8 +129,9 @@ public final class StartingSignals {
         .filter(i -> Requests.hasRole(all.get(i), role) && Requests.isPairAt(history, i));
   }
 
+  /** A signal that is set aside counts as taken here, so it starts no task. */
   private static boolean isTaken(History history, int position) {
-    return history.has(EntryKind.TAKEN.entry(history.entries().get(position + 1).name()));
+    return !SignalMarks.isWaiting(history, history.entries().get(position + 1).name());
   }
 
   /** Returns signals with their ids as the first entries of a new task. */

@@ -111,8 +111,9 @@ public sealed interface StepCommand {
     return kind().isNote();
   }
 
+  /** Returns whether the command answers a request, with a value or with a rejection. */
   default boolean isReply() {
-    return EntryKind.REPLY.matches(name());
+    return EntryKind.REPLY.matches(name()) || EntryKind.REJECTED.matches(name());
   }
 
   /** Returns whether the value goes to somebody else, so that the entry stays empty. */

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.ledger;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
@@ -297,6 +298,21 @@ public sealed interface Change {
   /** Works like {@link End} for a run that says that nothing is left to stop or to undo. */
   @Code(60)
   record EndSettled(String id, long token, TaskRecord.End end) implements OfTask {}
+
+  /**
+   * Works like {@link Signal}, {@link QueueSignal} or {@link SignalOrStart} for a signal with
+   * headers. The verdict on a repeat is {@code REPEATED}.
+   *
+   * @param signalId the sender's id, or that of a delivery
+   */
+  @Code(65)
+  record Post(
+      String id,
+      HistoryEntry signal,
+      Optional<String> signalId,
+      Headers headers,
+      Optional<TaskContent> start)
+      implements OfTask {}
 
   // ---- only in the logs and backups of release 0.2
 

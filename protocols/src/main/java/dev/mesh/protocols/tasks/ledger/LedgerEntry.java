@@ -38,7 +38,9 @@ public final class LedgerEntry {
     /** The task names a predecessor that the ledger does not know. */
     NO_PREDECESSOR,
     /** There is no room for one more paused kind or step, or the task's limit is reached. */
-    TOO_MANY;
+    TOO_MANY,
+    /** The task has the signal of a {@link Change.Post} from an earlier call. */
+    REPEATED;
 
     /** Returns the verdict on a change that has had its effect, or else has come too late. */
     public static Verdict doneIf(boolean hasEffect) {

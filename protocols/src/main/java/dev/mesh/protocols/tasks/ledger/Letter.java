@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Place;
@@ -114,7 +115,8 @@ public sealed interface Letter {
   record Cancel(String task, String parent) implements Letter {}
 
   /** Queues a signal of an exact parent for its child, once for each {@code signalId}. */
-  record Signal(String task, String parent, String name, String signalId, Bytes value)
+  record Signal(
+      String task, String parent, String name, String signalId, Bytes value, Headers headers)
       implements Letter {}
 
   /** Adds a warning to a task. */
@@ -204,7 +206,7 @@ public sealed interface Letter {
     if (this instanceof Start it) {
       return MAX_BYTES + it.content().length();
     } else if (this instanceof Signal it) {
-      return 2 * MAX_BYTES + it.value().length();
+      return 3 * MAX_BYTES + it.value().length() + (int) it.headers().bytes();
     } else if (this instanceof Warn it) {
       return MAX_BYTES + it.text().length();
     } else if (this instanceof Piece it) {
@@ -268,6 +270,7 @@ public sealed interface Letter {
           .text(it.name())
           .text(it.signalId())
           .bytes(it.value());
+      it.headers().writeTo(out);
     } else if (this instanceof Warn it) {
       out.u8(WARN).text(it.task()).text(it.text());
     } else if (this instanceof Terminate it) {
@@ -310,7 +313,8 @@ public sealed interface Letter {
       case OVERDUE -> new Overdue(in.text(), in.text());
       case GIVE_UP -> new GiveUp(in.text(), List.copyOf(in.texts()), in.flag());
       case CANCEL -> new Cancel(in.text(), in.text());
-      case SIGNAL -> new Signal(in.text(), in.text(), in.text(), in.text(), in.bytes());
+      case SIGNAL ->
+          new Signal(in.text(), in.text(), in.text(), in.text(), in.bytes(), Headers.readFrom(in));
       case WARN -> new Warn(in.text(), in.text());
       case TERMINATE -> new Terminate(in.text(), in.text(), in.text());
       case RETRY -> new Retry(in.text(), in.text());

@@ -271,6 +271,28 @@ public sealed interface Answer {
   @Code(34)
   record Value(long call, Bytes bytes) implements Answer {}
 
+  /** The handler has rejected a request, or has set its signal aside. */
+  @Code(60)
+  record Rejected(long call, String reason, boolean isSetAside) implements Answer {}
+
+  /** The answer to a {@link ContentCall.Post}. */
+  @Code(61)
+  record Posted(Found found, Fate fate) implements Answer {
+    /** The order is part of the binary form. */
+    public enum Fate {
+      STORED,
+      /** The task had this signal already. */
+      REPEAT,
+      /** The task has ended without this signal. */
+      TOO_LATE
+    }
+
+    @Override
+    public long call() {
+      return found.call();
+    }
+  }
+
   /**
    * Events of a task's stream. Most chunks that a reset has withdrawn are left out.
    *

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.messages;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -89,4 +90,22 @@ public sealed interface ContentCall extends Call {
    */
   @Code(66)
   record FindValue(long number, String id, LargeValue value) implements ContentCall, Read {}
+
+  /**
+   * Works like {@link Signal}, or with {@code start} like {@link SignalOrStart}, and is answered
+   * with {@link Answer.Posted}. It needs level 4.
+   *
+   * @param delivery a token that the tries of one signal without an id share. An exact task queues
+   *     such a signal. With empty text, the signal is the first of its name in any task
+   * @param headers the sender's, which need an id or a token; none stands for those of {@code
+   *     start}
+   */
+  @Code(85)
+  record Post(Signal signal, String delivery, Headers headers, Optional<TaskContent> start)
+      implements ContentCall, SealedChange {
+    @Override
+    public long number() {
+      return signal.number();
+    }
+  }
 }

@@ -145,7 +145,9 @@ public enum Table {
   /** One row, once the ledger has started a child with an id of its own. */
   OWN_IDS(104),
   /** By child: an end that an exact parent gets once nothing of that child works. */
-  OWED_ENDS(94);
+  OWED_ENDS(94),
+  /** By name: the kinds whose latest task has begun as an exact one. This table needs level 4. */
+  EXACT_KINDS(97);
 
   private final byte code;
 

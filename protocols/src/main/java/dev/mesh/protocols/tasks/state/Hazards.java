@@ -3,12 +3,13 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
-import dev.mesh.protocols.tasks.history.CheckpointNote;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.JsonTexts;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.Undos;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
@@ -74,7 +75,7 @@ final class Hazards {
               leftovers.ofFailure(task),
               openChild(),
               untakenSignals());
-      case DROP_SIGNAL, TERMINATE, SUPPLY, SUPPLY_FAILURE -> List.of();
+      case DROP_SIGNAL, REDELIVER, TERMINATE, SUPPLY, SUPPLY_FAILURE -> List.of();
     };
   }
 
@@ -144,7 +145,7 @@ final class Hazards {
 
   private Optional<String> checkpoint() {
     return task.history().find(EntryKind.CHECKPOINTS).stream()
-        .flatMap(it -> CheckpointNote.read(it.result()).keySet().stream())
+        .flatMap(it -> JsonTexts.read(it.result()).keySet().stream())
         .filter(it -> !it.isEmpty() && !task.history().has(it))
         .filter(it -> !cut.history().has(EntryKind.FAILED.entry(it)))
         .findFirst()
@@ -172,11 +173,7 @@ final class Hazards {
   }
 
   private Optional<String> untakenSignals() {
-    return Optional.of(
-            task.history().entries().stream()
-                .filter(
-                    it -> it.isSignal() && !task.history().has(EntryKind.TAKEN.entry(it.name())))
-                .count())
+    return Optional.of(Unread.of(task.history()).count())
         .filter(it -> it > 0)
         .map(
             "the task has not taken %s of its signals, and these are lost; to keep them, drop only a signal that it cannot handle, and retry it"
@@ -199,12 +196,12 @@ final class Hazards {
 
   private Optional<String> reply() {
     return cut.again().stream()
-        .filter(EntryKind.REPLY::matches)
+        .filter(it -> EntryKind.REPLY.matches(it) || EntryKind.REJECTED.matches(it))
         .findFirst()
         .map(
             it ->
                 "callers may have the earlier replies, such as that to '%s'; tell them if the replies change"
-                    .formatted(EntryKind.REPLY.subjectOf(it)));
+                    .formatted(EntryKind.of(it).subjectOf(it)));
   }
 
   private Optional<String> detachedChild() {

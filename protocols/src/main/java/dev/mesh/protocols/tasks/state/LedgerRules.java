@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -104,6 +105,7 @@ final class LedgerRules {
         .on(Change.Signal.class, state.signals::first)
         .on(Change.QueueSignal.class, state.signals::queue)
         .on(Change.SignalOrStart.class, state.signals::queueOrStart)
+        .on(Change.Post.class, state.signals::post)
         .on(Change.CancelFailed.class, it -> cancelFailed(it.id(), ""))
         .on(Change.CancelFailedBy.class, it -> cancelFailed(it.id(), it.caller()))
         .on(Change.RunEnded.class, it -> doneIf(state.cleanups.runEnded(it.id(), it.token())))
@@ -579,7 +581,7 @@ final class LedgerRules {
     TaskRow task =
         failed
             .with(failed.record().withoutEnd())
-            .with(failed.record().history().without(EntryKind.UNTAKEN));
+            .with(Unread.removedFrom(failed.record().history()));
     TaskRecord record = state.workflows.ended(task, end);
     state.failures.remove(failed);
     tasks.moveToPage(failed, failed.moved(record, entry.steady(), page));

@@ -31,6 +31,7 @@ import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.Drains;
+import dev.mesh.protocols.tasks.table.ExactKinds;
 import dev.mesh.protocols.tasks.table.Failures;
 import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.Lines;
@@ -156,6 +157,7 @@ public final class LedgerState {
   final BlockedHeads blockedHeads;
   final KeptTasks kept;
   final Signals signals;
+  final ExactKinds exactKinds;
   final Release02 release02;
   final Release03 release03;
   private final EntryFrame frame;
@@ -229,6 +231,7 @@ public final class LedgerState {
     proxies = rules.proxies;
     ownIds = rules.ownIds;
     signals = rules.signals;
+    exactKinds = rules.exactKinds;
     nextTasks = rules.nextTasks;
     cleanups = rules.cleanups;
     stops = rules.stops;

@@ -3,6 +3,9 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.ended.Page;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
@@ -11,6 +14,7 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.Outcomes;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -37,7 +41,9 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
       TaskRecord own = row.get().record();
       TaskRecord task =
           own.hasFailed() && call instanceof Call.Get ? Audience.warned(state, own) : own;
+      task = withError(state, task);
       TaskView view = task.isOpen() ? viewOfOpen.apply(row.get()) : TaskView.of(task);
+      view = call instanceof Call.Get ? withUnread(state, view) : view;
       if (call.withPayload()) {
         List<String> awaitedBy = state.watchers.first(row.get(), MAX_AWAITED_BY);
         return of(new Answer.Found(call.number(), view, true, awaitedBy));
@@ -63,6 +69,35 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     return new Lookup(
         () -> page.find(id).map(task -> ended(call, task)).orElseGet(() -> gone(call, id)),
         !page.isInHeap());
+  }
+
+  /** Adds its exception to a failed task, because previews have no notes. */
+  public static TaskRecord withError(LedgerState state, TaskRecord task) {
+    return task.end()
+        .filter(any -> state.has(Behaviour.MAILBOX))
+        .flatMap(
+            end ->
+                Outcomes.causeOf(task, end)
+                    .map(it -> new HistoryEntry(EntryKind.ERROR, end.at(), it)))
+        .map(task::stepped)
+        .orElse(task);
+  }
+
+  /** Adds the list of its unread signals to an open task. An ended task has stored that list. */
+  public static TaskView withUnread(LedgerState state, TaskView view) {
+    TaskRecord task = view.record();
+    if (!task.isOpen() || !state.has(Behaviour.MAILBOX)) {
+      return view;
+    }
+    // The entry goes into a copy, so that the next change can still extend the stored list.
+    return Unread.of(task.history())
+        .toEntry(state.stamp().wall())
+        .map(
+            it ->
+                view.with(
+                    task.withData(
+                        task.content().payload(), task.history().map(same -> same).plus(it))))
+        .orElse(view);
   }
 
   /** Returns whether a call needs no history of an open task, which may be long. */

@@ -12,8 +12,6 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
-import dev.mesh.protocols.tasks.history.QueuedSignals;
-import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -125,7 +123,16 @@ public final class RepairPlanner {
           "is in a ledger that has yet to reach level 4; try again in a moment");
       return repair.action().isSupply() ? supply(task.get()) : terminate(task.get());
     }
-    return repair.action() == Action.DROP_SIGNAL ? dropSignal(task.get()) : rerun(task.get());
+    if (repair.action() != Action.DROP_SIGNAL && repair.action() != Action.REDELIVER) {
+      return rerun(task.get());
+    }
+    require(
+        task.get().isOpen() || task.get().hasFailed() || repair.action() == Action.REDELIVER,
+        "has ended, so no signal waits for it");
+    SignalRepair signal =
+        SignalRepair.of(state, task.get(), repair).orElseThrow(() -> unknownEntry("signal"));
+    requireNo(signal.obstacle().map(it -> "task '%s' %s".formatted(id, it)));
+    return planned(task, signal.receiver(), Cut.to(History.NONE), signal.identity());
   }
 
   private Planned terminate(TaskRecord task) throws Refusal {
@@ -210,24 +217,6 @@ public final class RepairPlanner {
             + " '"
             + repair.entry()
             + "'; name one from its history");
-  }
-
-  private Planned dropSignal(TaskRecord task) throws Refusal {
-    History history = task.history();
-    require(task.isOpen() || task.hasFailed(), "has ended, so no signal waits for it");
-    String name =
-        EntryKind.SIGNAL.matches(repair.entry())
-            ? repair.entry()
-            : EntryKind.SIGNAL.entry(repair.entry());
-    HistoryEntry signal = history.find(name).orElseThrow(() -> unknownEntry("signal"));
-    require(
-        !history.has(EntryKind.TAKEN.entry(name)),
-        "has taken '"
-            + name
-            + "' already; to undo that, pause its kind, run the task again from that signal, and drop the signal then");
-    // The next signal gets this name, and must not pass for this one.
-    String identity = Requests.sentOf(history, name).orElse("") + signal.at();
-    return planned(Optional.of(task), id, Cut.to(QueuedSignals.without(history, name)), identity);
   }
 
   private Planned rerun(TaskRecord task) throws Refusal {

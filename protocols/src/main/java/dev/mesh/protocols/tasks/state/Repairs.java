@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -18,7 +19,6 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.Followers;
-import dev.mesh.protocols.tasks.workflows.Signals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -59,11 +59,7 @@ final class Repairs {
             + repair.by();
     switch (repair.action()) {
       case DELETE -> state.kept.delete(id, /* keepsStreams= */ false);
-      case DROP_SIGNAL ->
-          dropSignal(
-              id,
-              planned.cut().history(),
-              "'" + repair.entry() + "' was dropped by " + repair.by());
+      case DROP_SIGNAL, REDELIVER -> repairSignal(id, repair);
       case TERMINATE ->
           new Terminations(state).receive(new Letter.Terminate(id, repair.by(), ""), rules);
       case SUPPLY, SUPPLY_FAILURE -> supply(id, repair);
@@ -103,13 +99,43 @@ final class Repairs {
     return task.with(record.waiting(Award.State.SUSPENDED, tries)).fit();
   }
 
-  private void dropSignal(String id, History history, String note) {
-    TaskRow task = state.find(id).orElseThrow();
-    History counted =
-        task.record().isOpen()
-            ? history
-            : Signals.withUntaken(history.without(EntryKind.UNTAKEN), entry.wall());
-    state.tasks.replaceKept(task, noted(fenced(task).with(counted), note));
+  private void repairSignal(String id, Repair repair) {
+    SignalRepair signal =
+        SignalRepair.of(state, state.kept.findWhole(id).orElseThrow(), repair).orElseThrow();
+    TaskRow task = state.find(signal.receiver()).orElseThrow();
+    boolean isOwn = task.id().equals(id);
+    TaskRow next = isOwn ? fenced(task).with(signal.rest()) : fenced(task);
+    if (!signal.isDrop()) {
+      next = next.informed(it -> redelivered(task, it, signal), entry.stamp());
+    }
+    if (!task.record().isOpen()) {
+      next = next.with(recounted(next.record().history()));
+    }
+    String note =
+        "'"
+            + repair.entry()
+            + (isOwn ? "" : "' of task '" + id)
+            + (signal.isDrop() ? "' was dropped by " : "' was delivered again by ")
+            + repair.by();
+    state.tasks.replaceKept(task, noted(next, note));
+    if (!isOwn) {
+      state.kept.amend(id, any -> recounted(signal.rest()));
+    }
+  }
+
+  private History recounted(History history) {
+    return state.signals.withUnread(Unread.removedFrom(history));
+  }
+
+  /** Ends the handler's wait, too, because its present code may wait for other signals. */
+  private History redelivered(TaskRow task, History history, SignalRepair signal) {
+    History woken = History.of(state.workflows.noted(history).entries());
+    if (signal.isQueued()) {
+      return woken;
+    }
+    signal.sent().ifPresent(it -> state.attachments.replies().clear(task, it));
+    return state.signals.withSignal(
+        signal.sent().map(woken::without).orElse(woken), signal.asPost());
   }
 
   private void supply(String id, Repair repair) {
@@ -164,7 +190,10 @@ final class Repairs {
     // Without its tags, the discarded run passes for the task in no search.
     List<String> notes = new ArrayList<>();
     if (isCareful() && old.award().isPresent()) {
-      String kept = state.kept.keepEarlier(old.with(Tags.NONE));
+      String kept =
+          state.kept.keepEarlier(
+              old.with(Tags.NONE)
+                  .withData(old.content().payload(), old.history().without(EntryKind.UNREAD)));
       notes.add("the earlier run is kept as '%s'".formatted(kept));
     }
     notes.add(note);

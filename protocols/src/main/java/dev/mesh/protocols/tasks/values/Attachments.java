@@ -3,12 +3,10 @@ package dev.mesh.protocols.tasks.values;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
-import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -71,6 +69,10 @@ public final class Attachments {
 
   public SignalIds signalIds() {
     return new SignalIds(streams);
+  }
+
+  public ReplyLog replies() {
+    return new ReplyLog(streams);
   }
 
   public Overflow overflow() {
@@ -219,9 +221,8 @@ public final class Attachments {
     boolean hasChunk = false;
     for (StepCommand command : commands) {
       hasChunk = hasChunk || EntryNames.isChunk(command.name());
-      if (command instanceof StepCommand.Store it && it.isReply() && !history.has(it.name())) {
-        Requests.sentOf(history, EntryKind.REPLY.subjectOf(it.name()))
-            .ifPresent(sent -> reply(task, sent, it.value()));
+      if (command instanceof StepCommand.Store it) {
+        replies().follow(task, it);
       }
     }
     Optional<Chunks> chunks =
@@ -230,11 +231,5 @@ public final class Attachments {
                 chunksIn(streams.open(task.id(), Channel.CHUNKS, task.kind()), task.kind()))
             : chunksOf(task.id(), task.kind());
     chunks.ifPresent(it -> it.follow(token, history, commands));
-  }
-
-  private void reply(TaskRow task, String sent, Bytes value) {
-    EventLog replies = streams.open(task.id(), Channel.REPLIES, task.kind());
-    replies.append(sent, 0, value);
-    replies.store();
   }
 }

@@ -5,11 +5,11 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.StreamEvent;
-import dev.mesh.protocols.tasks.history.CheckpointNote;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.JsonTexts;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -115,8 +115,7 @@ public final class Chunks {
           && command instanceof StepCommand.Store it
           && EntryKind.CHECKPOINTS.matches(name)) {
         if (i >= repeated) {
-          followCheckpoints(
-              token, CheckpointNote.read(checkpoints), CheckpointNote.read(it.value()));
+          followCheckpoints(token, JsonTexts.read(checkpoints), JsonTexts.read(it.value()));
         }
         checkpoints = it.value();
       } else if (unfinished.containsKey(name) || saved.containsKey(name)) {
@@ -125,7 +124,7 @@ public final class Chunks {
     }
     if (commands.stream().anyMatch(it -> EntryKind.CHECKPOINTS.matches(it.name()))) {
       // Only the last note tells: in a repeated report, an earlier one may lack a step.
-      withdrawSavedExcept(CheckpointNote.read(checkpoints).keySet());
+      withdrawSavedExcept(JsonTexts.read(checkpoints).keySet());
     }
     store();
   }

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The latest events of one task, numbered from 1. Small events share a row, a block, so that a full
@@ -122,15 +123,15 @@ public final class EventLog {
     return start[0];
   }
 
-  /** Returns the latest event of a step. */
-  public Optional<StreamEvent> latestOf(String step) {
+  /** Returns the latest event of any of these steps. */
+  public Optional<StreamEvent> latestOf(Set<String> steps) {
     List<StreamEvent> found = new ArrayList<>();
     all.rows.scan(
         blocks.plus(first),
         blocks.plus(latestBlock + 1),
         true,
         (key, value) -> {
-          decode(value).stream().filter(it -> it.step().equals(step)).forEach(found::add);
+          decode(value).stream().filter(it -> steps.contains(it.step())).forEach(found::add);
           return found.isEmpty();
         });
     return found.stream().reduce((earlier, later) -> later);

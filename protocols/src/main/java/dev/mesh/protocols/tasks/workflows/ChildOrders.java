@@ -100,7 +100,15 @@ public final class ChildOrders {
       TaskRow parent, History history, EntryNames.Send to, StepCommand.Store command) {
     String id = CallName.hashOf(parent.record().seed().text() + " " + command.name());
     Children.startOf(history, to.child())
-        .map(it -> new Letter.Signal(it.id(), parent.id(), to.signal(), id, command.value()))
+        .map(
+            it ->
+                new Letter.Signal(
+                    it.id(),
+                    parent.id(),
+                    to.signal(),
+                    id,
+                    command.value(),
+                    parent.spec().headers()))
         .ifPresentOrElse(
             it -> send(it.task(), it),
             () -> warn(parent.id(), to.signal(), to.child(), "it was never started"));
@@ -165,7 +173,12 @@ public final class ChildOrders {
       send(
           keyed.get(),
           new Letter.Signal(
-              keyed.get(), letter.parent(), letter.name(), letter.signalId(), letter.value()));
+              keyed.get(),
+              letter.parent(),
+              letter.name(),
+              letter.signalId(),
+              letter.value(),
+              letter.headers()));
     } else {
       deliver(child, letter)
           .ifPresent(why -> warn(letter.parent(), letter.name(), letter.task(), why));
@@ -180,7 +193,13 @@ public final class ChildOrders {
       return Optional.of("its large value was on its way at the time of a backup");
     }
     HistoryEntry signal = HistoryEntry.signal(letter.name(), entry.wall(), letter.value());
-    return rules.signals.queue(new Change.QueueSignal(letter.task(), signal, letter.signalId()))
+    return rules.signals.post(
+                new Change.Post(
+                    letter.task(),
+                    signal,
+                    Optional.of(letter.signalId()),
+                    letter.headers(),
+                    Optional.empty()))
             == Verdict.TOO_MANY
         ? Optional.of("the history of that task is full")
         : Optional.empty();

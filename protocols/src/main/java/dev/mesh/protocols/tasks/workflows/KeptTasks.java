@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Previews;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -122,7 +123,7 @@ public final class KeptTasks {
         shown.end().orElseThrow().status() == Status.COMPLETED
             && task.record().history().hasBegun();
     History history = (copies ? shared.withCopies(task) : task).record().history();
-    history = history.hasSignals() ? Signals.withUntaken(history, entry.wall()) : history;
+    history = history.hasSignals() ? rules.signals.withUnread(history) : history;
     return shown.history().find(EntryKind.CLEANUP).map(history::with).orElse(history);
   }
 
@@ -205,7 +206,7 @@ public final class KeptTasks {
   }
 
   /** Changes the marks in the history of an archived task. Does nothing for any other task. */
-  void amend(String id, UnaryOperator<History> change) {
+  public void amend(String id, UnaryOperator<History> change) {
     Archive.Entry old = archive.find(id).orElse(null);
     if (old == null) {
       return;
@@ -213,7 +214,8 @@ public final class KeptTasks {
     entry.charge(2L * old.bytes());
     TaskRecord task = old.record();
     TaskRecord next = task.withData(task.content().payload(), change.apply(task.history()));
-    if (next.bytes() != task.bytes()) {
+    if (next.bytes() != task.bytes()
+        || !Unread.shownIn(next.history()).equals(Unread.shownIn(task.history()))) {
       remove(old);
       add(new Archive.Entry(next, old.at(), old.page(), old.isOnPage(), next.bytes()));
       if (!old.isOnPage()) {

@@ -2,12 +2,13 @@ package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
+import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.StartingSignals;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -138,11 +139,14 @@ public final class NextTasks {
     TaskRecord ended = rules.kept.findWhole(id).orElseThrow();
     List<HistoryEntry> left = StartingSignals.left(ended.history());
     History rest =
-        Signals.withUntaken(
-            StartingSignals.without(ended.history(), left).without(EntryKind.UNTAKEN),
-            entry.wall());
+        rules.signals.withUnread(
+            Unread.removedFrom(StartingSignals.without(ended.history(), left)));
     rules.kept.moveAside(ended.withData(ended.content().payload(), rest));
     TaskContent content = inTime(StartingSignals.nextTask(ended.history()).orElseThrow());
+    if (entry.has(Behaviour.MAILBOX)
+        && rules.exactKinds.covers(content.readKind(), ended.history())) {
+      content = content.with(content.readSpec().with(Requests.headersIn(left.get(0))));
+    }
     accept(id, Optional.of(ended), content, rest, StartingSignals.asFirst(left));
     entry.charge(bounds.pageWeight());
   }

@@ -162,7 +162,7 @@ public final class Outcomes {
         .orElse(history);
   }
 
-  static Optional<Bytes> causeOf(TaskRecord task, End end) {
+  public static Optional<Bytes> causeOf(TaskRecord task, End end) {
     String token = task.award().map(Award::token).orElse(0L) + " ";
     return task.history()
         .find(EntryKind.FAILURE)

@@ -1,16 +1,17 @@
 package dev.mesh.protocols.tasks.workflows;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.Requests.Role;
 import dev.mesh.protocols.tasks.history.StartingSignals;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -19,8 +20,6 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import dev.mesh.protocols.tasks.values.Attachments;
-import dev.mesh.protocols.tasks.values.Overflow;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,13 +27,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 
 /** The rules for the signals of a task. The signals of one name are a queue in its history. */
 public final class Signals {
-
-  /** An ended task counts its untaken signals for so many names, and the others together. */
-  private static final int MAX_UNTAKEN_NAMES = 20;
 
   /** So many ids of earlier signals stay in a history of the usual size when it starts afresh. */
   private static final int IDS_IN_HISTORY = 1_000;
@@ -60,28 +55,90 @@ public final class Signals {
 
   /** Stores the first signal of a name. */
   public Verdict first(Change.Signal change) {
-    return open(change.id())
-        .map(task -> add(task, change.signal(), Optional.empty(), Optional.empty()))
-        .orElse(Verdict.STALE);
+    return released(
+        new Change.Post(
+            change.id(), change.signal(), Optional.empty(), Headers.NONE, Optional.empty()));
+  }
+
+  /** Stores a signal behind the others of its name, unless the task has one with the same id. */
+  public Verdict queue(Change.QueueSignal change) {
+    return released(
+        new Change.Post(
+            change.id(),
+            change.signal(),
+            Optional.of(change.signalId()),
+            Headers.NONE,
+            Optional.empty()));
+  }
+
+  public Verdict queueOrStart(Change.SignalOrStart change) {
+    return released(
+        new Change.Post(
+            change.id(),
+            change.signal(),
+            Optional.of(change.signalId()),
+            Headers.NONE,
+            Optional.of(change.content())));
+  }
+
+  /** Applies a change of the levels below 4, which have no verdict for a repeat. */
+  private Verdict released(Change.Post post) {
+    Verdict verdict =
+        post.start().isPresent()
+            ? sendOrStart(post)
+            : open(post.id()).map(it -> send(it, post)).orElse(Verdict.STALE);
+    return verdict == Verdict.REPEATED ? Verdict.EXISTS : verdict;
+  }
+
+  /** Stores a signal with its headers. */
+  public Verdict post(Change.Post post) {
+    return post.start().isPresent()
+        ? sendOrStart(withHeadersOfTask(post))
+        : open(post.id()).map(it -> send(it, post)).orElseGet(() -> afterEnd(post));
+  }
+
+  /**
+   * A task that is not exact needs its room for signals, so it gets these only while it has plenty.
+   */
+  private Change.Post withHeadersOfTask(Change.Post post) {
+    Headers headers = post.start().orElseThrow().readHeaders();
+    boolean takesThem =
+        post.headers().isEmpty()
+            && !headers.isEmpty()
+            && tasks
+                .find(post.id())
+                .map(TaskRow::record)
+                .map(
+                    it ->
+                        isExact(it)
+                            || it.history()
+                                .hasRoom(Author.SENDER, 0, bounds.historyBytes() / 4 * 3, bounds))
+                .orElse(true);
+    return takesThem
+        ? new Change.Post(post.id(), post.signal(), post.signalId(), headers, post.start())
+        : post;
+  }
+
+  private boolean isExact(TaskRecord task) {
+    return rules.exactKinds.covers(task.content().readKind(), task.history());
   }
 
   private Optional<TaskRow> open(String id) {
     return tasks.find(id).filter(it -> it.record().isOpen()).map(rules.children::settled);
   }
 
-  /** Stores a signal behind the others of its name, unless the task has one with the same id. */
-  public Verdict queue(Change.QueueSignal change) {
-    return open(change.id())
-        .map(task -> queue(task, change.signal(), change.signalId(), Optional.empty()))
-        .orElse(Verdict.STALE);
+  private Verdict send(TaskRow task, Change.Post post) {
+    return verdictOnRepeat(task.record(), post).orElseGet(() -> add(task, post));
   }
 
-  private Verdict queue(
-      TaskRow task, HistoryEntry signal, String id, Optional<TaskContent> nextTask) {
-    String name = EntryNames.signalOf(signal.name());
-    String next = EntryNames.signal(name, count(task.record().history(), name) + 1);
-    return add(
-        task, new HistoryEntry(next, signal.at(), signal.result()), Optional.of(id), nextTask);
+  /** An ended task does not compare the values. */
+  private Verdict afterEnd(Change.Post post) {
+    return rules
+        .kept
+        .findWhole(post.id())
+        .flatMap(it -> verdictOnRepeat(it, post))
+        .map(it -> it == Verdict.CONFLICT ? Verdict.REPEATED : it)
+        .orElse(Verdict.STALE);
   }
 
   /**
@@ -89,23 +146,19 @@ public final class Signals {
    *
    * @return {@code DONE} only if the task is new; {@code STALE} if the id cannot be used now
    */
-  public Verdict queueOrStart(Change.SignalOrStart change) {
-    String id = change.id();
-    TaskContent content = change.content();
-    HistoryEntry signal = change.signal();
+  private Verdict sendOrStart(Change.Post post) {
+    String id = post.id();
+    TaskContent content = post.start().orElseThrow();
     Optional<TaskRecord> known = rules.kept.findWhole(id);
-    Optional<String> signalId = Optional.of(change.signalId());
     Optional<Verdict> repeated =
         known
-            .flatMap(it -> verdictOnRepeat(it, signal, signalId))
-            .or(
-                () ->
-                    known
-                        .flatMap(this::cleanupOf)
-                        .flatMap(it -> verdictOnRepeat(it, signal, signalId)));
-    String sent = EntryNames.sent(EntryNames.signalOf(signal.name()), change.signalId());
+            .flatMap(it -> verdictOnRepeat(it, post))
+            .or(() -> known.flatMap(this::cleanupOf).flatMap(it -> verdictOnRepeat(it, post)));
+    String sent =
+        EntryNames.sent(EntryNames.signalOf(post.signal().name()), post.signalId().orElseThrow());
     boolean isSame =
-        repeated.equals(Optional.of(Verdict.EXISTS)) && entry.has(Behaviour.NEXT_TASKS);
+        repeated.filter(it -> it != Verdict.CONFLICT).isPresent()
+            && entry.has(Behaviour.NEXT_TASKS);
     if (isSame
         && known.get().isOpen()
         && known.get().content().readKind().equals(content.readKind())) {
@@ -116,12 +169,10 @@ public final class Signals {
     } else if (rules.kept.obstacleToStart(id, content.readKind()).isPresent()) {
       return Verdict.STALE;
     } else if (known.filter(TaskRecord::isOpen).isPresent()) {
-      Optional<TaskContent> nextTask =
-          Optional.of(content).filter(any -> entry.has(Behaviour.NEXT_TASKS));
-      Verdict queued = queue(open(id).orElseThrow(), signal, change.signalId(), nextTask);
+      Verdict queued = add(open(id).orElseThrow(), post);
       return queued == Verdict.DONE ? Verdict.EXISTS : queued;
     }
-    rules.nextTasks.start(id, known, content, entriesOf(signal, signalId, Role.PLAIN));
+    rules.nextTasks.start(id, known, content, entriesOf(post.signal(), post, Role.PLAIN));
     return Verdict.DONE;
   }
 
@@ -151,49 +202,61 @@ public final class Signals {
         : Optional.empty();
   }
 
-  /** Counts the signals of a name by a binary search, because their numbers have no gaps. */
-  private static int count(History history, String name) {
-    int count = 0;
-    for (int step = Integer.highestOneBit(History.MAX); step > 0; step /= 2) {
-      count += history.has(EntryNames.signal(name, count + step)) ? step : 0;
-    }
-    return count;
-  }
-
-  /**
-   * @param nextTask the task that the signal starts if this one completes without taking it
-   */
-  private Verdict add(
-      TaskRow task, HistoryEntry signal, Optional<String> id, Optional<TaskContent> nextTask) {
-    History history = task.record().history();
-    Optional<Verdict> repeated = verdictOnRepeat(task.record(), signal, id);
-    if (repeated.isPresent()) {
-      return repeated.get();
-    }
-    Role role = nextTask.isPresent() ? Role.STARTS : Role.PLAIN;
-    List<HistoryEntry> entries = entriesOf(signal, id, role);
-    int bytes = entries.stream().mapToInt(HistoryEntry::bytes).sum();
-    Overflow overflow = attachments.overflow();
-    if (!attachments.fits(history, signal)
-        || !overflow.hasRoom(history, Author.SENDER, entries.size(), bytes, entries)) {
+  /** Stores a signal behind the others of its name, if there is room. */
+  private Verdict add(TaskRow task, Change.Post post) {
+    if (!hasRoom(task.record().history(), post)) {
       return Verdict.TOO_MANY;
     }
-    List<HistoryEntry> placed =
-        entriesOf(overflow.placed(history, signal, bytes - signal.bytes()), id, role);
-    UnaryOperator<History> noted =
-        before ->
-            nextTask
-                .map(it -> StartingSignals.withNextTask(before, it, entry.wall()))
-                .orElse(before);
-    tasks.replace(task, task.informed(before -> plus(noted.apply(before), placed), entry.stamp()));
+    tasks.replace(task, task.informed(it -> withSignal(it, post), entry.stamp()));
     return Verdict.DONE;
   }
 
-  private static List<HistoryEntry> entriesOf(HistoryEntry signal, Optional<String> id, Role role) {
-    return id.map(it -> List.of(Requests.sent(signal, it, role), signal)).orElse(List.of(signal));
+  private Role roleOf(Change.Post post) {
+    return post.start().isPresent() && entry.has(Behaviour.NEXT_TASKS) ? Role.STARTS : Role.PLAIN;
+  }
+
+  public boolean hasRoom(History history, Change.Post post) {
+    HistoryEntry signal = QueuedSignals.asNext(history, post.signal());
+    List<HistoryEntry> entries = entriesOf(signal, post, roleOf(post));
+    int bytes = entries.stream().mapToInt(HistoryEntry::bytes).sum();
+    return attachments.fits(history, signal)
+        && attachments.overflow().hasRoom(history, Author.SENDER, entries.size(), bytes, entries);
+  }
+
+  /** Returns a history with one more signal. Its task must be replaced in the same change. */
+  public History withSignal(History history, Change.Post post) {
+    Role role = roleOf(post);
+    HistoryEntry signal = QueuedSignals.asNext(history, post.signal());
+    int besides =
+        entriesOf(signal, post, role).stream().mapToInt(HistoryEntry::bytes).sum() - signal.bytes();
+    List<HistoryEntry> placed =
+        entriesOf(attachments.overflow().placed(history, signal, besides), post, role);
+    History noted =
+        role == Role.STARTS
+            ? StartingSignals.withNextTask(history, post.start().orElseThrow(), entry.wall())
+            : history;
+    return plus(noted, placed);
+  }
+
+  private static List<HistoryEntry> entriesOf(HistoryEntry signal, Change.Post post, Role role) {
+    return post.signalId()
+        .map(it -> List.of(Requests.sent(signal, it, role, post.headers()), signal))
+        .orElse(List.of(signal));
   }
 
   // ---- repeated signals
+
+  /** A further try of one delivery is no repeat. Only an exact task queues a second delivery. */
+  private Optional<Verdict> verdictOnRepeat(TaskRecord task, Change.Post post) {
+    Optional<Verdict> known = verdictOnRepeat(task, post.signal(), post.signalId());
+    if (post.signalId().filter(EntryNames::isDelivery).isPresent()) {
+      if (known.isPresent() || post.start().isPresent() || isExact(task)) {
+        return known;
+      }
+      known = verdictOnRepeat(task, post.signal(), Optional.empty());
+    }
+    return known.map(it -> it == Verdict.EXISTS ? Verdict.REPEATED : it);
+  }
 
   /** Returns the verdict on a signal that a task knows already, with this value or another. */
   Optional<Verdict> verdictOnRepeat(TaskRecord task, HistoryEntry signal, Optional<String> id) {
@@ -209,6 +272,11 @@ public final class Signals {
             attachments.overflow().formsOf(signal).anyMatch(it)
                 ? Verdict.EXISTS
                 : Verdict.CONFLICT);
+  }
+
+  /** Returns whether a task knows the id that has the entry {@code sent}. */
+  public boolean knows(TaskRecord task, String sent) {
+    return checksumOf(task, sent).isPresent();
   }
 
   /** A clean-up also knows the old ids of its stopped task. */
@@ -260,21 +328,11 @@ public final class Signals {
     return List.copyOf(last.values());
   }
 
-  /** Returns the history of an ended task with the numbers of the signals that it has not taken. */
-  public static History withUntaken(History history, long now) {
-    Map<String, Integer> counts = new LinkedHashMap<>();
-    for (HistoryEntry step : history.entries()) {
-      if (step.isSignal() && !history.has(EntryKind.TAKEN.entry(step.name()))) {
-        String name = EntryNames.signalOf(step.name());
-        boolean isNamed = counts.containsKey(name) || counts.size() < MAX_UNTAKEN_NAMES;
-        counts.merge(isNamed ? name : "", 1, Integer::sum);
-      }
-    }
-    List<HistoryEntry> marks = new ArrayList<>();
-    counts.forEach(
-        (name, count) ->
-            marks.add(
-                new HistoryEntry(EntryKind.UNTAKEN.entry(name), now, Bytes.utf8("" + count))));
-    return plus(history, marks);
+  /** Returns the history of an ended task with the counts and the list of its unread signals. */
+  public History withUnread(History history) {
+    History counted = plus(history, Unread.countsOf(history, entry.wall()));
+    return entry.has(Behaviour.MAILBOX)
+        ? Unread.of(history).toEntry(entry.wall()).map(counted::plus).orElse(counted)
+        : counted;
   }
 }

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.queues.Mail;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.ExactKinds;
 import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.TaskGroups;
 import dev.mesh.protocols.tasks.table.TaskStore;
@@ -40,6 +41,7 @@ public final class WorkflowRules {
   public final KeptTasks kept;
   public final Release02 release02;
   public final Release03 release03;
+  public final ExactKinds exactKinds;
   final Outcomes outcomes;
   final Rivals rivals;
   final CompatKinds compat;
@@ -58,6 +60,7 @@ public final class WorkflowRules {
       Mail mail,
       CompatKinds compat) {
     this.compat = compat;
+    exactKinds = new ExactKinds(rows);
     workflows = new Workflows(this, entry, bounds, tasks, attachments);
     children = new Children(this, entry, bounds, rows, tasks);
     proxies = new ChildProxies(this, entry, bounds, tasks, ended, keyRows, mail);

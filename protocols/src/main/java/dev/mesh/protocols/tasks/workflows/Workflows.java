@@ -14,9 +14,11 @@ import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
+import dev.mesh.protocols.tasks.history.SetAside;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.Tries;
@@ -92,6 +94,9 @@ public final class Workflows {
       }
     }
     rules.nextStates.follow(task, history, commands);
+    if (entry.has(Behaviour.MAILBOX)) {
+      rules.exactKinds.follow(task.kind(), held.record().history(), history);
+    }
     TaskRecord record = task.record();
     return (hasAdvanced ? task.with(record.withoutLosses()) : task).with(history);
   }
@@ -289,7 +294,8 @@ public final class Workflows {
     return task.with(rules.release02.withCaughtChildren(task.id(), history).woken(entry.stamp()));
   }
 
-  History noted(History history) {
+  /** Returns a history whose note has the wait of its handler. */
+  public History noted(History history) {
     if (rules.stops.isCancelDue(history)) { // later runs must still find the wait before the cancel
       return history.awaits().isPresent() ? Notes.withoutWorking(history) : history;
     }
@@ -301,7 +307,7 @@ public final class Workflows {
     History history = task.record().history();
     TaskRecord shown =
         entry.has(Behaviour.UNTAKEN_SIGNALS) && history.hasSignals()
-            ? task.with(Signals.withUntaken(history, entry.wall())).record()
+            ? task.with(rules.signals.withUnread(history)).record()
             : task.record();
     TaskRecord ended = shown.ended(end, bounds);
     if (!end.isStuck() && !rules.owedEnds.putOff(task, end)) {
@@ -399,8 +405,7 @@ public final class Workflows {
     if (!entry.has(Behaviour.FRESH_RETRIES)) {
       return task;
     }
-    History history =
-        task.record().history().without(EntryKind.UNTAKEN).without(EntryKind.DEADLOCK);
+    History history = Unread.removedFrom(task.record().history()).without(EntryKind.DEADLOCK);
     boolean hasFailedSteps =
         history.entries().stream()
             .map(HistoryEntry::name)
@@ -429,10 +434,10 @@ public final class Workflows {
     History old = warnedOfRefusals(task).record().history();
     List<String> lastTaken =
         entry.has(Behaviour.REQUESTS) ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
-    List<HistoryEntry> kept =
-        new ArrayList<>(
-            QueuedSignals.left(
-                old, lastTaken, entry.has(Behaviour.REQUESTS), rules.signals.idsInHistory()));
+    List<HistoryEntry> kept = new ArrayList<>(SetAside.continued(old, bounds, entry.wall()));
+    kept.addAll(
+        QueuedSignals.left(
+            old, lastTaken, entry.has(Behaviour.REQUESTS), rules.signals.idsInHistory()));
     attachments
         .chunksOf(task.id(), task.kind())
         .ifPresent(it -> it.continued(task.record().award().orElseThrow().token(), old));

@@ -195,6 +195,7 @@ public final class TaskViews {
         ? List.of()
         : task.history().previews(LedgerBounds.DEFAULT).stream()
             .filter(it -> it.kind() != EntryKind.SENT && it.kind() != EntryKind.SUCCESSORS)
+            .filter(it -> it.kind() != EntryKind.UNREAD && it.kind() != EntryKind.ERROR)
             .filter(it -> it.kind() != EntryKind.STACK || !(isCompleted || it.result().isEmpty()))
             .map(TaskViews::step)
             .toList();

@@ -54,7 +54,10 @@ final class EndingChecks {
               subject.isChild() || (subject == EntryKind.STEP && !name.equals(kind.entry())),
               "an entry about a step or a child");
       case STOP ->
-          checkName(name, subject.isChild(), "the cancel of a child, such as stop:child:pay");
+          checkName(
+              name,
+              subject.isChild() || (subject == EntryKind.STEP && !name.equals(kind.entry())),
+              "the cancel of a child or a step, such as stop:child:pay or stop:pay");
       case UNWIND_CALL ->
           checkName(
               name,

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.SetAside;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.Attempts;
@@ -18,6 +19,7 @@ import dev.mesh.task.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -35,6 +37,9 @@ public final class ReportChecks {
   private static final Pattern SIGNAL = Pattern.compile("signal:[^:]+(:([2-9]|[1-9][0-9]+))?");
   private static final Pattern FIRST_SIGNAL = Pattern.compile("^(signal:[^:]+):1$");
   private static final String SIGNALS = "a signal (signal:NAME, then signal:NAME:2)";
+
+  private static final Set<EntryKind> SIGNAL_MARKS =
+      Set.of(EntryKind.HEARD, EntryKind.ASIDE, EntryKind.REJECTED);
 
   /** So many bytes of notes do not count for the size of a report. */
   private static final int FREE_NOTE_BYTES =
@@ -67,7 +72,9 @@ public final class ReportChecks {
           EntryKind.CACHED,
           Behaviour.CACHED_HISTORIES,
           EntryKind.STATE_COUNTS,
-          Behaviour.STATE_OF_CLEANUP);
+          Behaviour.STATE_OF_CLEANUP,
+          EntryKind.UNTAG,
+          Behaviour.MAILBOX);
 
   private ReportChecks() {}
 
@@ -120,6 +127,7 @@ public final class ReportChecks {
         noteBytes += it.isChunk() ? 0 : request.bytes();
       } else {
         checkReply(request.entry(), level);
+        checkMark(request, level);
         check(request);
       }
     }
@@ -190,6 +198,28 @@ public final class ReportChecks {
           Behaviour.NOTES.isAt(level),
           "'%s' is a reply, for which all peers need release 0.4; finish the upgrade",
           entry);
+    }
+  }
+
+  private static void checkMark(StepRequest request, int level) {
+    if (request instanceof StepRequest.Plain plain
+        && plain.command() instanceof StepCommand.Store it
+        && SIGNAL_MARKS.contains(it.kind())) {
+      checkName(
+          it.name(),
+          SIGNAL.matcher(it.kind().subjectOf(it.name())).matches(),
+          "the mark of " + SIGNALS);
+      require(
+          Behaviour.MAILBOX.isAt(level),
+          "peers of 0.5 cannot store '%s'; send it only if the claimed task has a 'level' of at least %d",
+          it.name(),
+          Behaviour.MAILBOX.level());
+      require(
+          it.kind() != EntryKind.ASIDE || it.value().length() <= SetAside.MAX_REASON_BYTES,
+          "the reason in '%s' has %d bytes; shorten it to %d",
+          it.name(),
+          it.value().length(),
+          SetAside.MAX_REASON_BYTES);
     }
   }
 

@@ -98,7 +98,7 @@ class ReportChecksTest {
     "unwind:,failure no seat,unwind:,because",
     "unwind:2,'',unwind:0,''",
     "undone:child:ship,'',undone:signal:go,''",
-    "stop:run:1,'',stop:pay,''",
+    "stop:run:1,'',stop:sleep:1,''",
     "send:child:ship~7:go:1,1,send:child:ship:go,1",
     "note:settled,cancelled,note:settled,''"
   })

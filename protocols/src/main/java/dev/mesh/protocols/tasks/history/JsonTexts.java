@@ -4,40 +4,60 @@ import dev.mesh.protocols.Bytes;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Collectors;
 
-/** Reads {@link EntryKind#CHECKPOINTS}: a JSON object with a text for each step. */
-public final class CheckpointNote {
+/** Reads and writes a JSON object of texts, such as checkpoints or the headers of a signal. */
+public final class JsonTexts {
   private static final String ESCAPES = "bfnrt";
   private static final String ESCAPED = "\b\f\n\r\t";
 
   private final String json;
   private int position;
 
-  private CheckpointNote(String json) {
+  private JsonTexts(String json) {
     this.json = json;
   }
 
-  /** Returns the checkpoints by step; none if the note has another form. */
-  public static Map<String, String> read(Bytes note) {
+  static String write(Map<String, String> texts) {
+    return texts.entrySet().stream()
+        .map(it -> quoted(it.getKey()) + ":" + quoted(it.getValue()))
+        .collect(Collectors.joining(",", "{", "}"));
+  }
+
+  private static String quoted(String text) {
+    StringBuilder json = new StringBuilder("\"");
+    for (int i = 0; i < text.length(); i++) {
+      char next = text.charAt(i);
+      if (next < ' ') {
+        json.append("\\u").append(HexFormat.of().toHexDigits(next));
+      } else {
+        json.append(next == '"' || next == '\\' ? "\\" : "").append(next);
+      }
+    }
+    return json.append('"').toString();
+  }
+
+  /** Returns the texts by name; none if the value has another form. */
+  public static Map<String, String> read(Bytes value) {
     try {
-      return new CheckpointNote(note.asUtf8()).object();
+      return new JsonTexts(value.asUtf8()).object();
     } catch (IllegalArgumentException | IndexOutOfBoundsException otherForm) {
       return Map.of();
     }
   }
 
   private Map<String, String> object() {
-    Map<String, String> byStep = new LinkedHashMap<>();
+    Map<String, String> byName = new LinkedHashMap<>();
     expect('{');
     while (!takes('}')) {
-      if (!byStep.isEmpty()) {
+      if (!byName.isEmpty()) {
         expect(',');
       }
-      String step = text();
+      String name = text();
       expect(':');
-      byStep.put(step, text());
+      byName.put(name, text());
     }
-    return byStep;
+    return byName;
   }
 
   /** Resolves the escapes, which differ between the libraries. */
@@ -71,7 +91,7 @@ public final class CheckpointNote {
 
   private void expect(char wanted) {
     if (!takes(wanted)) {
-      throw new IllegalArgumentException("the note lacks " + wanted);
+      throw new IllegalArgumentException("the value lacks " + wanted);
     }
   }
 }
