@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  *
  * @param given the tags of the submission, and for a child those of its parent
  * @param added the tags that the handler has set, which hide given ones. A repeated submission need
- *     not have them
+ *     not have them. An empty value stands for a given tag that the handler has removed
  */
 public record Tags(Map<String, String> given, Map<String, String> added) {
   public static final int MAX = 16;
@@ -84,12 +84,24 @@ public record Tags(Map<String, String> given, Map<String, String> added) {
 
   /** Returns the tags that the task has now, in the order of their names. */
   public Map<String, String> all() {
-    return added.isEmpty() ? given : merged(given, added);
+    if (added.isEmpty()) {
+      return given;
+    }
+    Map<String, String> all = merged(given, added);
+    all.values().removeIf(String::isEmpty);
+    return all;
   }
 
   /** Returns the tags after the handler has set one. */
   public Tags plus(String name, String value) {
     return new Tags(given, merged(added, Map.of(name, value)));
+  }
+
+  /** Returns the tags after the handler has removed one. */
+  public Tags minus(String name) {
+    Map<String, String> rest = new TreeMap<>(added);
+    rest.remove(name);
+    return given.containsKey(name) ? plus(name, "") : new Tags(given, rest);
   }
 
   /** Returns the same tags as given ones, which no later run has to set again. */

@@ -58,7 +58,13 @@ import java.util.stream.Stream;
  */
 public final class Results {
   private static final Set<EntryKind> PLAIN_NOTES =
-      Set.of(EntryKind.CHUNK, EntryKind.TAG, EntryKind.POLICY, EntryKind.WARNINGS, EntryKind.STACK);
+      Set.of(
+          EntryKind.CHUNK,
+          EntryKind.TAG,
+          EntryKind.UNTAG,
+          EntryKind.POLICY,
+          EntryKind.WARNINGS,
+          EntryKind.STACK);
 
   private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
       Set.of(EntryKind.FAILURE, EntryKind.WORKING);

@@ -74,9 +74,11 @@ public sealed interface StepCommand {
           .toList();
     }
 
-    /** Returns tags with the one that this command sets, see {@link #isTag}. */
+    /** Returns tags after this command has set or removed one, see {@link #isTag}. */
     public Tags addTo(Tags tags) {
-      return tags.plus(EntryKind.TAG.subjectOf(name), value.asUtf8());
+      return EntryKind.UNTAG.matches(name)
+          ? tags.minus(EntryKind.UNTAG.subjectOf(name))
+          : tags.plus(EntryKind.TAG.subjectOf(name), value.asUtf8());
     }
   }
 
@@ -126,7 +128,7 @@ public sealed interface StepCommand {
   }
 
   default boolean isTag() {
-    return EntryKind.TAG.matches(name());
+    return EntryKind.TAG.matches(name()) || EntryKind.UNTAG.matches(name());
   }
 
   /** Returns the name of the entry that the command adds. */

@@ -49,7 +49,11 @@ final class VersionOptions {
   }
 
   private boolean matches(StoredHistory history, boolean hasRun) {
-    return (with == null || history.has(EntryKind.VERSION.entry(with)))
+    return (with == null
+            || history
+                .find(EntryKind.VERSION.entry(with))
+                .filter(it -> !it.asUtf8().equals("retired"))
+                .isPresent())
         && (without == null
             || ((hasRun || history.hasBegun()) && !history.has(EntryKind.VERSION.entry(without))));
   }

@@ -254,7 +254,9 @@ public final class ReportChecks {
           Bytes.utf8(note.value().asUtf8()).equals(note.value()),
           "the value of '%s' is not UTF-8; give the tag a text",
           note.name());
-      Tags.refusal(note.addTo(Tags.NONE).all()).ifPresent(why -> require(false, "%s", why));
+      String value = note.kind() == EntryKind.TAG ? note.value().asUtf8() : "any";
+      Tags.refusal(Map.of(note.kind().subjectOf(note.name()), value))
+          .ifPresent(why -> require(false, "%s", why));
       return;
     }
     int max = note.kind().maxNoteBytes();
