@@ -269,6 +269,26 @@ class ExportReplayTest {
   }
 
   @Test
+  void listsNoTaskForARetiredVersion() {
+    Kind<String, byte[]> kind = Kind.of("retiring", String.class, byte[].class).exact();
+    try (Workflows worker = RemoteWorkflows.at(peer.url())) {
+      worker.handle(
+          kind,
+          (text, steps) -> {
+            steps.retireVersion("v2");
+            return steps.signal("go");
+          });
+      worker.start(kind.task("").id("retired"));
+      awaitWait("retired", "go");
+    }
+    for (String option : List.of("--with-version", "--without-version")) {
+      assertEquals(
+          List.of(),
+          matches("(retired)", run(0, "tasks --json --kind retiring " + option + " v2")));
+    }
+  }
+
+  @Test
   void refusesOtherFiles() throws IOException {
     List<String> lines = new ArrayList<>(Files.readAllLines(open));
     String cut = String.join("\n", lines.subList(0, lines.size() - 1));

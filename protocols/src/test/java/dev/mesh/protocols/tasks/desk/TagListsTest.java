@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -16,6 +17,7 @@ import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.ListCall.Filter;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.values.TagIndex;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +84,27 @@ class TagListsTest {
     assertTrue(first.isCut());
     assertEquals(List.of(), first.tasks());
     assertEquals(List.of("old", "new"), readAll(BOTH, false));
+  }
+
+  @Test
+  void findsNoTaskByATagThatItsHandlerHasRemoved() {
+    desk.level = Build.LEVEL_4;
+    submit("t", BOTH);
+    LedgerEntry entry = new LedgerEntry(0);
+    entry.add(new Change.Award("t", new WorkerId(DeskFixture.CALLER, 1, Optional.empty())));
+    entry.add(
+        new Change.CarryOut(
+            "t",
+            1,
+            List.of(
+                new StepCommand.Store("note:tag:c", Bytes.utf8("1")),
+                new StepCommand.Store("note:untag:c", Bytes.EMPTY),
+                new StepCommand.Store("note:untag:a", Bytes.EMPTY))));
+    desk.state.apply(entry.toBytes(desk.state.stamp(), LedgerId.ONLY), Build.LEVEL_4, List.of());
+    desk.restart();
+    assertEquals(Map.of("b", "1"), desk.view("t").record().content().readTags().all());
+    assertEquals(List.of(), readAll(Map.of("a", "1"), false));
+    assertEquals(List.of("t"), readAll(Map.of("b", "1"), false));
   }
 
   private void alternate(String prefix, int tasks) {

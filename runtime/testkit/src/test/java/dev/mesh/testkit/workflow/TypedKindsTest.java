@@ -70,6 +70,18 @@ class TypedKindsTest extends KitFixture {
   }
 
   @Test
+  void anExactParentGivesAChildAnIdOnce() throws Exception {
+    Kind<Void, String> parent = Kind.of("parent", Void.class, String.class).exact();
+    workflows.handle(PLAIN, (none, steps) -> steps.id());
+    workflows.handle(
+        parent,
+        (none, steps) -> steps.run(PLAIN.task(null).id("mine")) + " " + steps.childId("plain"));
+    assertEquals("mine mine", workflows.start(parent.task(null)).result());
+    workflows.start(parent.task(null).id("second"));
+    assertContains("already has the id 'mine'", error("second"));
+  }
+
+  @Test
   void refusesWhatWouldBeChangedInSilence() {
     Kind<byte[], byte[]> bytes = Kind.of("bytes", byte[].class, byte[].class);
     assertThrows(IllegalArgumentException.class, () -> bytes.task(null));
