@@ -5,7 +5,8 @@
       <!-- From the bottom up: a module imports only those before it. -->
       <filelist dir="mesh" files="__init__.py"/>
       <filelist dir="mesh/_core" files="_errors.py _values.py _blocks.py _modes.py _background.py _waiting.py"/>
-      <filelist dir="mesh/_codec" files="_hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py
+      <filelist dir="mesh/_codec" files="_hints.py _classes.py _conversions.py
+          _json_forms.py _additions.py _losses.py _defaults.py
           _simple.py _typed.py _kinds.py _projection.py _tagger.py _packing.py _state_parts.py _unknown_fields.py
           _identities.py"/>
       <filelist dir="mesh/_stored" files="_entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py
@@ -28,8 +29,8 @@
       <filelist dir="mesh/_replay" files="_parking.py _failed_attempts.py _ending.py _execution.py _batches.py
           _handlers.py"/>
       <filelist dir="mesh/_checks" files="_inputs.py _traces.py _dry_run.py _dry_replay.py"/>
-      <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _schedules.py _passes.py _handles.py
-          _watches.py _memory.py _locks.py _client.py"/>
+      <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _signal_calls.py _schedules.py _passes.py
+          _handles.py _watches.py _memory.py _locks.py _client.py"/>
       <filelist dir="mesh/_workers" files="_load.py _claims.py _slots.py _evictions.py _worker.py"/>
       <filterchain>
         <tokenfilter>

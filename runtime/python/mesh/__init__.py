@@ -28,10 +28,20 @@ from ._clients._handles import AsyncHandle, Handle
 from ._clients._locks import Lock, LockLost
 from ._clients._memory import AsyncMemory, Change, Entry, Memory, VersionMismatch
 from ._clients._passes import Pass
+from ._codec._conversions import register_class
 from ._codec._kinds import Kind, Signal
-from ._core._errors import Cancelled, MeshError, NoReply, NotCompleted, PermanentFailure, RetryAfter, WrongVersion
+from ._core._errors import (
+    Cancelled,
+    MeshError,
+    NoReply,
+    NotCompleted,
+    PermanentFailure,
+    Rejected,
+    RetryAfter,
+    WrongVersion,
+)
 from ._core._values import Json as Json, Seconds as Seconds, T as T
-from ._http._interceptors import Interceptor, NewTask, TaskRun
+from ._http._interceptors import Interceptor, NewTask, OutgoingSignal, TaskRun
 from ._http._streams import StreamEvent
 from ._http._transport import OutcomeUnknown
 from ._replay.calls._async_task import AsyncChild, AsyncRequest, AsyncTask
@@ -47,6 +57,6 @@ from ._workers._worker import Worker
 
 __all__ = ["AsyncChild", "AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncTask",
            "Cancelled", "Change", "Child", "Client", "Entry", "Handle", "Interceptor", "Kind", "Lock", "LockLost",
-           "Memory", "MeshError", "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown", "Pass", "Pending",
-           "PermanentFailure", "Request", "RetryAfter", "Signal", "StreamEvent", "Task", "TaskRun", "Undone", "Verdict",
-           "VersionMismatch", "Worker", "WrongVersion"]
+           "Memory", "MeshError", "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown", "OutgoingSignal", "Pass",
+           "Pending", "PermanentFailure", "Rejected", "Request", "RetryAfter", "Signal", "StreamEvent", "Task",
+           "TaskRun", "Undone", "Verdict", "VersionMismatch", "Worker", "WrongVersion", "register_class"]

@@ -27,9 +27,9 @@ MODULES, KIT = ({name: it for name, it in TREES.items() if name.startswith(prefi
 ORDER = [f"{it.attrib['dir']}/{file.removesuffix('.py')}"
          for it in ElementTree.parse(ROOT / "single-file.xml").iter("filelist")
          for file in it.attrib["files"].split()][1:]
-KIT_ORDER = [f"mesh/testing/{it}" for it in ("_record", "_keys", "_ledger", "_endings", "_replays", "_scheduler",
-                                             "_door", "_unread", "_exports", "_clocks", "_new_process", "_kit",
-                                             "pytest_plugin", "__init__")]
+KIT_ORDER = [f"mesh/testing/{it}" for it in ("_letters", "_record", "_keys", "_ledger", "_endings", "_replays",
+                                             "_scheduler", "_mailbox", "_door", "_unread", "_exports", "_clocks",
+                                             "_new_process", "_kit", "pytest_plugin", "__init__")]
 # The modules by which release 0.5 names classes in stored failures and pickles.
 HOMES = {"_async_task": "AsyncRequest AsyncTask", "_awaiting": "AsyncPending", "_client": "AsyncClient Client",
          "_errors": "_Left", "_handles": "AsyncHandle Handle", "_json_forms": "_OrderedFrozenSet _OrderedSet",
@@ -126,7 +126,7 @@ class Layout(unittest.TestCase):
 
     def test_stored_failures_name_no_inner_module(self) -> None:
         for name in mesh.__all__:
-            if issubclass(kind := getattr(mesh, name), Exception):
+            if isinstance(kind := getattr(mesh, name), type) and issubclass(kind, Exception):
                 arguments = ("why", 1) if kind is mesh.RetryAfter else ("why",)
                 self.assertEqual(f"mesh:{name}", json.loads(internals._freeze(kind(*arguments)))["type"])
                 old = {"type": f"mesh:{name}", "message": "why", "python": {"args": ["'why'"], "fields": {}}}

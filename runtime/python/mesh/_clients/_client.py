@@ -51,7 +51,7 @@ class Client(_Calls, _Transport):
     urls: the peers, as a list or separated by commas; MESH_URL by default
     token, ca: for a secure mesh, a token and the file ca.pem; MESH_HTTP_TOKEN and MESH_KEYS by default
     patience: how long a request is repeated while no peer can answer it
-    interceptors: wrap the starts of this client, and the runs and steps of its workers; the first is the outermost
+    interceptors: wrap its starts and signals, and the runs and steps of its workers; the first is the outermost
     """
 
     __module__ = _flat_name(__name__)

@@ -2,21 +2,27 @@
 
 from __future__ import annotations
 
-from typing import Any, AsyncGenerator, Generic
+from typing import TYPE_CHECKING, Any, AsyncGenerator, Generic, Mapping
 
 from .._codec._kinds import Kind, R, Signal
 from .._core._errors import _flat_name
 from .._core._modes import _Async, _call, _calls, _finish, _Plain, _written
 from .._core._values import Json, Seconds, T, _field
+from .._http._routes import _path, _query
 from .._http._streams import StreamEvent
+from .._http._transport import _Call
 from ._passes import Pass, _make_pass
+from ._signal_calls import _SignalCalls
 from ._task_calls import _name_in, _TaskCalls
 
 
 class _TaskHandle(Generic[R]):
     """The calls of Handle and AsyncHandle."""
 
-    def __init__(self, client: _TaskCalls, task_id: str, result: Any, kind: Kind[Any, Any] | str | None = None) -> None:
+    def __init__(self, client: _SignalCalls, task_id: str, result: Any,
+                 kind: Kind[Any, Any] | str | None = None) -> None:
+        if isinstance(task_id, Kind):
+            raise TypeError(f"{task_id!r} is no id of a task; write client.task(task_id, KIND)")
         self.id = task_id
         self._client = client
         self._result = result
@@ -30,9 +36,21 @@ class _TaskHandle(Generic[R]):
 
     @_call
     async def ask(self, name: str | Signal[Any], value: Any = None, *, id: str | None = None,
-                  timeout: Seconds | None = None) -> Any:
-        """Sends a request, once for each id, and waits for its reply. Raises NoReply or TimeoutError."""
-        return await self._client._ask(self.id, name, value, id, timeout, self._kind)
+                  timeout: Seconds | None = None, headers: Mapping[str, str] | None = None) -> Any:
+        """Sends a request, once for each id, and waits for its reply. Raises Rejected, NoReply or TimeoutError."""
+        return await self._client._ask(self.id, name, value, id, headers, timeout, self._kind)
+
+    @_call
+    async def reply(self, name: str | Signal[Any], id: str) -> Any:
+        """Returns the reply to an earlier request, or None if there is none yet. Raises Rejected or NoReply."""
+        call = _Call("GET", _path(self.id, "signals", _name_in(name), "reply") + _query(id=id))
+        return next(iter(await self._client._fetch_reply(call, name)), None)
+
+    @_call
+    async def send(self, name: str | Signal[Any], value: Any = None, *, id: str | None = None,
+                   headers: Mapping[str, str] | None = None) -> bool:
+        """Sends a signal like signal(), and returns False if it has counted as a repeat."""
+        return await self._client._signal(self.id, name, value, id, headers, self._kind)
 
     @_calls
     def stream(self, *, after: int = 0, timeout: Seconds | None = None) -> AsyncGenerator[StreamEvent, None]:
@@ -103,8 +121,11 @@ class _TaskHandle(Generic[R]):
         """Repairs the task like Client.repair(), and returns the effects."""
         return dict(await _written(_TaskCalls.repair)(self._client, self.id, action, preview=preview, **fields))
 
-    async def _signal(self, name: str | Signal[T], value: T | None, id: str | None) -> None:
-        await self._client._signal(self.id, name, value, id, self._kind)
+    if not TYPE_CHECKING:  # a type checker would accept any name
+        def __getattr__(self, name: str) -> Any:
+            meant = {"describe": "get", "view": "get", "request": "ask"}.get(name)
+            raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}"
+                                 + (f"; call {meant}()" if meant else ""))
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.id!r})"
@@ -115,9 +136,10 @@ class Handle(_TaskHandle[R], _Plain):
 
     __module__ = _flat_name(__name__)
 
-    def signal(self, name: str | Signal[T], value: T | None = None, *, id: str | None = None) -> None:
+    def signal(self, name: str | Signal[T], value: T | None = None, *, id: str | None = None,
+               headers: Mapping[str, str] | None = None) -> None:
         """Sends a signal, like Client.signal()."""
-        _finish(self._signal(name, value, id))
+        _finish(self._client._signal(self.id, name, value, id, headers, self._kind))
 
 
 class AsyncHandle(_TaskHandle[R], _Async):
@@ -125,6 +147,7 @@ class AsyncHandle(_TaskHandle[R], _Async):
 
     __module__ = _flat_name(__name__)
 
-    async def signal(self, name: str | Signal[T], value: T | None = None, *, id: str | None = None) -> None:
+    async def signal(self, name: str | Signal[T], value: T | None = None, *, id: str | None = None,
+                     headers: Mapping[str, str] | None = None) -> None:
         """Sends a signal, like Client.signal()."""
-        await self._signal(name, value, id)
+        await self._client._signal(self.id, name, value, id, headers, self._kind)

@@ -10,10 +10,11 @@ from .._core._values import Json, _field
 from .._http._headers import _send_task, _with_checked_headers
 from .._http._routes import _route, _task_fields
 from .._http._transport import _Call
-from ._task_calls import _name_in, _paged, _TaskCalls
+from ._signal_calls import _SignalCalls
+from ._task_calls import _name_in, _paged
 
 
-class _ScheduleCalls(_TaskCalls):
+class _ScheduleCalls(_SignalCalls):
     """A part of Client and AsyncClient."""
 
     @_call

@@ -8,12 +8,11 @@ import time
 import uuid
 from typing import Any, AsyncGenerator, Awaitable, Callable, Container, ContextManager, Mapping, NamedTuple
 
-from .._codec._additions import _split_additions
 from .._codec._json_forms import _write
 from .._codec._kinds import Kind, Signal
 from .._codec._packing import _is_repetition, _pack_at_client, _pack_supplied
 from .._codec._typed import _read_as
-from .._core._errors import MeshError, NoReply, NotCompleted, _log
+from .._core._errors import MeshError, NotCompleted, _log
 from .._core._modes import _Async, _call, _calls, _written
 from .._core._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field, _seconds, _waits
 from .._http._headers import _send_task, _with_checked_headers
@@ -78,10 +77,6 @@ class _TaskCalls(_Peers):
     def _payload_for(self, kind: str | Kind[Any, Any], payload: Any) -> bytes:
         hint = kind.payload if isinstance(kind, Kind) else Any
         return self._data_of(payload, f"the payload of kind '{_name_in(kind)}'", hint, kind)
-
-    def _signal_data(self, name: str | Signal[Any], value: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
-        hint = name.value if isinstance(name, Signal) else Any
-        return self._data_of(value, f"the signal '{_name_in(name)}'", hint, receiver)
 
     def _data_of(self, value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
         is_plain = self._compat.is_0_4 and not getattr(receiver, "strict", False)
@@ -167,7 +162,7 @@ class _TaskCalls(_Peers):
 
     @_call
     async def get(self, task_id: str) -> Json:
-        """Returns a task as GET /v1/tasks/ID shows it, with "status", "state", and any "warnings" and "stack"."""
+        """Returns a task as GET /v1/tasks/ID shows it: "status", and any "state", "warnings", "stack" and "unread"."""
         task = await self._json(_Call("GET", _path(task_id)))
         for name in ("payload", "result"):
             if _reference_in(data := _bytes_of(task, name)):
@@ -229,90 +224,6 @@ class _TaskCalls(_Peers):
                 after = page["last"]
 
     @_call
-    async def signal(self, task_id: str, name: str | Signal[Any], value: Any = None, *, id: str | None = None) -> None:
-        """Sends a signal. With an id it is queued, once; without, only the first value counts.
-
-        A Signal is always queued, under a random id by default.
-        """
-        await self._signal(task_id, name, value, id, None)
-
-    async def _signal(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None,
-                      receiver: Kind[Any, Any] | str | None) -> None:
-        if id is None and isinstance(name, Signal):
-            id = str(uuid.uuid4())
-
-        async def send(data: bytes) -> None:
-            path = _path(task_id, "signals", _name_in(name)) + _query(id=id)
-            await self._fetch(_Call("POST", path, await _store_large(self, task_id, None, data)).briefly())
-
-        await _send_signal(send, self._signal_data(name, value, receiver))
-
-    @_call
-    async def signal_or_start(self, /, task_id: str, name: str | Signal[Any], value: Any = None, *,
-                              kind: str | Kind[Any, Any], payload: Any = None, id: str | None = None,
-                              **fields: Any) -> str:
-        """Queues a signal, and first starts its task unless that is open. Returns the id of the task.
-
-        id: the signal counts once for each id; random by default
-        kind, payload, fields: the task, as for submit()
-        """
-        if not task_id:
-            raise ValueError(f"the id of the task is {task_id!r}; name the task that gets the signal")
-        own = self._payload_for(kind, payload)
-        task = _new_task(kind, {**fields, "id": task_id}, self._team_prefix)
-        path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
-        packed = self._signal_data(name, value, kind)
-
-        async def send(task: Json) -> str:
-            stored = await self._with_payload(task, own)
-
-            async def post(data: bytes) -> str:
-                body = {"task": stored, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
-                return str((await _send_task(self, _Call("POST", path, body).briefly(), task))["id"])
-
-            return await _send_signal(post, packed)
-
-        async def send_in_turn(task: Json) -> str:
-            if not (key := self._key_to_queue(task)):
-                return await send(task)
-            await _submit_in_turn(self, key, None, lambda: send(task))
-            return str(task["id"])
-
-        return await self._intercept(task, send_in_turn)
-
-    @_call
-    async def ask(self, task_id: str, name: str | Signal[Any], value: Any = None, *, id: str | None = None,
-                  timeout: Seconds | None = None) -> Any:
-        """Sends a request to a workflow, and waits for its reply. Raises NoReply or TimeoutError.
-
-        id: the workflow gets one request for each id, and a repeated call the same reply; random by default
-
-        If the task fails first, a MeshError has the code "no-reply-yet". Ask with the same id after a retry.
-        """
-        return await self._ask(task_id, name, value, id, timeout, None)
-
-    async def _ask(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None, timeout: Seconds | None,
-                   receiver: Kind[Any, Any] | str | None) -> Any:
-        request_id = str(uuid.uuid4()) if id is None else id
-        with await self._spare_slot_for(task_id, is_request=True):
-            return await _send_signal(lambda data: self._await_reply(task_id, name, data, request_id, timeout),
-                                      self._signal_data(name, value, receiver))
-
-    async def _await_reply(self, task_id: str, name: str | Signal[Any], data: bytes, request_id: str,
-                           timeout: Seconds | None) -> Any:
-        data = await _store_large(self, task_id, None, data)
-        refusals = ("no-reply", "gone", "no-reply-yet") if self._compat.is_0_4 else ("no-reply", "gone")
-        for wait in _waits(timeout):
-            call = _long_poll("POST", _path(task_id, "signals", _name_in(name)), wait, id=request_id)
-            status, answer, *_ = await self._fetch(call._replace(body=data, refusals=refusals))
-            if status >= 300:
-                raise NoReply(answer["message"], "failed" if status == 424 else answer.get("status"))
-            if status == 200:
-                return _read_as(_bytes_of(answer, "reply"), name.reply if isinstance(name, Signal) else Any)
-        raise TimeoutError(f"task '{task_id}' has not replied to '{_name_in(name)}' yet;"
-                           f" ask again with id='{request_id}'")
-
-    @_call
     async def cancel(self, task_id: str, *, if_open: bool = False) -> None:
         """Cancels a task and its children. A workflow then cleans up as the task ID:cleanup, also if it has failed.
 
@@ -343,7 +254,7 @@ class _TaskCalls(_Peers):
     async def repair(self, /, task_id: str, action: str, *, preview: bool = False, **fields: Any) -> Json:
         """Repairs a task, and returns the effects. Raises OutcomeUnknown if the answer is lost.
 
-        action: "rerun", "copy", "dropSignal", "supply", "terminate" or "delete"
+        action: "rerun", "copy", "dropSignal", "redeliver", "supply", "terminate" or "delete"
         preview: whether nothing is changed; the answer's "check" then lets a repair insist on these effects
         fields: entry, copy, reason, check and force, as in POST /v1/tasks/ID/repairs.
             A supply has the call as entry, and either its value as result or a message as failure
@@ -412,6 +323,8 @@ class _TaskCalls(_Peers):
 
 def _new_task(kind: str | Kind[Any, Any], fields: Json, team_prefix: str) -> Json:
     """Returns a task without its payload."""
+    if "headers" in fields and getattr(kind, "exact", False):  # for other kinds, the mesh warns of an unknown field
+        raise TypeError("a task has no field 'headers'; write task_headers=")
     task = {**_task_fields(kind, fields), "kind": _name_in(kind)}
     task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
     if "serialKey" in task:
@@ -426,21 +339,13 @@ def _not_completed(task: Json) -> NotCompleted:
     error = NotCompleted(f"task '{task['id']}' has ended as {task['status']}{reason}")
     if task.get("supersededBy"):
         error.superseded_by = task["supersededBy"]
+    if failure := task.get("failure"):
+        error.error_type, error.error_fields = failure["type"], failure.get("fields", {})
     if task.get("stack"):
         error.stack = task["stack"]
         if hasattr(error, "add_note"):  # from Python 3.11 on
             error.add_note("The handler's latest exception:\n" + error.stack)
     return error
-
-
-async def _send_signal(send: Callable[[bytes], Awaitable[T]], data: bytes) -> T:
-    """Sends the value of a signal. After a conflict, it sends the bare JSON, which release 0.4 may have sent."""
-    try:
-        return await send(data)
-    except MeshError as error:
-        if error.status != 409 or (bare := _split_additions(data)[0]) == data:
-            raise
-    return await send(bare)
 
 
 def _long_poll(method: str, path: str, wait: float, **parameters: Any) -> _Call:

@@ -16,13 +16,14 @@ from typing import Any, Iterator
 
 from .._core._values import _MAX_LARGE_BYTES, Json, _dump
 from ._classes import _class_name, _find_class, _is_findable
+from ._conversions import _conversion_of
 from ._hints import _is_record, _options_of
 
 # The additions are a tree of tags, with the shape of the JSON. A tag is an object, and each of its fields is optional:
 #
 #   is       the class, where the declared type does not tell it: a name in _STANDARD, or MODULE:NAME
 #   lineage  at the top of a key's state: its class and that one's superclasses, for a reader that declares one of those
-#   in       the tags of the parts, in the order of the JSON
+#   in       the tags of the parts, in the order of the JSON; for a registered class, the one of its stored form
 #   keys     the tags of the keys, in the same order
 #   zone     the key of a time's ZoneInfo
 #   factory  the factory of a defaultdict, as a name in _STANDARD
@@ -136,7 +137,7 @@ def _class_in_tags(name: str, hint: Any, is_own: bool) -> Any:
              or [it for it in family if it.__qualname__ == name.partition(":")[2]])
     with contextlib.suppress(LookupError):
         kind = found[0] if len(found) == 1 else _find_class(name)
-        if issubclass(kind, enum.Enum) or (_is_record(kind) and (is_own or kind in family)):
+        if issubclass(kind, enum.Enum) or ((_is_record(kind) or _conversion_of(kind)) and (is_own or kind in family)):
             return kind
     return None
 

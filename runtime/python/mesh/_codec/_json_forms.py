@@ -16,6 +16,7 @@ from typing import Any, Callable, Iterable, Iterator
 
 from .._core._errors import _flat_name
 from .._core._values import _dump
+from ._conversions import _conversion_of
 from ._hints import _classes_in, _is_model
 
 _SCALARS = (str, int, float, bool, type(None))
@@ -40,6 +41,8 @@ def _plain(value: Any) -> Any:
         return value
     if type(kind) is type and (names := _fields_of_mere_dataclass(kind)):
         return {it: _plain(getattr(value, it)) for it in names}
+    if conversion := _conversion_of(kind):
+        return _plain(conversion.write(value))
     if isinstance(value, enum.Enum):
         return _plain(value.value)
     if isinstance(value, _SCALARS):
@@ -63,7 +66,8 @@ def _plain(value: Any) -> Any:
         return str(value)
     if isinstance(value, bytes):
         return base64.b64encode(value).decode()
-    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable; use a dataclass, or call"
+                    " mesh.register_class()")
 
 
 @functools.lru_cache(maxsize=1024)

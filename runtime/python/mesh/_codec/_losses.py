@@ -14,6 +14,7 @@ from decimal import Decimal
 from typing import Any, Container, Iterator, NamedTuple
 
 from .._core._errors import _log
+from ._conversions import _conversion_of
 from ._hints import _fields_left_to_dump, _is_model, _is_record
 from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order
 
@@ -75,6 +76,10 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
             if is_exact and other in kind.__mro__:
                 remedy = f"declare a union like {other.__name__} | {kind.__name__}, or pass the declared class"
             yield _Loss(path, f"changes its class from {kind.__name__} to {other.__name__}", remedy, is_fatal)
+    elif conversion := _conversion_of(kind):
+        is_unequal = _has_equality(kind) and (value == copy) is False  # an array gives an array
+        if is_unequal or any(_differences(conversion.write(value), conversion.write(copy))):
+            yield _Loss(path, "arrives with another value", "let its registered functions write and read all of it")
     elif is_exact and _is_model(kind):
         skipped = _fields_left_to_dump(kind)
         for name, it in {**_fields_in(value), **(value.model_extra or {})}.items():

@@ -11,6 +11,7 @@ from typing import Any, Callable, Container, Iterable, NamedTuple
 
 from .._core._values import _MAX_LARGE_BYTES, _decode
 from ._additions import _STANDARD, _split_additions, _with_additions
+from ._conversions import _conversion_of
 from ._hints import _is_model, _is_record, _options_of
 from ._json_forms import _class_of, _fields_in, _write, _write_json
 from ._kinds import Kind
@@ -123,7 +124,7 @@ def _has_json(value: Any, field_of_model: str = "") -> bool:
 def _own_type(value: Any) -> Any:
     """Returns the type that a reader is expected to name, where the writer has declared none."""
     kind = _class_of(value)
-    if kind in _STANDARD.values() or _is_record(kind) or isinstance(value, enum.Enum):
+    if kind in _STANDARD.values() or _is_record(kind) or isinstance(value, enum.Enum) or _conversion_of(kind):
         return kind
     return dict if isinstance(value, collections.abc.Mapping) else list if isinstance(value, list) else Any
 

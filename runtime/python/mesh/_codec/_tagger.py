@@ -12,6 +12,7 @@ from typing import Any, Iterator, Literal
 
 from .._core._values import Json
 from ._additions import _STANDARD, _class_in_tags, _name_in_tags
+from ._conversions import _conversion_of
 from ._hints import (
     _base_and_arguments,
     _fields_left_to_dump,
@@ -118,6 +119,9 @@ class _Tagger:
 
     def _of_parts(self, value: Any, hint: Any) -> Json:
         base, args = _base_and_arguments(hint)
+        if conversion := _conversion_of(type(value)):
+            is_read_so = _conversion_of(base) is conversion
+            return {"in": [self.tags(conversion.write(value), conversion.stored_as)]} if is_read_so else {}
         if isinstance(value, (datetime, time_of_day)):
             return {"zone": isinstance(value.tzinfo, zoneinfo.ZoneInfo) and value.tzinfo.key}
         if dataclasses.is_dataclass(value):

@@ -21,6 +21,7 @@ from typing import Any, Callable, Literal
 from .._core._errors import _flat_name
 from .._core._values import Json, _decode, _iso_span
 from ._additions import _STANDARD, _class_in_tags, _is_superclass_in, _split_additions, _tags_of_parts
+from ._conversions import _conversion_of
 from ._defaults import _generated_fields, _generated_in_model
 from ._hints import (
     _UNIONS,
@@ -48,7 +49,7 @@ def _is_beyond_json(hint: Any) -> bool:
     base, args = _base_and_arguments(hint)
     if isinstance(base, type) and not issubclass(base, (str, int, float, dict, list, tuple)) and (
             base in _FROM_TEXT or issubclass(base, (enum.Enum, set, frozenset))
-            or dataclasses.is_dataclass(base) or _is_model(base)):
+            or dataclasses.is_dataclass(base) or _is_model(base) or _conversion_of(base)):
         return True
     return any(map(_is_beyond_json, args))
 
@@ -247,6 +248,8 @@ class _Converter:
 
     def _instance(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
         base = _base_and_arguments(hint)[0]
+        if conversion := _conversion_of(base):
+            return conversion.read(self.convert(value, conversion.stored_as, path, tag.get("in", [{}])[0]))
         if _is_model(base):
             return self._model(value, base, path, tag)
         if isinstance(base, enum.EnumMeta):
@@ -264,7 +267,8 @@ class _Converter:
             return collections.defaultdict(factory, items) if base is collections.defaultdict else base(items)
         if isinstance(base, type) and issubclass(base, str) and isinstance(value, str):
             return base(value)
-        raise TypeError("JSON cannot be read as that type; use a dataclass or a Pydantic model")
+        raise TypeError("JSON cannot be read as that type; use a dataclass or a Pydantic model, or call"
+                        " mesh.register_class()")
 
     def _items(self, values: list[Any], hint: Any, path: str, tag: Json) -> list[Any]:
         hints, tags = _hints_of_items(hint, len(values)), _tags_of_parts(tag, len(values))

@@ -5,7 +5,8 @@ from __future__ import annotations
 import builtins
 import logging
 import sys
-from typing import Any
+import types
+from typing import Any, Mapping
 
 _log = logging.getLogger("mesh")
 
@@ -52,6 +53,8 @@ class NotCompleted(Exception):
     __module__ = _LIBRARY
     stack = ""  # from result(): the traceback of the handler's latest exception
     superseded_by = ""  # the id of the task that runs in place of a debounced task or a singleton; see Task.winner()
+    error_type = ""  # the simple name of the exception's class, if a task of an exact kind has failed
+    error_fields: Mapping[str, Any] = types.MappingProxyType({})  # the fields of that exception, as plain JSON
 
 
 class NoReply(Exception):
@@ -62,6 +65,17 @@ class NoReply(Exception):
     def __init__(self, message: str, status: str | None = None) -> None:
         super().__init__(message)
         self.status = status
+
+
+class Rejected(MeshError):
+    """A handler has refused a request for a `reason`. With `is_set_aside`, the value has not fitted its type."""
+
+    __module__ = _LIBRARY
+
+    def __init__(self, message: str, reason: str = "", is_set_aside: bool = False) -> None:
+        super().__init__(message, 422, "rejected")
+        self.reason = reason
+        self.is_set_aside = is_set_aside
 
 
 class PermanentFailure(Exception):

@@ -1,28 +1,32 @@
-"""The headers of tasks: their bounds, and the requests that carry them."""
+"""The headers of tasks and signals: their bounds, and the requests that carry them."""
 
 from __future__ import annotations
 
+import contextlib
+import json
 import re
-from typing import Mapping
+from typing import Iterator, Mapping
 
 from .._core._errors import MeshError
 from .._core._values import Json
+from ._interceptors import OutgoingSignal, _Around
 from ._routes import _tag_value
 from ._transport import _Call, _Peers
 
 _MAX_HEADERS = 16
 _MAX_HEADER_BYTES = 8192  # of all names and values
 _WITH_HEADERS = "withHeaders"
+_WITH_SIGNAL_HEADERS = "withSignalHeaders"
 _SIGNAL_HEADERS = "Mesh-Signal-Headers"
 
 
-def _checked_headers(headers: object) -> dict[str, str]:
+def _checked_headers(headers: object, owner: str = "task") -> dict[str, str]:
     """Returns a copy in which the usual types of ids are texts. Raises ValueError."""
     if not isinstance(headers, Mapping):
         raise ValueError(f"the headers are {headers!r:.120}; give names with texts")
     texts = {name: _tag_value(it) for name, it in headers.items()}
     if len(texts) > _MAX_HEADERS:
-        raise ValueError(f"the task has {len(texts)} headers; give it at most {_MAX_HEADERS}")
+        raise ValueError(f"the {owner} has {len(texts)} headers; give it at most {_MAX_HEADERS}")
     for name, text in texts.items():
         if not (isinstance(name, str) and re.fullmatch(r"[A-Za-z0-9._-]{1,100}", name)):
             raise ValueError(f"a header has the name {name!r:.120}; use 1 to 100 letters, digits, '.', '_' or '-'")
@@ -39,9 +43,9 @@ def _with_checked_headers(task: Json) -> Json:
     return {**task, "taskHeaders": _checked_headers(task["taskHeaders"])} if task.get("taskHeaders") else task
 
 
-def _announcing_headers(call: _Call) -> _Call:
+def _announcing_headers(call: _Call, parameter: str = _WITH_HEADERS) -> _Call:
     """Adds the parameter with which a peer refuses headers that it would not store."""
-    return call._replace(path=f"{call.path}{'&' if '?' in call.path else '?'}{_WITH_HEADERS}=true")
+    return call._replace(path=f"{call.path}{'&' if '?' in call.path else '?'}{parameter}=true")
 
 
 async def _send_task(client: _Peers, call: _Call, task: Json) -> Json:
@@ -55,3 +59,25 @@ async def _send_task(client: _Peers, call: _Call, task: Json) -> Json:
             raise MeshError("the task has headers, for which all peers need release 0.5; finish the upgrade, or leave"
                             " the headers out", error.status, error.code) from error
         raise
+
+
+def _with_signal_headers(call: _Call, headers: Mapping[str, str] | None) -> _Call:
+    if headers is None:
+        return call
+    own = {**call.headers, _SIGNAL_HEADERS: json.dumps(dict(headers))}
+    return _announcing_headers(call._replace(headers=own), _WITH_SIGNAL_HEADERS)
+
+
+@contextlib.contextmanager
+def _intercept_signal(client: _Peers, task_id: str, name: str,
+                      headers: Mapping[str, str] | None) -> Iterator[dict[str, str]]:
+    """Surrounds the sending of a signal, and gives it the headers as the interceptors have left them."""
+    signal = OutgoingSignal(task_id, name, _checked_headers({} if headers is None else headers, "signal"))
+    with _Around(client._interceptors.signals, signal):
+        try:
+            yield _checked_headers(signal.headers, "signal")
+        except MeshError as error:
+            if error.status == 400 and f"'{_WITH_SIGNAL_HEADERS}'" in str(error):  # 0.5 names it only in words
+                raise MeshError("the signal has headers, for which all peers need release 0.6; finish the upgrade, or"
+                                " leave the headers out", error.status, error.code) from error
+            raise

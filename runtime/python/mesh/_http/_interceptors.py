@@ -1,10 +1,10 @@
-"""Code of the user around each start, run and step."""
+"""Code of the user around each start, signal, run and step."""
 
 from __future__ import annotations
 
 import inspect
 import types
-from typing import Any, Callable, Generator, Iterable, Iterator, Literal, Mapping
+from typing import Any, Callable, Final, Generator, Iterable, Iterator, Literal, Mapping
 
 from .._core._errors import _flat_name
 from .._core._values import Json
@@ -42,6 +42,17 @@ class NewTask:
         return {name: it for name, it in {**fields, **own}.items() if it or name not in own}
 
 
+class OutgoingSignal:
+    """A signal or a request that is about to be sent. An interceptor may change `headers` before it yields."""
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, task_id: str, name: str, headers: dict[str, str]) -> None:
+        self.task_id: Final = task_id
+        self.name: Final = name
+        self.headers = headers
+
+
 class TaskRun:
     """One run of a handler, as an interceptor sees it. The id of a clean-up is ID:cleanup.
 
@@ -76,7 +87,7 @@ class TaskRun:
 
 
 class Interceptor:
-    """Wraps the starts, runs and steps of a client and its workers. Override any of the three parts.
+    """Wraps the starts, signals, runs and steps of a client and its workers. Override any of the four parts.
 
         class Tenancy(mesh.Interceptor):
             def start(self, task: mesh.NewTask) -> Iterator[None]:
@@ -96,6 +107,10 @@ class Interceptor:
 
         An exception before the yield refuses the task. For a child it fails the attempt, and no handler can catch it.
         """
+        yield
+
+    def signal(self, signal: OutgoingSignal) -> Iterator[None]:
+        """Wraps a signal or a request, in the context of the caller. For a signal-or-start, it runs inside start()."""
         yield
 
     def run(self, task: TaskRun) -> Iterator[None]:
@@ -124,6 +139,8 @@ class _Interceptors:
             if not isinstance(it, Interceptor):
                 raise TypeError(f"the interceptor {it!r:.120} is no mesh.Interceptor; give an object of a subclass")
         self.starts, self.runs, self.steps = map(self._overridden, ("start", "run", "step"))
+        # An interceptor of release 0.5 may have a field with this name.
+        self.signals = [it for it in self._overridden("signal") if callable(it)]
 
     def _overridden(self, name: str) -> list[_Part]:
         parts = [getattr(it, name) for it in self.all]

@@ -1,8 +1,9 @@
+import { AsyncResource } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
 import { type Api, BRIEFLY, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
 import { idWithTeam } from "../http/teams.js";
-import { hasCode, unless } from "../http/transport.js";
+import { type Call, hasCode, unless } from "../http/transport.js";
 import { ignore } from "../replay/host/host.js";
 import { type Data, dataOf, field, needsReference, textOf } from "../values/data.js";
 import { type Duration, timeText } from "../values/durations.js";
@@ -10,6 +11,7 @@ import { decode, encode, isSameValue } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
 import { bytes, type Schema } from "../values/schema.js";
 import { withoutTags } from "../values/tags.js";
+import type { TaskHeaders } from "../workflow/headers.js";
 import { checkName, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "../workflow/kinds.js";
 import { guardsOf, taskFields, type TaskOptions } from "../workflow/options.js";
 import { checkPolicy } from "../workflow/policies.js";
@@ -21,6 +23,7 @@ import { KeyOrder, type Submission } from "./key-order.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
 import { Memory } from "./memory.js";
 import { Schedules } from "./schedules.js";
+import { awaitReply, interceptSignal, signalCall, withSignalHeaders } from "./signals.js";
 import type { BlockedKeys, DecisionView, KeyView, ListedKey, TaskStatus, TaskView, TenantView } from "./views.js";
 
 /** An abort ends only the call. The task goes on. */
@@ -51,7 +54,7 @@ export interface KeyFilter extends Abortable {
 }
 
 /** The fields of a submission, without its payload. */
-type NewTask = Record<string, unknown> & { readonly id: string; readonly kind: string };
+type NewTask = Record<string, unknown> & { readonly id: string; readonly kind: string; readonly taskHeaders?: TaskHeaders };
 
 /** Returns a task's whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */
 function idOf({ id = randomUUID(), key }: TaskOptions, teamPrefix: string): string {
@@ -115,22 +118,57 @@ export class Client {
     value: NoInfer<T>,
     options: SignalOptions = {},
   ): Promise<TaskHandle<R>> {
-    const { id = randomUUID(), signal } = checked("signalOrStart()", options, "id");
-    if (!taskOptions.id) throw new InvalidValue("signalOrStart() has no id of a task; name the task that gets the signal, like { id: 'cart-ada' }");
-    const declared = signalOf(name);
-    const taskId = idOf(taskOptions, this.#api.teamPrefix);
+    return this.task((await this.#signalOrStart("signalOrStart", kind, payload, taskOptions, name, value, options)).taskId, kind);
+  }
+
+  /** Sends a request like `signalOrStart`, and waits for its reply like a handle's `ask`. */
+  async askOrStart<P, T, Reply>(
+    kind: Kind<P> | string,
+    payload: NoInfer<P>,
+    taskOptions: TaskOptions & { readonly id: string },
+    name: Signal<T, Reply> | string,
+    value: NoInfer<T>,
+    options: SignalOptions = {},
+  ): Promise<Reply> {
+    // The wait is a request of its own, so that it holds up neither an interceptor nor the other tasks of a key.
+    const { repetition } = await this.#signalOrStart("askOrStart", kind, payload, taskOptions, name, value, options);
+    const [its, request] = [kindOf(kind), signalOf(name)];
+    const reply = await blocking(() => its.name, () => awaitReply(this.#api, repetition, this.#api.isAs04 && !its.exact));
+    return decode(`the reply to '${request.name}'`, reply, request.reply);
+  }
+
+  /** Also returns a call that repeats the signal, and starts no task. */
+  async #signalOrStart(
+    what: string,
+    kind: Kind | string,
+    payload: unknown,
+    taskOptions: TaskOptions,
+    given: Signal | string,
+    value: unknown,
+    options: SignalOptions,
+  ): Promise<{ taskId: string; repetition: Call }> {
+    if (!taskOptions?.id) throw new InvalidValue(`${what}() has no id of a task; write ${what}(kind, payload, { id: 'cart-ada' }, signal, value)`);
+    const { id = randomUUID(), headers, signal } = checked(`${what}()`, options, "id", "headers");
+    const [api, { name, value: schema }] = [this.#api, signalOf(given)];
+    const taskId = idOf(taskOptions, api.teamPrefix);
     const its = this.#kindToSubmit(kind);
-    const encoded = encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(its));
+    const encoded = encode(`signal '${name}'`, value, schema, api.rules(its));
     const values = Promise.all([this.#encodePayload(its, payload), encoded]);
-    await this.#begin(its, taskId, taskOptions, values, signal, (task, [own, data]) => ({
-      send: async () => {
-        const packed = field("payload", await this.#api.pack(task.id, task.kind, own, signal));
-        const body = JSON.stringify({ task: { ...task, ...packed }, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
-        const path = route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id, withHeaders: guardsOf(task).withHeaders });
-        return this.#api.json({ method: "POST", path, headers: BRIEFLY, body, signal });
-      },
-    }));
-    return this.task(taskId, kind);
+    let repetition!: Call;
+    await this.#begin(its, taskId, taskOptions, values, signal, (task, [own, data]) => {
+      const post = async (chosen: TaskHeaders): Promise<unknown> => {
+        const stored = { ...task, ...field("payload", await api.pack(taskId, task.kind, own, signal)) };
+        const packed = await api.pack(taskId, task.kind, data, signal);
+        const call = signalCall(taskId, name, { id, withHeaders: guardsOf(task).withHeaders }, "/start");
+        const body = JSON.stringify({ task: stored, ...field("value", packed) });
+        repetition = withSignalHeaders({ ...signalCall(taskId, name, { id }), body: packed, signal }, chosen, task.taskHeaders);
+        return api.json(withSignalHeaders({ ...call, headers: BRIEFLY, body, signal }, chosen, task.taskHeaders));
+      };
+      const send = async (): Promise<unknown> => interceptSignal(api, { taskId, name, headers: headers ?? task.taskHeaders ?? {} }, post);
+      // The queue of a key would call the interceptors in the context of another caller.
+      return { send: api.interceptors?.has("signal") ? AsyncResource.bind(send) : send };
+    });
+    return { taskId, repetition };
   }
 
   #kindToSubmit<P, R>(given: Kind<P, R> | string): Kind<P, R> {
@@ -219,6 +257,7 @@ export class Client {
 
   /** Returns the handle of a task, without a request. The kind gives the result its type. */
   task<R = unknown>(id: string, kind?: Kind<unknown, R> | string): TaskHandle<R> {
+    if (typeof id === "object" && typeof kind === "string") throw new TypeError(`task() has got the id '${kind}' in the second place; write task(id, kind)`);
     return new TaskHandle(this.#api, id, typeof kind === "object" ? kind : undefined);
   }
 

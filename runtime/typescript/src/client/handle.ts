@@ -1,24 +1,27 @@
 import { randomUUID } from "node:crypto";
 import { type Api, BRIEFLY, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
-import { problemOf } from "../http/transport.js";
-import { type Data, dataOf, field } from "../values/data.js";
+import type { Call } from "../http/transport.js";
+import { type Data, field } from "../values/data.js";
 import { decode, encode } from "../values/encoding.js";
 import type { Schema } from "../values/schema.js";
 import { stringifyJson } from "../values/writer.js";
-import { NoReply, NotCompleted } from "../workflow/errors.js";
+import { NotCompleted } from "../workflow/errors.js";
 import type { TaskHeaders } from "../workflow/headers.js";
 import { checkOptions, checkSchemas, type Kind, type Signal, signalOf } from "../workflow/kinds.js";
 import { type Abortable, checked } from "./arguments.js";
 import { blocking } from "./blocking.js";
 import { makePass, type Pass, type PassOptions, type SignalPassOptions } from "./passes.js";
 import type { Repair, RepairPlan } from "./repairs.js";
+import { awaitReply, fetchReply, interceptSignal, signalCall, withSignalHeaders } from "./signals.js";
 import { follow, type StreamEvent } from "./streams.js";
 import type { HistoryEntry, TaskView } from "./views.js";
 
 export interface SignalOptions extends Abortable {
   /** The task gets one signal for each id. Random by default. */
   readonly id?: string;
+  /** The handler gets them with the signal. For `signalOrStart`, they are by default those that the call gives its task. */
+  readonly headers?: TaskHeaders;
 }
 
 /** A task with the result R. Any process can get one from `client.task(id, kind)`. */
@@ -29,6 +32,16 @@ export class TaskHandle<R = unknown> {
   readonly #isAs04: boolean;
   readonly #receiver: Pick<Kind, "strict" | "exact"> | undefined;
   readonly #kind: string | undefined;
+
+  static {
+    // Plain JavaScript has no compiler that would refuse the names of the other libraries.
+    for (const [guess, meant] of Object.entries({ get: "describe", view: "describe", request: "ask" })) {
+      const value = (): never => {
+        throw new TypeError(`a handle has no ${guess}(); call ${meant}()`);
+      };
+      Object.defineProperty(this.prototype, guess, { value, writable: true, configurable: true });
+    }
+  }
 
   constructor(api: Api, readonly id: string, kind?: Kind<unknown, R>) {
     this.#api = api;
@@ -67,32 +80,42 @@ export class TaskHandle<R = unknown> {
 
   /** Queues a signal behind the others of its name. */
   async signal<T>(name: Signal<T> | string, value: NoInfer<T>, options: SignalOptions = {}): Promise<void> {
-    const { id = randomUUID(), signal } = checked("signal()", options, "id");
-    const [path, body] = await this.#prepare(signalOf(name), value, signal);
-    await this.#api.json({ method: "POST", path: path + query({ id }), headers: BRIEFLY, body, signal });
+    await this.send(name, value, checked("signal()", options, "id", "headers"));
+  }
+
+  /** Queues a signal like `signal`, and returns false if it has counted as a repeat of its id. */
+  async send<T>(name: Signal<T> | string, value: NoInfer<T>, options: SignalOptions = {}): Promise<boolean> {
+    const post = (call: Call) => this.#api.json<{ repeat?: boolean }>({ ...call, headers: { ...call.headers, ...BRIEFLY } });
+    const { repeat } = await this.#deliver(signalOf(name), value, checked("send()", options, "id", "headers"), post);
+    return !repeat || options.id === undefined; // a random id can only repeat an earlier try of this very call
   }
 
   /**
-   * Queues a request, and waits for its reply. A call with the same id gets the same reply. Throws NoReply.
+   * Queues a request, and waits for its reply. A call with the same id gets the same reply. Throws Rejected or NoReply.
    * If the task fails first, a MeshError has the code "no-reply-yet". Ask with the same id after a retry.
    */
   async ask<T, Reply>(name: Signal<T, Reply> | string, value: NoInfer<T>, options: SignalOptions = {}): Promise<Reply> {
-    const { id = randomUUID(), signal } = checked("ask()", options, "id");
+    const { signal } = checked("ask()", options, "id", "headers");
     const request = signalOf(name);
-    const [path, body] = await this.#prepare(request, value, signal);
-    const { wait, timeoutMillis } = POLL;
-    for (;;) {
-      const answer = await this.#blocking(signal, () => this.#api.transport.send({ method: "POST", path: path + query({ id, wait }), body, signal, timeoutMillis }));
-      const { error, message = "", status } = answer.status >= 400 ? problemOf(answer) : {};
-      if (error === "no-reply" || error === "gone") throw new NoReply(message, status);
-      if (error === "no-reply-yet" && this.#isAs04) throw new NoReply(message, "failed");
-      if (answer.status !== 202) return decode(`the reply to '${request.name}'`, dataOf(this.#api.read(answer), "reply"), request.reply);
-    }
+    const reply = await this.#deliver(request, value, options, (call) => this.#blocking(signal, () => awaitReply(this.#api, call, this.#isAs04)));
+    return decode(`the reply to '${request.name}'`, reply, request.reply);
   }
 
-  async #prepare(declared: Signal, value: unknown, signal?: AbortSignal): Promise<[path: string, body: Data]> {
+  /** Returns the reply to an earlier request, or undefined if there is none yet. Sends nothing, and throws like `ask`. */
+  async reply<Reply>(name: Signal<unknown, Reply> | string, id: string, options: Abortable = {}): Promise<Reply | undefined> {
+    const request = signalOf(name);
+    const path = this.#path + route`/signals/${request.name}/reply` + query({ id });
+    const reply = await fetchReply(this.#api, { method: "GET", path, ...checked("reply()", options) }, this.#isAs04);
+    return reply === undefined ? undefined : decode(`the reply to '${request.name}'`, reply, request.reply);
+  }
+
+  async #deliver<T>(declared: Signal, value: unknown, options: SignalOptions, post: (call: Call) => Promise<T>): Promise<T> {
+    const [{ name }, { id = randomUUID(), headers = {}, signal }] = [declared, options];
     const data = await this.#encode(declared, value);
-    return [this.#path + route`/signals/${declared.name}`, await this.#api.pack(this.id, undefined, data, signal)];
+    return interceptSignal(this.#api, { taskId: this.id, name, headers }, async (chosen) => {
+      const body = await this.#api.pack(this.id, undefined, data, signal);
+      return post(withSignalHeaders({ ...signalCall(this.id, name, { id }), body, signal }, chosen));
+    });
   }
 
   async #encode({ name, value: schema }: Signal, value: unknown): Promise<Data> {
@@ -185,6 +208,7 @@ export async function awaitResult<R>(api: Api, task: Partial<TaskView> & { id: s
     if (task.status === "failed" || task.status === "cancelled" || task.status === "expired") {
       const error = new NotCompleted(`task '${task.id}' has ended as ${task.status}${task.error ? `: ${task.error}` : ""}`);
       if (task.supersededBy) Object.assign(error, { supersededBy: task.supersededBy });
+      if (task.failure) Object.assign(error, { errorType: task.failure.type, errorFields: task.failure.fields });
       if (!task.stack) throw error;
       error.stack += `\nThe handler's last error: ${task.stack}`;
       throw Object.defineProperty(error, "taskStack", { value: task.stack });

@@ -13,6 +13,8 @@ export interface TaskView {
   readonly error?: string;
   /** The class, the causes and the stack of the handler's latest error, until the task completes. */
   readonly stack?: string;
+  /** The simple name of the class and the fields of the error with which an exact task has failed. */
+  readonly failure?: { readonly type: string; readonly fields: Readonly<Record<string, unknown>> };
   readonly permanent?: boolean;
   /** Whether an exact task has a cancel or is past its deadline, and stays open until its work is undone. */
   readonly stopping?: boolean;
@@ -21,6 +23,9 @@ export interface TaskView {
   /** Why the task waits. */
   readonly why?: string;
   readonly awaitedSignals?: readonly string[];
+  /** Up to 20 of the signals that the handler has not taken. Only `describe` returns them. */
+  readonly unread?: readonly UnreadSignal[];
+  readonly unreadCount?: number;
   readonly progress?: string;
   /** The warnings of the handler's library, such as of a value that has changed. */
   readonly warnings?: readonly string[];
@@ -39,6 +44,16 @@ export interface TaskView {
   readonly ended?: string;
   /** Whether the task may have changed since. */
   readonly stale?: boolean;
+}
+
+export interface UnreadSignal {
+  readonly name: string;
+  /** Names the signal for a repair. */
+  readonly entry: string;
+  readonly id?: string;
+  readonly time: string;
+  /** Why the signal was set aside, if it was. */
+  readonly reason?: string;
 }
 
 /** An entry has its `value` if that is compact JSON, else `text` or `base64`. With `largeBytes`, the value is a reference. */

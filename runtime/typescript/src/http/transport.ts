@@ -39,6 +39,8 @@ export interface Problem {
   readonly message?: string;
   readonly subject?: string;
   readonly status?: string;
+  readonly reason?: string;
+  readonly setAside?: boolean;
   readonly outcomeKnown?: boolean;
   readonly refused?: readonly { readonly id: string }[];
 }
@@ -58,6 +60,9 @@ export function refusalOf(answer: Answer): MeshError {
   if (lacksRoute) return new MeshError(`${message}; check the address, and that all peers have release 0.4`, status, "no-route");
   if (String(message).includes("no query parameter 'withHeaders'")) { // peers of 0.4 have no code for that
     return new MeshError("a task has headers, for which all peers need release 0.5; finish the upgrade first", status, error);
+  }
+  if (String(message).includes("no query parameter 'withSignalHeaders'")) {
+    return new MeshError("a signal has headers, for which all peers need release 0.6; finish the upgrade first", status, error);
   }
   return new (outcomeKnown ? MeshError : OutcomeUnknown)(message, status, error);
 }

@@ -31,6 +31,10 @@ export class NotCompleted extends Error {
   declare readonly taskStack?: string;
   /** The id of the task that runs in place of a debounced or a singleton task. See `TaskContext.winner`. */
   declare readonly supersededBy?: string;
+  /** The simple name of the error's class, if a task of an exact kind has failed. */
+  declare readonly errorType?: string;
+  /** The fields of that error, as plain JSON. */
+  declare readonly errorFields?: Readonly<Record<string, unknown>>;
 }
 
 /** A request will never get a reply. `status` is that of its task, if that has ended. */
@@ -39,6 +43,15 @@ export class NoReply extends Error {
 
   constructor(message: string, readonly status?: string) {
     super(message);
+  }
+}
+
+/** A handler has refused a request. With `isSetAside`, the value has not fitted its schema. */
+export class Rejected extends MeshError {
+  override name = "Rejected";
+
+  constructor(message: string, readonly reason: string, readonly isSetAside = false) {
+    super(message, 422, "rejected");
   }
 }
 

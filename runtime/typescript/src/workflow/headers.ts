@@ -10,13 +10,13 @@ const MAX_BYTES = 8192;
 export type TaskHeaders = Readonly<Record<string, string>>;
 
 /** Returns a frozen copy of headers that a task can have. Throws InvalidValue, whose message shows no header's text. */
-export function checkHeaders(headers: TaskHeaders): TaskHeaders {
+export function checkHeaders(headers: TaskHeaders, owner = "task"): TaskHeaders {
   // A Map, a promise or the Headers of fetch would pass for an empty object.
   if (typeof headers !== "object" || headers === null || Symbol.iterator in headers || Symbol.toStringTag in headers) {
     throw new InvalidValue(`the headers are ${Object.prototype.toString.call(headers)}; pass a plain object, like { tenant: "acme" }`);
   }
   const entries = Object.entries(headers);
-  if (entries.length > MAX_HEADERS) throw new InvalidValue(`a task has ${entries.length} headers; give it at most ${MAX_HEADERS}`);
+  if (entries.length > MAX_HEADERS) throw new InvalidValue(`a ${owner} has ${entries.length} headers; give it at most ${MAX_HEADERS}`);
   let bytes = 0;
   for (const [name, value] of entries) {
     if (!/^[\w.-]{1,100}$/.test(name)) {
@@ -26,6 +26,6 @@ export function checkHeaders(headers: TaskHeaders): TaskHeaders {
     if (/\p{Surrogate}/u.test(value)) throw new InvalidValue(`the header '${name}' has half of a surrogate pair; give it whole characters`);
     bytes += name.length + Buffer.byteLength(value);
   }
-  if (bytes > MAX_BYTES) throw new InvalidValue(`the headers of a task have ${bytes} bytes, more than ${MAX_BYTES}; move large values into the payload`);
+  if (bytes > MAX_BYTES) throw new InvalidValue(`the headers of a ${owner} have ${bytes} bytes, more than ${MAX_BYTES}; move large values into the payload`);
   return Object.freeze(Object.fromEntries(entries));
 }

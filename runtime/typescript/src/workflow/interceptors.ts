@@ -24,6 +24,13 @@ export interface StartingTask extends StartChanges {
   readonly headers: TaskHeaders;
 }
 
+/** A signal or a request that is about to be sent. */
+export interface OutgoingSignal {
+  readonly taskId: string;
+  readonly name: string;
+  readonly headers: TaskHeaders;
+}
+
 /** A task during one run. It has no calls, so an interceptor cannot change the history. */
 export interface RunningTask {
   readonly id: string;
@@ -41,7 +48,7 @@ export interface RunningTask {
 export type RunOutcome = "completed" | "waiting" | "continued" | "lost";
 
 /**
- * Code around the starts, runs and steps of tasks.
+ * Code around the starts, signals, runs and steps of tasks.
  *
  * ```ts
  * const tenants: Interceptor = {
@@ -57,13 +64,15 @@ export type RunOutcome = "completed" | "waiting" | "continued" | "lost";
 export interface Interceptor {
   /** Wraps the start of a task or of a new child, in the caller's context. For a child, an error fails the parent's attempt. */
   start?(task: StartingTask, next: (changes?: StartChanges) => Promise<void>): unknown;
+  /** Wraps a signal or a request, in the caller's context. The given headers join those of the signal. */
+  signal?(signal: OutgoingSignal, next: (changes?: { readonly headers?: TaskHeaders }) => Promise<void>): unknown;
   /** Wraps each run of a handler. `next` settles at every end of the run, also at a wait that does not keep it, and rejects only for a failure. */
   run?(task: RunningTask, next: () => Promise<RunOutcome>): unknown;
   /** Wraps each try of a step. `next` settles as the step's work does. */
   step?(task: RunningTask, step: StepContext, next: () => Promise<unknown>): unknown;
 }
 
-const PARTS = ["start", "run", "step"] as const;
+const PARTS = ["start", "run", "step", "signal"] as const;
 type Part = (typeof PARTS)[number];
 
 /** The interceptors of one client. The first is the outermost. */
@@ -75,7 +84,8 @@ export class Interceptors {
     if (!(given instanceof Object && Symbol.iterator in given)) throw new InvalidValue(`the option interceptors is ${brief(given)}; pass an array`);
     const all = [...given];
     for (const it of all) {
-      const types = PARTS.map((part) => typeof it?.[part]).filter((type) => type !== "undefined");
+      // An interceptor of release 0.5 may have a field "signal", such as an AbortSignal.
+      const types = PARTS.map((part) => typeof it?.[part]).filter((type, at) => (PARTS[at] === "signal" ? type === "function" : type !== "undefined"));
       if (types.length === 0 || types.some((type) => type !== "function")) {
         throw new InvalidValue(`${brief(it)} is no interceptor; pass an object with some of the functions ${PARTS.join(", ")}`);
       }
@@ -84,7 +94,7 @@ export class Interceptors {
   }
 
   has(part: Part): boolean {
-    return this.all.some((it) => it[part] !== undefined);
+    return this.all.some((it) => typeof it[part] === "function");
   }
 
   /** @param submit gets the headers and the trace as the last interceptor has left them */
@@ -98,6 +108,17 @@ export class Interceptors {
     return this.chain("start", call, () => submit({ headers: task.headers, traceparent: task.traceparent, tracestate: task.tracestate }));
   }
 
+  signal<T>(outgoing: OutgoingSignal, send: (headers: TaskHeaders) => Promise<T>): Promise<T> {
+    let { headers } = outgoing;
+    const call = (it: Interceptor, next: () => Promise<T>): unknown =>
+      it.signal?.({ ...outgoing, headers }, (changes = {}) => {
+        checkOptions("next() of a signal", changes, ["headers"]);
+        headers = checkHeaders({ ...headers, ...checkHeaders(changes.headers ?? {}, "signal") }, "signal");
+        return handled(next().then(() => undefined));
+      });
+    return this.chain("signal", call, () => send(headers));
+  }
+
   run(task: RunningTask, handler: () => Promise<RunOutcome>): Promise<RunOutcome> {
     return this.chain("run", (it, next) => it.run?.(task, next), handler);
   }
@@ -108,7 +129,7 @@ export class Interceptors {
 
   /** Settles when the interceptors from an index on have ended, and the work has, too. */
   private async chain<T>(part: Part, call: (it: Interceptor, next: () => Promise<T>) => unknown, work: () => Promise<T>, from = 0): Promise<T> {
-    const index = this.all.findIndex((it, at) => at >= from && it[part] !== undefined);
+    const index = this.all.findIndex((it, at) => at >= from && typeof it[part] === "function");
     if (index < 0) return work();
     const misuse = (what: string): Error => new InvalidValue(`'${part}' of interceptor ${index + 1} ${what}; call next() once and await it, or throw`);
     let inner: Promise<T> | undefined;

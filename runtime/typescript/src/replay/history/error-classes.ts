@@ -1,11 +1,11 @@
 import { InvalidValue } from "../../values/errors.js";
-import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
+import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, Rejected, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
 import type { ErrorClass, Kind } from "../../workflow/kinds.js";
 
 /** By fixed names, which a minifier leaves alone. */
 const BUILT_IN = Object.entries<ErrorClass>({
   ...{ Error, AggregateError, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError, DOMException },
-  ...{ Cancelled, InvalidValue, MeshError, NoReply, NotCompleted, PermanentFailure, RetryAfter, TimedOut, WrongVersion },
+  ...{ Cancelled, InvalidValue, MeshError, NoReply, NotCompleted, PermanentFailure, Rejected, RetryAfter, TimedOut, WrongVersion },
 });
 const MAX_MINIFIED_NAME = 3;
 const MINIFIED_CLASS = /^class( [\w$]+)? extends[ (][^{]*\S\{/;
