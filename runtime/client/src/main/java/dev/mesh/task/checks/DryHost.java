@@ -123,6 +123,11 @@ public class DryHost implements RunHost {
   }
 
   @Override
+  public boolean isDry() {
+    return true;
+  }
+
+  @Override
   public int level() {
     return level;
   }

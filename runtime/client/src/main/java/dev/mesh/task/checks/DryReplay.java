@@ -3,6 +3,7 @@ package dev.mesh.task.checks;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -24,6 +25,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Watches one run from its start, and compares it with a replay in which no step works. {@link
@@ -111,7 +113,7 @@ public final class DryReplay {
 
   private static boolean isOwnCall(String entry) {
     return switch (EntryKind.of(entry)) {
-      case START, FAILED, TAKEN -> true;
+      case START, FAILED, TAKEN, HEARD -> true;
       case STEP -> !entry.startsWith("mesh.");
       default -> false;
     };
@@ -148,7 +150,20 @@ public final class DryReplay {
     end.requests().stream()
         .filter(StepRequest::showsSteps)
         .forEach(it -> entries.add(new HistoryEntry(it.entry(), 0, valueOf(it))));
-    return entries;
+    return withoutUnreadSignals(entries);
+  }
+
+  /** A listener of the replay would hear a signal that has come too late for the run. */
+  private static List<HistoryEntry> withoutUnreadSignals(List<HistoryEntry> entries) {
+    Set<String> names = entries.stream().map(HistoryEntry::name).collect(Collectors.toSet());
+    return entries.stream()
+        .filter(
+            it ->
+                !it.isSignal()
+                    || !names.contains(EntryNames.EXACT)
+                    || names.contains(EntryKind.TAKEN.entry(it.name()))
+                    || names.contains(EntryKind.HEARD.entry(it.name())))
+        .toList();
   }
 
   private static Bytes valueOf(StepRequest request) {

@@ -50,10 +50,16 @@ final class Ending {
   /** Returns when the task may start afresh. */
   void beforeContinuation() throws Exception {
     parts.undos.checkOutsideUndo("continues as new");
+    parts.listeners.checkOutside("continues as new");
     if (parts.rules.isExact()) {
-      parts.gate.run(parts.flow::prepareExactContinuation);
-      endWithReturn();
-      parts.gate.run(parts.flow::complete);
+      parts.listeners.mute(1);
+      try {
+        parts.gate.run(parts.flow::prepareExactContinuation);
+        endWithReturn();
+        parts.gate.run(parts.flow::complete);
+      } finally {
+        parts.listeners.mute(-1);
+      }
     } else {
       undoOlderTask();
       parts.gate.run(parts.flow::prepareContinuation);
@@ -95,7 +101,7 @@ final class Ending {
   private RunOutput end(Throwable thrown) throws Exception {
     if (storedReason().isPresent()) {
       return resume(storedReason().get(), thrown);
-    } else if (isCancel(thrown)) {
+    } else if (parts.cancels.isThrownBy(thrown)) {
       parts.gate.run(() -> parts.flow.getStarted(0, it -> it.isShielded));
       unwind(CANCEL);
       return cancelled();
@@ -146,11 +152,6 @@ final class Ending {
   private RunOutput cancelled() throws Exception {
     parts.gate.run(parts.flow::complete);
     return parts.report.ofCancel();
-  }
-
-  private boolean isCancel(Throwable thrown) {
-    return parts.cancels.isSeen()
-        && StoredFailures.withCauses(thrown).anyMatch(Cancelled.class::isInstance);
   }
 
   /**
@@ -235,7 +236,7 @@ final class Ending {
   }
 
   private RunOutput endOlderTask(Throwable thrown, boolean isCleanup) throws Exception {
-    if (isCancel(thrown)) {
+    if (parts.cancels.isThrownBy(thrown)) {
       undoOlderTask();
     } else if (parts.undos.hasAny(false) && parts.report.endsTask(thrown) && !isUnknown(thrown)) {
       parts.gate.run(parts.flow::awaitShielded);

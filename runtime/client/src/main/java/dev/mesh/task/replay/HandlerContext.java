@@ -18,7 +18,6 @@ import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Undo;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.workflow.KindHandler;
-import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.StepsWithId;
 import java.lang.reflect.Type;
@@ -37,7 +36,7 @@ import java.util.function.UnaryOperator;
  * The context that a handler gets. It passes each call to the part of the run that has its rule.
  * Thread-safe.
  */
-public abstract sealed class HandlerContext implements KindHandler.Run permits HandlerRun {
+public abstract sealed class HandlerContext implements KindHandler.Run permits TypedContext {
   final RunParts parts;
 
   /**
@@ -267,13 +266,8 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   }
 
   @Override
-  public <Q, A> Pending<Request.Taken<Q, A>> nextRequest(Request<Q, A> request) {
-    return parts.waitCalls.nextRequest(request);
-  }
-
-  @Override
   public void reply(Pending<?> signal, byte[] value) {
-    parts.waitCalls.reply(signal, value);
+    parts.mailboxCalls.reply(signal, value);
   }
 
   @Override
@@ -365,7 +359,7 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   @Override
   public boolean version(String name) {
     return parts.gate.quietCall(
-        () -> parts.flow.version(EntryKind.VERSION.entry(Task.checkStep(name))));
+        () -> parts.flow.version(EntryKind.VERSION.entry(Task.checkStep(name)), Bytes.EMPTY));
   }
 
   @Override
@@ -412,7 +406,7 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
     return parts.gate.call(
         () -> {
           Continuation continuation =
-              new Continuation(parts.values.pack(next), parts.waitCalls.lastTaken());
+              new Continuation(parts.values.pack(next), parts.history.signals.lastTaken());
           throw parts.end.leave(Outcome.CONTINUED, continuation.toBytes());
         });
   }

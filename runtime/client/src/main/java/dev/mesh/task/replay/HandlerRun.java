@@ -37,10 +37,10 @@ import java.util.function.Supplier;
 /**
  * One run of a handler, and the context that the handler gets. Thread-safe.
  *
- * <p>This class begins, stops and ends the run. {@link HandlerContext} has the calls of the
- * handler, and {@link RunParts} says where to find each rule.
+ * <p>This class begins, stops and ends the run. {@link HandlerContext} and {@link TypedContext}
+ * have the calls of the handler, and {@link RunParts} says where to find each rule.
  */
-public final class HandlerRun extends HandlerContext {
+public final class HandlerRun extends TypedContext {
 
   private static final AtomicBoolean HAS_WARNED_OF_LEVEL_3 = new AtomicBoolean();
 
@@ -129,6 +129,7 @@ public final class HandlerRun extends HandlerContext {
     try {
       return await(handler.handle(this));
     } finally {
+      parts.listeners.mute(1);
       parts.failures.revealFrames();
     }
   }
@@ -244,7 +245,10 @@ public final class HandlerRun extends HandlerContext {
     if (!parts.gate.isClosed()) {
       parts.end.checkGoesOn();
       parts.gate.quietRun(
-          () -> parts.observer().beforeReentry(failure, parts.waitCalls.hasTakenSignal()));
+          () ->
+              parts
+                  .observer()
+                  .beforeReentry(failure, !parts.history.signals.lastTaken().isEmpty()));
     }
   }
 

@@ -14,6 +14,7 @@ import dev.mesh.task.replay.calls.ChildMessages;
 import dev.mesh.task.replay.calls.Handles;
 import dev.mesh.task.replay.calls.InterceptedRun;
 import dev.mesh.task.replay.calls.KeyState;
+import dev.mesh.task.replay.calls.MailboxCalls;
 import dev.mesh.task.replay.calls.OutputCalls;
 import dev.mesh.task.replay.calls.PayloadCalls;
 import dev.mesh.task.replay.calls.ReturnedWork;
@@ -29,6 +30,7 @@ import dev.mesh.task.replay.flow.CallObserver;
 import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.flow.ExactNaming;
 import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.flow.Listeners;
 import dev.mesh.task.replay.flow.Notices;
 import dev.mesh.task.replay.flow.Outcomes;
 import dev.mesh.task.replay.flow.ReadTypes;
@@ -39,6 +41,7 @@ import dev.mesh.task.replay.flow.StartedCalls;
 import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.flow.StepTries;
 import dev.mesh.task.replay.flow.Undos;
+import dev.mesh.task.replay.flow.WaitLoop;
 import dev.mesh.task.replay.flow.Waits;
 import dev.mesh.task.replay.history.ChildChecks;
 import dev.mesh.task.replay.history.FailureLog;
@@ -75,6 +78,8 @@ import java.util.function.Supplier;
  *   <li>changed code and outcomes: {@link Flow}, with {@link Border}, {@link ChildChecks} and
  *       {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}, with {@link ParkedWait}; cancels: {@link Cancellation};
+ *   <li>listeners and requests: {@link MailboxCalls}, with {@link Listeners} and {@link WaitLoop};
+ *       signals that do not fit: {@code UnstoredMarks};
  *   <li>when a request leaves: {@link UnsentRequests};
  *   <li>parallel steps and their retries: {@link StepRunner}, with {@code UnseenFailures} and
  *       {@code StepTries};
@@ -116,6 +121,8 @@ final class RunParts {
   final KeyState keyState;
   final StepCalls stepCalls;
   final WaitCalls waitCalls;
+  final MailboxCalls mailboxCalls;
+  final Listeners listeners;
   final ChildCalls childCalls;
   final OutputCalls outputCalls;
   final RunReport report;
@@ -186,19 +193,27 @@ final class RunParts {
     outcomes = new Outcomes(history, cancels, started);
     Settling settling = new Settling(history, steps, started, waits, end, warnings);
     border = new Border(history, steps, end, failures, cancels, waits, notices, outcomes, settling);
-    flow = new Flow(history, steps, end, failures, cancels, waits, border, outcomes, started, host);
-
     gate = new CallGate(end, history, steps, failures, host);
-    checks = new CallChecks(task, host, values, end);
+    listeners = new Listeners(history, gate, border, outcomes, cancels, waits, end);
+    WaitLoop loop =
+        new WaitLoop(history, listeners, outcomes, cancels, border, waits, notices, end);
+    flow =
+        new Flow(
+            history, steps, end, failures, cancels, waits, loop, border, outcomes, started, host);
+    checks = new CallChecks(task, host, values, end, present);
     defaults =
         new StoredDefaults(history, host, gate, values, warnings, threads::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);
     keyState = new KeyState(history, gate, typed, end, cancels, this::newMatcher);
     names = new CallNames(end, present, naming);
-    undos = new Undos(history, gate, flow, border, settling, started, cancels, names, end, present);
+    undos =
+        new Undos(
+            history, gate, flow, border, settling, started, cancels, names, listeners, end,
+            present);
     ChildMessages messages =
-        new ChildMessages(gate, flow, names, checks, typed, started, end, present);
-    Handles handles = new Handles(host, gate, flow, types, values, typed, messages, end, present);
+        new ChildMessages(gate, flow, names, checks, typed, started, steps, end);
+    Handles handles =
+        new Handles(host, gate, flow, border.marks, types, values, typed, messages, end, present);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, undos, end, host);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
     Supplier<CallObserver> observer = this::observer;
@@ -222,6 +237,7 @@ final class RunParts {
             returned,
             observer);
     waitCalls = new WaitCalls(calls, history);
+    mailboxCalls = new MailboxCalls(calls, waitCalls, history, listeners, loop);
     childCalls =
         new ChildCalls(
             calls, history, cancels, values, new ChildChecks(history, host, end), intercepted);

@@ -19,6 +19,7 @@ import dev.mesh.task.replay.flow.Stuck;
 import dev.mesh.task.replay.flow.Waits;
 import dev.mesh.task.replay.history.FailureLog;
 import dev.mesh.task.replay.history.HandlerRules;
+import dev.mesh.task.replay.history.KindPolicy;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.RunWarnings;
@@ -331,7 +332,8 @@ final class RunReport {
       host.warn("peers of 0.3 know only the task's own retries, and not those of its kind");
       return;
     }
-    for (StepRequest note : rules.get().policy().orElseThrow().notesFor(task.get(), thrown)) {
+    KindPolicy policy = rules.get().policy().orElseThrow();
+    for (StepRequest note : policy.notesFor(task.get(), thrown, host.level())) {
       unsent.add(note);
     }
   }
@@ -373,10 +375,11 @@ final class RunReport {
 
   /** Returns whether a retry would end the same way, because the failure holds for good. */
   private boolean holdsForGood(Throwable failure) {
-    if (stepsBehind(failure).anyMatch(it -> it.hasFinalFailure)) {
+    if (rules.get().isPermanent(failure)
+        || stepsBehind(failure).anyMatch(it -> it.hasFinalFailure || it.isPermanent(failure))) {
       return true;
     }
-    boolean mayUndo = host.takesNotes() && !flow.hasUnmarkedSignal();
+    boolean mayUndo = host.takesNotes() && !border.marks.hasUnstoredTake();
     return failures.comesAgain(failure)
         && !(mayUndo && failures.canUndo(failure, history, finalSteps()));
   }

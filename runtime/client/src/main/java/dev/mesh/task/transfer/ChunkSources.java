@@ -15,6 +15,7 @@ public final class ChunkSources {
   public static final class Source {
     private final String step;
     private boolean hasEnded;
+    private volatile long lastBeatNanos = System.nanoTime();
 
     /** The first half of a surrogate pair with which the latest text has ended, or empty text. */
     private String half = "";
@@ -24,6 +25,15 @@ public final class ChunkSources {
      */
     public Source(String step) {
       this.step = step;
+    }
+
+    /** Notes that the try still makes progress. */
+    public void beat() {
+      lastBeatNanos = System.nanoTime();
+    }
+
+    public long lastBeatNanos() {
+      return lastBeatNanos;
     }
 
     public synchronized boolean hasEnded() {
@@ -36,6 +46,7 @@ public final class ChunkSources {
         throw new CancellationException(
             "this try of step '%s' has ended; emit only until the step returns".formatted(step));
       }
+      beat();
       queue.accept(step);
     }
 

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Hosts one run of an exported task. */
 final class DryRun extends DryHost {
@@ -51,6 +52,9 @@ final class DryRun extends DryHost {
 
   /** The note with the stack of the handler's exception, if this run has made one. */
   private volatile Optional<Bytes> stack = Optional.empty();
+
+  /** Says why the run has set a signal aside that the task's own code may still read. */
+  private volatile Optional<String> misfit = Optional.empty();
 
   private Compat compat = Compat.RELEASE_05;
 
@@ -96,7 +100,8 @@ final class DryRun extends DryHost {
               ? History.Wait.fromBytes(end.get().output()).entries()
               : List.of();
     }
-    return lostWait(signals)
+    return misfit
+        .or(() -> lostWait(signals))
         .flatMap(Finding::stop)
         .or(() -> unread.check(valuesLeftAfter(outcome)))
         .or(() -> hasBegun ? openVersion(signals) : unreplayedCall());
@@ -134,7 +139,9 @@ final class DryRun extends DryHost {
             && names.stream()
                 .anyMatch(
                     it ->
-                        EntryKind.SIGNAL.matches(it) && !names.contains(EntryKind.TAKEN.entry(it)));
+                        EntryKind.SIGNAL.matches(it)
+                            && Stream.of(EntryKind.TAKEN, EntryKind.HEARD, EntryKind.ASIDE)
+                                .noneMatch(mark -> names.contains(mark.entry(it))));
     return hasNewVersion && mayBeWoken
         ? Finding.doubt("a signal may just have woken it, so its answer to a version is open")
         : Optional.empty();
@@ -223,6 +230,11 @@ final class DryRun extends DryHost {
           awaited = WaitNote.fromBytes(it.value()).awaited();
         } else if (EntryKind.VERSION.matches(it.name())) {
           hasNewVersion = true;
+        } else if (EntryKind.ASIDE.matches(it.name())) {
+          misfit =
+              Optional.of(
+                  "the handler cannot use '%s': %s"
+                      .formatted(EntryKind.ASIDE.subjectOf(it.name()), it.value().asUtf8()));
         } else if (EntryKind.STACK.matches(it.name())) {
           stack = Optional.of(it.value());
         }

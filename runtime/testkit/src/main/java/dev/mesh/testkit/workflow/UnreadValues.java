@@ -47,7 +47,8 @@ final class UnreadValues {
       String name = entry.name();
       if (read.contains(name)
           || !isForHandler(name)
-          || names.contains(EntryKind.FAILED.entry(name))) {
+          || names.contains(EntryKind.FAILED.entry(name))
+          || names.contains(EntryKind.ASIDE.entry(name))) {
         continue;
       }
       BiConsumer<String, Bytes> check = checks.get(keyOf(name));

@@ -3,10 +3,12 @@ package dev.mesh.task.replay.calls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.Task;
+import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.transfer.ValueTransfers;
+import java.util.function.Supplier;
 
 /** Fails a task whose handler asks for more than the mesh can take. Thread-safe. */
 public final class CallChecks {
@@ -14,8 +16,15 @@ public final class CallChecks {
   private final RunHost host;
   private final ValueTransfers values;
   private final RunEnd end;
+  private final Supplier<HandlerRules> rules;
 
-  public CallChecks(RunInput task, RunHost host, ValueTransfers values, RunEnd end) {
+  public CallChecks(
+      RunInput task,
+      RunHost host,
+      ValueTransfers values,
+      RunEnd end,
+      Supplier<HandlerRules> rules) {
+    this.rules = rules;
     this.task = task;
     this.host = host;
     this.values = values;
@@ -66,6 +75,19 @@ public final class CallChecks {
       throw end.refuse(
           "the handler %s, for which all peers need release 0.4; finish the upgrade, and retry this task"
               .formatted(what));
+    }
+  }
+
+  /** Refuses a call whose entries only an exact run has. The words follow "the handler". */
+  public void requireExact(String what) {
+    if (!rules.get().isExact()) {
+      throw end.refuseAndLeave(
+          "the handler %s, which only an exact run can; %s"
+              .formatted(
+                  what,
+                  rules.get().hasUndos()
+                      ? "let older tasks take another way (steps.isExact() tells them apart)"
+                      : "declare its kind with exact()"));
     }
   }
 }

@@ -61,7 +61,9 @@ public final class Checkpoints {
         String json = jsonOf(step, value);
         // A try that has timed out must not move the next one past text that is withdrawn.
         attempt.unlessEnded(() -> put(step, json));
+        attempt.beat();
         unsent.sendResults();
+        attempt.beat();
       }
     };
   }

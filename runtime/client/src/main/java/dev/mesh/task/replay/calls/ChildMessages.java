@@ -9,13 +9,13 @@ import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.StartedCalls;
+import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.history.Awaitable;
-import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.history.StepWork;
 import java.util.Optional;
-import java.util.function.Supplier;
 
-/** The calls on the handle of a child: its signals and its cancel. */
+/** The calls on the handle of a child or a step: signals and the cancel. */
 public record ChildMessages(
     CallGate gate,
     Flow flow,
@@ -23,10 +23,10 @@ public record ChildMessages(
     CallChecks checks,
     RunValues values,
     StartedCalls started,
-    RunEnd end,
-    Supplier<HandlerRules> rules) {
+    StepRunner steps,
+    RunEnd end) {
   void signal(Awaitable child, String name, Object value) {
-    check(child, "signals");
+    check(child, EntryKind.of(child.entry()).isChild(), "signals", "child");
     String series = EntryKind.SEND.entry(child.entry() + ":" + Task.checkStep(name) + ":");
     String place = "the signal '%s'".formatted(name);
     Bytes bytes = bytesOf(place, value);
@@ -47,29 +47,29 @@ public record ChildMessages(
     }
   }
 
-  void cancel(Awaitable child) {
-    check(child, "cancels");
+  void cancel(Awaitable call) {
+    check(
+        call,
+        call instanceof StepWork || EntryKind.of(call.entry()).isChild(),
+        "cancels",
+        "child or step");
     gate.quietRun(
         () -> {
-          flow.tell(EntryKind.STOP.entry(child.entry()), Bytes.EMPTY);
-          started.markLoser(child);
+          flow.tell(EntryKind.STOP.entry(call.entry()), Bytes.EMPTY);
+          started.markLoser(call);
+          if (call instanceof StepWork step) {
+            steps.stop(step);
+          }
         });
   }
 
-  private void check(Awaitable child, String verb) {
-    if (!EntryKind.of(child.entry()).isChild()) {
+  private void check(Awaitable call, boolean fits, String verb, String sort) {
+    String what = "%s '%s'".formatted(verb, call.entry());
+    if (!fits) {
       throw end.refuseAndLeave(
-          "the handler %s '%s', which is no child; use the handle from the start of a child"
-              .formatted(verb, child.entry()));
-    } else if (!rules.get().isExact()) {
-      throw end.refuseAndLeave(
-          "the handler %s '%s', which only an exact run can; %s"
-              .formatted(
-                  verb,
-                  child.entry(),
-                  rules.get().hasUndos()
-                      ? "let older tasks take another way (steps.isExact() tells them apart)"
-                      : "declare its kind with exact()"));
+          "the handler %s, which is no %s; use the handle from the start of a %2$s"
+              .formatted(what, sort));
     }
+    checks.requireExact(what);
   }
 }

@@ -3,9 +3,11 @@ package dev.mesh.task.replay.calls;
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.roundtrip.ReadValue;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.ReadTypes;
+import dev.mesh.task.replay.flow.UnstoredMarks;
 import dev.mesh.task.replay.flow.TypeShape;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.HandlerRules;
@@ -19,6 +21,7 @@ import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -29,9 +32,25 @@ public final class Handles {
     final Awaitable awaitable;
     final Function<Bytes, T> read;
 
-    private Handle(Awaitable awaitable, Function<Bytes, T> read) {
+    /** See {@link Awaitable.Signal#check}. */
+    private final BiConsumer<String, Bytes> check;
+
+    private Handle(Awaitable awaitable, Function<Bytes, T> read, BiConsumer<String, Bytes> check) {
       this.awaitable = awaitable;
       this.read = read;
+      this.check = check;
+    }
+
+    <U> Handle<U> map(Function<T, U> change) {
+      return new Handle<>(awaitable, read.andThen(change), check);
+    }
+
+    /** Returns the outcome for a wait, which only a signal of this handle's type can end. */
+    Awaitable awaited() {
+      if (awaitable instanceof Awaitable.Signal signal) {
+        signal.check = check;
+      }
+      return awaitable;
     }
 
     T valueOf(Bytes stored) {
@@ -40,12 +59,12 @@ public final class Handles {
 
     @Override
     public T get() throws Exception {
-      return valueOf(gate.call(() -> flow.get(awaitable)));
+      return valueOf(gate.call(() -> flow.get(awaited())));
     }
 
     @Override
     public Optional<T> getOrSkip() throws Exception {
-      Bytes value = gate.call(() -> flow.get(awaitable));
+      Bytes value = gate.call(() -> flow.get(awaited()));
       try {
         return Optional.ofNullable(valueOf(value));
       } catch (WrongVersion unreadable) {
@@ -82,6 +101,7 @@ public final class Handles {
   private final RunHost host;
   private final CallGate gate;
   private final Flow flow;
+  private final UnstoredMarks marks;
   private final ReadTypes types;
   private final ValueTransfers values;
   private final RunValues typedValues;
@@ -93,6 +113,7 @@ public final class Handles {
       RunHost host,
       CallGate gate,
       Flow flow,
+      UnstoredMarks marks,
       ReadTypes types,
       ValueTransfers values,
       RunValues typedValues,
@@ -102,6 +123,7 @@ public final class Handles {
     this.host = host;
     this.gate = gate;
     this.flow = flow;
+    this.marks = marks;
     this.types = types;
     this.values = values;
     this.typedValues = typedValues;
@@ -111,7 +133,7 @@ public final class Handles {
   }
 
   <T> Handle<T> of(Awaitable awaitable, Function<Bytes, T> read) {
-    return new Handle<>(awaitable, read);
+    return new Handle<>(awaitable, read, (entry, value) -> {});
   }
 
   <T> Handle<T> typed(Awaitable awaitable, Type type) {
@@ -122,19 +144,13 @@ public final class Handles {
     // A step's result was written from its own type, so any difference is a change of the code.
     Optional<TypeShape> shape =
         awaitable instanceof StepWork ? Optional.empty() : Optional.of(types.use(type));
-    host.noteType(
-        awaitable.entry(),
-        (entry, stored) -> {
-          byte[] json = bytesOf(stored);
-          if (!isPlainText(json, type, shape)) {
-            checkFields(typedValues.peek(entry, json, type), shape);
-          }
-        });
-    return of(
+    BiConsumer<String, Bytes> check = (entry, stored) -> check(entry, bytesOf(stored), type, shape);
+    host.noteType(awaitable.entry(), check);
+    return new Handle<>(
         awaitable,
         json -> {
           try {
-            if (flow.wasSkipped(awaitable)) {
+            if (marks.wasSkipped(awaitable)) {
               throw new IllegalArgumentException(
                   "an earlier run could not read it, and has gone on");
             } else if (isPlainText(json.toArray(), type, shape)) {
@@ -145,7 +161,19 @@ public final class Handles {
           } catch (IllegalArgumentException e) {
             throw unreadable(awaitable, e.getMessage());
           }
-        });
+        },
+        check);
+  }
+
+  private void check(String entry, byte[] json, Type type, Optional<TypeShape> shape) {
+    if (!isPlainText(json, type, shape)) {
+      ReadValue read = typedValues.peek(entry, json, type);
+      checkFields(read, shape);
+      if (read.value() == null && EntryKind.SIGNAL.matches(entry) && rules.get().isExact()) {
+        throw new IllegalArgumentException(
+            "the value is null; send a value of the type %s".formatted(type.getTypeName()));
+      }
+    }
   }
 
   private boolean isPlainText(byte[] value, Type type, Optional<TypeShape> shape) {
@@ -164,7 +192,7 @@ public final class Handles {
       throw end.wrongVersion(why);
     }
     // Its sender may be wrong, so a handler may skip a signal.
-    flow.skip(awaitable);
+    marks.skip(awaitable);
     return end.unhandled(new WrongVersion(why));
   }
 
@@ -183,6 +211,6 @@ public final class Handles {
   }
 
   List<Awaitable> awaitablesOf(List<? extends Pending<?>> pending) {
-    return pending.stream().<Awaitable>map(it -> own(it).awaitable).toList();
+    return pending.stream().map(it -> own(it).awaited()).toList();
   }
 }

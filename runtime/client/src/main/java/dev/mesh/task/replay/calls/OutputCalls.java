@@ -11,6 +11,7 @@ import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.transfer.ChunkSources;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -46,10 +47,16 @@ public final class OutputCalls {
 
   public void tag(String name, String value) {
     calls.checks().requireNotes("sets a tag");
-    Optional<String> refusal =
-        calls
-            .gate()
-            .quietCall(() -> history.tag(Objects.toString(name, ""), Objects.toString(value, "")));
+    changeTags(() -> history.tags.set(Objects.toString(name, ""), Objects.toString(value, "")));
+  }
+
+  public void untag(String name) {
+    calls.checks().requireExact("removes the tag '%s'".formatted(name));
+    changeTags(() -> history.tags.remove(Objects.toString(name, "")));
+  }
+
+  private void changeTags(Callable<Optional<String>> change) {
+    Optional<String> refusal = calls.gate().quietCall(change);
     if (refusal.isPresent()) {
       throw calls.end().refuse(refusal.get());
     }

@@ -153,7 +153,11 @@ public final class StepCalls {
     Callable<byte[]> work =
         () -> body.run(entry, checkpoints.of(entry, steps.sources.ofThisStep()));
     StepWork step =
-        new StepWork(entry, steps.hasResult(entry) ? work : surroundings.wrap(entry, work), given);
+        new StepWork(
+            entry,
+            steps.hasResult(entry) ? work : surroundings.wrap(entry, work),
+            given,
+            rules.get());
     step.isShielded = cancels.isShielded();
     steps.add(step);
     calls

@@ -1,10 +1,7 @@
 package dev.mesh.task.replay.calls;
 
-import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
-import dev.mesh.protocols.tasks.history.EntryNames;
-import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.task.Task;
 import dev.mesh.task.replay.calls.Handles.Handle;
@@ -16,18 +13,13 @@ import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.steps.Pending;
-import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
-import dev.mesh.workflow.Values;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 
-/** The calls of a handler that wait for timers, signals and several outcomes, and its replies. */
+/** The calls of a handler that wait for timers, signals and several outcomes. */
 public final class WaitCalls {
   private static final Duration LONGEST_TIMER = Duration.ofDays(365_000);
 
@@ -38,9 +30,6 @@ public final class WaitCalls {
   private final Flow flow;
   private final RunEnd end;
   private final RunHistory history;
-
-  /** How many signals of each name the run has taken. */
-  private final Map<String, Integer> signalsTaken = new HashMap<>();
 
   public WaitCalls(Calls calls, RunHistory history) {
     this.calls = calls;
@@ -70,7 +59,7 @@ public final class WaitCalls {
         over -> null);
   }
 
-  private Awaitable startTimer(String entry, Duration duration) throws InterruptedException {
+  Awaitable startTimer(String entry, Duration duration) throws InterruptedException {
     names.countWait();
     if (flow.isNew(entry)) {
       Duration bounded = duration.compareTo(LONGEST_TIMER) < 0 ? duration : LONGEST_TIMER;
@@ -80,10 +69,6 @@ public final class WaitCalls {
   }
 
   // ---- signals
-
-  public boolean hasTakenSignal() {
-    return signalsTaken.values().stream().anyMatch(it -> it > 0);
-  }
 
   public byte[] signal(String name) {
     return gate.quietCall(() -> calls.valueOf(next(name)));
@@ -100,8 +85,8 @@ public final class WaitCalls {
               .formatted(signal));
     }
     Awaitable next = next(signal.name());
-    Pending<T> value = handles.typed(next, signal.type().getType());
-    if (signalWithin(signal.name(), next, timeout).isEmpty()) {
+    Handle<T> value = handles.typed(next, signal.type().getType());
+    if (signalWithin(signal.name(), value.awaited(), timeout).isEmpty()) {
       return Optional.empty();
     }
     T sent = value.get();
@@ -137,64 +122,11 @@ public final class WaitCalls {
     return handles.of(next(name), Bytes::toArray);
   }
 
-  private Awaitable next(String signal) {
+  Awaitable next(String signal) {
     names.countWait();
-    Awaitable next = new Awaitable.Signal(Task.checkStep(signal), signalsTaken);
+    Awaitable next = new Awaitable.Signal(Task.checkStep(signal), history.signals);
     history.askFor(next.entry());
     return next;
-  }
-
-  /** Returns the entry of the last signal of each name that the run has taken. */
-  public List<String> lastTaken() {
-    return signalsTaken.entrySet().stream()
-        .map(it -> EntryNames.signal(it.getKey(), it.getValue()))
-        .toList();
-  }
-
-  // ---- replies
-
-  public <Q, A> Pending<Request.Taken<Q, A>> nextRequest(Request<Q, A> request) {
-    Awaitable next = next(request.signal().name());
-    Handle<Q> signal = handles.typed(next, request.signal().type().getType());
-    return handles.of(
-        next,
-        signal.read.andThen(value -> new Asked<>(value, answer -> reply(request, signal, answer))));
-  }
-
-  private record Asked<Q, A>(Q value, Consumer<A> sender) implements Request.Taken<Q, A> {
-    @Override
-    public void reply(A answer) {
-      sender.accept(answer);
-    }
-  }
-
-  private <Q, A> void reply(Request<Q, A> request, Pending<Q> signal, A answer) {
-    try {
-      WrittenValue written =
-          Values.write(answer, request.replyType().getType(), calls.values().classes());
-      reply(signal, calls.accept("the reply to '%s'".formatted(request), written).toArray());
-    } catch (IllegalArgumentException e) {
-      throw end.refuse(
-          "the handler replies to '%s', but the mesh %s".formatted(request, e.getMessage()));
-    }
-  }
-
-  public void reply(Pending<?> signal, byte[] value) {
-    calls.checks().requireNotes("replies");
-    Awaitable asked = handles.own(signal).awaitable;
-    Bytes copy = Bytes.wrap(value.clone());
-    calls
-        .checks()
-        .checkSize("the reply to '%s'".formatted(asked.entry()), copy, History.MAX_VALUE_BYTES);
-    gate.quietRun(
-        () -> {
-          if (!(asked instanceof Awaitable.Signal it) || !it.claimReply()) {
-            throw end.refuse(
-                "the handler cannot reply to '%s'; reply once, and only to a signal that it has taken"
-                    .formatted(asked.entry()));
-          }
-          flow.reply(EntryKind.REPLY.entry(asked.entry()), copy);
-        });
   }
 
   // ---- several outcomes

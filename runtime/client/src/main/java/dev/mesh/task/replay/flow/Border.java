@@ -1,15 +1,12 @@
 package dev.mesh.task.replay.flow;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.replay.host.RunTexts;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -28,8 +25,7 @@ public final class Border {
   private final Outcomes outcomes;
   private final Settling settling;
 
-  /** The marks of the signals that the handler has got and not yet acted on. */
-  final Map<String, Bytes> takenSignals = new LinkedHashMap<>();
+  public final UnstoredMarks marks;
 
   private boolean staysRetryable;
 
@@ -44,6 +40,7 @@ public final class Border {
       Outcomes outcomes,
       Settling settling) {
     this.history = history;
+    this.marks = new UnstoredMarks(history);
     this.steps = steps;
     this.end = end;
     this.failures = failures;
@@ -136,10 +133,7 @@ public final class Border {
     }
     failures.storeSeen(history);
     steps.unseen.store(it -> !it.isSeen);
-    for (Map.Entry<String, Bytes> mark : takenSignals.entrySet()) {
-      history.store(mark.getKey(), mark.getValue());
-    }
-    takenSignals.clear();
+    marks.store();
     steps.lost.startTimers(it -> it.hasUndo);
   }
 

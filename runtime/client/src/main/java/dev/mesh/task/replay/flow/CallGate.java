@@ -121,6 +121,19 @@ public final class CallGate {
         });
   }
 
+  /** Lets handler code run inside a call, and make calls of its own. */
+  public void lend() {
+    caller.set(null);
+  }
+
+  /** Goes on with the call that has lent the gate, unless the run has ended. */
+  public void reclaim() {
+    end.checkGoesOn();
+    if (!caller.compareAndSet(null, Thread.currentThread())) {
+      throw end.refuseAndLeave(OVERLAP);
+    }
+  }
+
   /** Keeps the gate for this thread, and returns false if a call is under way. */
   public boolean close() {
     isClosed = true;

@@ -7,6 +7,7 @@ import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.steps.Cancelled;
 import java.util.HashSet;
 import java.util.Optional;
@@ -200,6 +201,15 @@ public final class Cancellation {
         && started.find(awaitable).isPresent()
         && history.has(awaitable.entry())
         && history.positionOf(awaitable.entry()) < history.positionOf(EntryKind.CANCELLED.entry());
+  }
+
+  /** Returns whether an exception is or has the cancel that the handler has got. */
+  public boolean isThrownBy(Throwable thrown) {
+    return isSeen && StoredFailures.withCauses(thrown).anyMatch(Cancelled.class::isInstance);
+  }
+
+  boolean hasGot(Awaitable awaitable) {
+    return known.contains(awaitable);
   }
 
   void got(Awaitable awaitable) {

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@link Border} lies between the replay and new work.
- *   <li>{@link #awaitAny} lets {@link Waits} go on until {@link Outcomes} has an outcome.
+ *   <li>{@link WaitLoop} lets {@link Waits} go on until {@link Outcomes} has an outcome.
  *   <li>{@link #get} gives the handler an outcome.
  * </ul>
  *
@@ -39,15 +39,13 @@ import java.util.stream.Stream;
 public final class Flow {
   private static final String CONTINUE = "continueAsNew:";
 
-  /** The value of the mark of a signal that the handler could not read, and has gone on from. */
-  private static final Bytes SKIPPED = Bytes.utf8("skipped");
-
   private final RunHistory history;
   private final StepRunner steps;
   private final RunEnd end;
   private final StoredFailures failures;
   private final Cancellation cancels;
   private final Waits waits;
+  private final WaitLoop loop;
   private final Border border;
   private final Outcomes outcomes;
   private final StartedCalls started;
@@ -67,6 +65,7 @@ public final class Flow {
       StoredFailures failures,
       Cancellation cancels,
       Waits waits,
+      WaitLoop loop,
       Border border,
       Outcomes outcomes,
       StartedCalls started,
@@ -77,6 +76,7 @@ public final class Flow {
     this.failures = failures;
     this.cancels = cancels;
     this.waits = waits;
+    this.loop = loop;
     this.border = border;
     this.outcomes = outcomes;
     this.started = started;
@@ -105,37 +105,18 @@ public final class Flow {
   private void take(Awaitable.Signal signal) throws InterruptedException {
     signal.take();
     history.askFor(signal.entry());
-    String mark = EntryKind.TAKEN.entry(signal.entry());
-    history.replayMark(signal.name(), mark);
-    if (!history.has(mark) && !border.takenSignals.containsKey(mark)) {
+    if (border.marks.meet(signal)) {
       // A history of data format 4 has no marks, and only the first signal of each name.
       if (!signal.isFirst() && !history.isReplayed()) {
         border.checkReplayed(() -> "asks for '%s'".formatted(signal.entry()));
       }
-      border.takenSignals.put(mark, Bytes.EMPTY);
+      border.marks.add(signal);
     }
-  }
-
-  /** Notes that the handler could not read a signal, so that later code skips it too. */
-  public void skip(Awaitable signal) {
-    border.takenSignals.replace(EntryKind.TAKEN.entry(signal.entry()), SKIPPED);
-  }
-
-  /** Returns whether the handler has taken a signal that the history has no mark of. */
-  public boolean hasUnmarkedSignal() {
-    return !border.takenSignals.isEmpty();
-  }
-
-  public boolean wasSkipped(Awaitable signal) {
-    return history
-        .find(EntryKind.TAKEN.entry(signal.entry()))
-        .filter(it -> it.value().equals(SKIPPED))
-        .isPresent();
   }
 
   /** Notes that the handler asks for a timer without a name, see {@link RunHistory#isLateTimer}. */
   public boolean isLateTimer(String timer) {
-    return history.isLateTimer(timer, hasUnmarkedSignal());
+    return history.isLateTimer(timer, border.marks.hasUnstoredTake());
   }
 
   /**
@@ -147,37 +128,6 @@ public final class Flow {
       throw end.wrongVersion(
           "the handler asks for '%s' at a later point than an earlier run did; keep each sleep and time-out for older tasks (steps.version tells them apart), and retry this task"
               .formatted(timer));
-    }
-  }
-
-  // ---- waiting
-
-  /** Returns the index of the awaitable whose outcome came first. */
-  private int awaitAny(String call, List<Awaitable> awaitables) throws InterruptedException {
-    return awaitAny(call, awaitables, awaitables);
-  }
-
-  private int awaitAny(String call, List<Awaitable> awaitables, List<Awaitable> ofCall)
-      throws InterruptedException {
-    end.goOn();
-    cancels.replay(call);
-    history.replayWait(awaitables);
-    for (int round = 0; ; round++) {
-      int first = -1;
-      int earliest = Integer.MAX_VALUE;
-      for (int i = 0; i < awaitables.size(); i++) {
-        int position = outcomes.positionOf(awaitables.get(i)).orElse(Integer.MAX_VALUE);
-        first = position < earliest ? i : first;
-        earliest = Math.min(position, earliest);
-      }
-      if (first >= 0) {
-        history.reach(earliest);
-        return first;
-      }
-      if (!border.cross(call, awaitables, ofCall)) {
-        waits.advance(call, awaitables, round);
-      }
-      end.checkGoesOn();
     }
   }
 
@@ -238,7 +188,7 @@ public final class Flow {
       steps.giveUp(step);
       throw new UnstoredFailure(step.name, history);
     }
-    awaitAny(awaitable.entry(), List.of(awaitable));
+    loop.await(awaitable);
     if (awaitable instanceof Awaitable.Signal signal) {
       take(signal);
     }
@@ -272,20 +222,18 @@ public final class Flow {
   public List<Bytes> getAll(String call, List<Awaitable> awaitables) throws Exception {
     awaitables.forEach(cancels::checkMayAwait);
     for (Awaitable awaitable : awaitables) {
-      if (awaitable instanceof Awaitable.Signal signal) {
+      if (awaitable instanceof Awaitable.Signal signal && !cancels.isExact()) {
         take(signal);
       } else if (awaitable instanceof StepWork step) {
         steps.want(step);
       }
     }
-    // The last one most likely ends last, so waiting for it first wakes the handler least often.
-    for (int i = awaitables.size() - 1; i >= 0; i--) {
-      if (!wasHidden(awaitables.get(i), awaitables.subList(0, i))) {
-        awaitAny(call, /* awaitables= */ List.of(awaitables.get(i)), /* ofCall= */ awaitables);
-      }
-    }
+    loop.awaitAll(call, awaitables, i -> !wasHidden(awaitables.get(i), awaitables.subList(0, i)));
     boolean hasFailed = false;
     for (Awaitable awaitable : awaitables) {
+      if (awaitable instanceof Awaitable.Signal signal && !signal.isTaken()) {
+        take(signal);
+      }
       // An earlier failure hides an unknown outcome from the handler, so a settling must still find
       // it.
       if (!(hasFailed && cancels.isExact() && started.isUnknown(awaitable))) {
@@ -304,16 +252,15 @@ public final class Flow {
    */
   public int first(String entry, List<Awaitable> awaitables) throws InterruptedException {
     cancels.checkMayStart();
+    OpenWait wait = loop.open(entry, OpenWait.Sort.FIRST, awaitables);
+    loop.replayHeard(wait);
     history.replayCall(entry);
     if (!history.has(entry)) {
-      cancels.replay(entry);
-      history.replayWait(awaitables);
-      border.cross(entry, awaitables, awaitables);
-      decide(entry, awaitables.get(awaitAny(entry, awaitables)), awaitables);
+      decide(entry, awaitables.get(loop.awaitAny(wait, awaitables, List.of())), awaitables);
     }
     String stored = history.find(entry).orElseThrow().value().asUtf8();
-    int first = awaitables.stream().map(Awaitable::entry).toList().indexOf(stored);
-    if (first < 0) {
+    int first = loop.winnerAmong(awaitables, stored);
+    if (first == WaitLoop.NONE) {
       throw end.wrongVersion(
           "in an earlier run, '%s' came first at '%s', where the handler no longer waits for it; let older tasks take their old way (steps.version tells them apart), and retry this task"
               .formatted(stored, entry));
@@ -339,6 +286,7 @@ public final class Flow {
 
   private void decide(String entry, Awaitable winner, List<Awaitable> awaitables)
       throws InterruptedException {
+    border.marks.store(); // the signals that this wait has set aside
     history.store(entry, Bytes.utf8(winner.entry()));
     List<String> awaited =
         Stream.concat(
@@ -351,7 +299,7 @@ public final class Flow {
   }
 
   /** Returns whether the task has the mark of a version, which it gets unless it is beyond it. */
-  public boolean version(String mark) throws InterruptedException {
+  public boolean version(String mark, Bytes value) throws InterruptedException {
     if (versions.containsKey(mark)) {
       return versions.get(mark);
     }
@@ -363,7 +311,7 @@ public final class Flow {
       } else {
         border.cross(mark);
       }
-      history.store(mark, Bytes.EMPTY);
+      history.store(mark, value);
     }
     versions.put(mark, history.has(mark));
     return history.has(mark);
@@ -382,7 +330,7 @@ public final class Flow {
     }
   }
 
-  /** Stores the entry of a call on a child's handle, unless an earlier run has. */
+  /** Stores the entry of a call on a handle, unless an earlier run has. */
   public void tell(String entry, Bytes value) throws InterruptedException {
     cancels.checkMayStart();
     cancels.replay(entry);
@@ -443,7 +391,7 @@ public final class Flow {
   public void awaitShielded() throws InterruptedException {
     for (StartedCall call : started.all()) {
       if (call.isWanted && !call.isSeen && call.isShielded) {
-        awaitAny(call.name, List.of(call.outcome()));
+        loop.await(call.outcome());
       }
     }
   }
@@ -485,7 +433,7 @@ public final class Flow {
     cancels.shield(1);
     for (StepWork step : steps.all()) {
       if (isOwed(step)) {
-        awaitAny(step.entry(), List.of(step));
+        loop.await(step);
       }
     }
     return steps.all().stream().filter(this::isOwed).map(StepWork::entry).toList();

@@ -3,6 +3,7 @@ package dev.mesh.task.replay.flow;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.replay.host.RunHost;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -23,9 +24,6 @@ import java.util.stream.Stream;
 public final class LostTries {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  /** The time that a try gets to obey the interrupt of its time-out, before its run ends. */
-  private static final Duration GRACE = Duration.ofMillis(250);
-
   private record TimedOut(StepWork step, CountDownLatch ended, long atNanos) {
     boolean endsWithin(Duration span) throws InterruptedException {
       return ended.getCount() == 0
@@ -34,6 +32,7 @@ public final class LostTries {
   }
 
   private final RunHistory history;
+  private final RunHost host;
 
   // The threads of steps add to these two.
   private final Queue<TimedOut> timedOut = new ConcurrentLinkedQueue<>();
@@ -42,7 +41,8 @@ public final class LostTries {
   /** The steps with a try that has worked here for too long. */
   private final Set<StepWork> overdue = new HashSet<>();
 
-  LostTries(RunHistory history) {
+  LostTries(RunHistory history, RunHost host) {
+    this.host = host;
     this.history = history;
   }
 
@@ -91,7 +91,7 @@ public final class LostTries {
   public void leave() throws InterruptedException {
     if (!timedOut.isEmpty()) {
       for (TimedOut it : timedOut) {
-        if (!it.endsWithin(it.step().hasUndo ? GRACE : Duration.ZERO)) {
+        if (!it.endsWithin(it.step().hasUndo ? host.graceOfTry() : Duration.ZERO)) {
           add(it.step());
         }
       }

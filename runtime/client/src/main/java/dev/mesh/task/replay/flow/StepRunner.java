@@ -20,7 +20,6 @@ import dev.mesh.task.replay.host.RunTexts;
 import dev.mesh.task.replay.host.StepAdvice;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.RetryAfter;
-import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
@@ -110,7 +109,7 @@ public final class StepRunner {
       Supplier<HandlerRules> rules) {
     this.rules = rules;
     this.tries = tries;
-    this.lost = new LostTries(history);
+    this.lost = new LostTries(history, host);
     this.runThreads = runThreads;
     this.log = log;
     this.values = values;
@@ -200,6 +199,18 @@ public final class StepRunner {
   void halt(StepWork step) {
     dequeue(step);
     if (step.state == State.RUNNING && step.isInterruptible()) {
+      tries.interrupt(step);
+    }
+  }
+
+  /** Lets a step begin no further try, because its handler has cancelled it. */
+  public void stop(StepWork step) {
+    giveUp(step);
+    step.isStopped = true;
+    step.hasFinalFailure = true;
+    if (step.state != State.RUNNING) {
+      unseen.addStop(step);
+    } else if (!step.isAtMostOnce) {
       tries.interrupt(step);
     }
   }
@@ -361,12 +372,9 @@ public final class StepRunner {
         };
     long startNanos = System.nanoTime();
     try {
-      return step.timeout.isEmpty()
-          ? work.call()
-          : inTime(
-              step,
-              new FutureTask<>(() -> unsent.shielded.during(step, work::call)),
-              step.timeout.get());
+      return TryClock.isNeededFor(step)
+          ? inTime(step, new FutureTask<>(() -> unsent.shielded.during(step, work::call)), source)
+          : work.call();
     } finally {
       source.end();
       if (rules.get().storesDurations()) {
@@ -380,7 +388,8 @@ public final class StepRunner {
   }
 
   /** Does the work on another thread, because a read of a socket ignores an interrupt. */
-  private byte[] inTime(StepWork step, FutureTask<byte[]> work, Duration timeout) throws Throwable {
+  private byte[] inTime(StepWork step, FutureTask<byte[]> work, ChunkSources.Source source)
+      throws Throwable {
     AtomicReference<Interrupter> worker = new AtomicReference<>();
     CountDownLatch ended = new CountDownLatch(1);
     host.execute(
@@ -397,19 +406,16 @@ public final class StepRunner {
           ended.countDown();
         });
     try {
-      return work.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return new TryClock(step, source).await(work);
     } catch (ExecutionException e) {
       throw e.getCause();
     } catch (TimeoutException e) {
       if (rules.get().isExact()) {
         lost.addTimedOut(step, ended);
       }
-      String why =
-          "step '%s' has not ended within its time-out of %d ms"
-              .formatted(step.name, timeout.toMillis());
       throw step.isAtMostOnce
-          ? new OutcomeUnknown(why + "; find out whether it has had its effect")
-          : new TimeoutException(why);
+          ? new OutcomeUnknown(e.getMessage() + "; find out whether it has had its effect")
+          : e;
     } finally {
       abort(work, worker);
     }
@@ -499,6 +505,11 @@ public final class StepRunner {
     if (end.result().isPresent()) {
       history.addResult(step.name, end.result().get());
       return;
+    } else if (step.isStopped
+        && !step.isAtMostOnce
+        && end.failure().filter(UnusableResult.class::isInstance).isEmpty()) {
+      unseen.addStop(step);
+      return;
     } else if (end.failure().isEmpty()) {
       return;
     }
@@ -506,8 +517,7 @@ public final class StepRunner {
     if (failure instanceof UnusableResult) {
       // The work has succeeded, so the handler must not compensate for a failure.
       throw runEnd.refuse("step '%s' has run, but %s".formatted(step.name, failure.getMessage()));
-    } else if (step.retried - step.forgiven >= step.retries
-        || isFinal(StoredFailures.unwrap(failure))) {
+    } else if (!step.isRetriedAfter(failure)) {
       unseen.add(step, failure);
       return;
     }
@@ -523,11 +533,5 @@ public final class StepRunner {
         "a step has failed, and is retried in %d ms: %s".formatted(pause.toMillis(), note),
         failure);
     enqueue(step);
-  }
-
-  private static boolean isFinal(Throwable failure) {
-    return failure instanceof PermanentFailure
-        || failure instanceof WrongVersion
-        || failure instanceof Error;
   }
 }

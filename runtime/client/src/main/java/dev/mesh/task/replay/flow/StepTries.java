@@ -73,6 +73,10 @@ public final class StepTries {
     return present != null && present.step().isInterrupted;
   }
 
+  public void checkInside(String call) {
+    ofThisThread(call);
+  }
+
   public int number() {
     Try present = ofThisThread("tryNumber");
     present.step().hasAskedForTry = true;

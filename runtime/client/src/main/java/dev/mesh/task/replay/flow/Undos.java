@@ -33,6 +33,7 @@ public final class Undos {
   private final StartedCalls started;
   private final Cancellation cancels;
   private final CallNames names;
+  private final Listeners listeners;
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
 
@@ -50,6 +51,7 @@ public final class Undos {
       StartedCalls started,
       Cancellation cancels,
       CallNames names,
+      Listeners listeners,
       RunEnd end,
       Supplier<HandlerRules> rules) {
     this.history = history;
@@ -60,6 +62,7 @@ public final class Undos {
     this.started = started;
     this.cancels = cancels;
     this.names = names;
+    this.listeners = listeners;
     this.end = end;
     this.rules = rules;
   }
@@ -139,6 +142,8 @@ public final class Undos {
   /** Does the handler's call {@code unwind}. */
   public void unwind() {
     checkAllowed("calls unwind()");
+    listeners.checkOutside("calls unwind()");
+    listeners.mute(1);
     cancels.shield(1);
     try {
       if (cancels.isExact()) {
@@ -147,6 +152,7 @@ public final class Undos {
       run(false);
     } finally {
       cancels.shield(-1);
+      listeners.mute(-1);
     }
   }
 

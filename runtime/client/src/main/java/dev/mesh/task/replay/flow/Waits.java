@@ -93,6 +93,11 @@ public final class Waits {
     }
   }
 
+  /** Lets the present call send a new note, because it now awaits other entries. */
+  void forgetNote() {
+    noted = "";
+  }
+
   /** Notes what later runs must know about this code. */
   void noteCode() {
     naming
@@ -109,11 +114,14 @@ public final class Waits {
   /**
    * Returns when something may have changed, or ends the run.
    *
+   * @param listened the next signals of the listeners
    * @param round how often the call has come here before
    */
-  void advance(String call, List<Awaitable> awaited, int round) throws InterruptedException {
+  void advance(String call, List<Awaitable> awaited, List<Awaitable> listened, int round)
+      throws InterruptedException {
+    List<Awaitable> all = Stream.concat(awaited.stream(), listened.stream()).toList();
     boolean awaitsLedger = false;
-    for (Awaitable awaitable : awaited) {
+    for (Awaitable awaitable : all) {
       if (awaitable instanceof StepWork step) {
         steps.want(step);
       } else {
@@ -123,16 +131,16 @@ public final class Waits {
     Predicate<StepWork> mayStart =
         it ->
             !cancels.isPending() || it.isShielded || (cancels.isShielded() && awaited.contains(it));
-    List<StepWork> due = takeDue(mayStart, awaited);
+    List<StepWork> due = takeDue(mayStart, all);
     if (!steps.isWorking()) {
-      suspend(eventsOf(awaited));
+      suspend(eventsOf(awaited, listened));
       return;
     } else if (!due.isEmpty() || !call.equals(noted)) {
       noted = call;
-      history.awaits(awaited);
+      history.awaits(all);
       note();
     }
-    start(due, mayStart, awaited.equals(due));
+    start(due, mayStart, all.equals(due));
     if (!steps.isWorking() || cancels.isDue()) {
       return; // the answer to the note has brought the cancel
     }
@@ -237,7 +245,7 @@ public final class Waits {
     }
   }
 
-  private List<String> eventsOf(List<Awaitable> awaited) {
+  private List<String> eventsOf(List<Awaitable> awaited, List<Awaitable> listened) {
     Stream<String> events =
         awaited.stream().filter(it -> !(it instanceof StepWork)).map(Awaitable::entry);
     Stream<String> ownRetries =
@@ -247,7 +255,11 @@ public final class Waits {
                     it instanceof StepWork step
                         ? Stream.of(step.retryTimer(step.retried))
                         : Stream.of());
-    return Stream.of(events, ownRetries, steps.retryTimers().stream())
+    return Stream.of(
+            events,
+            ownRetries,
+            steps.retryTimers().stream(),
+            listened.stream().map(Awaitable::entry))
         .flatMap(it -> it)
         .distinct()
         .toList();

@@ -1,12 +1,18 @@
 package dev.mesh.task.replay.history;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryNames;
-import java.util.Map;
+import java.util.function.BiConsumer;
 
 /** Something that a handler can wait for. Its outcome is an entry of the history. */
 public sealed interface Awaitable permits Awaitable.Event, Awaitable.Signal, StepWork {
   /** Returns the name of the entry with the result. */
   String entry();
+
+  /** Returns the name of the call that waits for this alone. */
+  default String call() {
+    return entry();
+  }
 
   /** A timer, a child or a predecessor. The ledger writes its outcome. */
   record Event(String entry) implements Awaitable {}
@@ -15,20 +21,43 @@ public sealed interface Awaitable permits Awaitable.Event, Awaitable.Signal, Ste
   final class Signal implements Awaitable {
     private final String name;
 
-    /** How many signals of each name the run has taken. */
-    private final Map<String, Integer> taken;
+    private final SignalQueues queues;
+
+    /**
+     * Throws {@link IllegalArgumentException} if the stored value of an entry does not fit the type
+     * with which the handler waits.
+     */
+    public BiConsumer<String, Bytes> check = (entry, value) -> {};
+
+    /**
+     * How many signals of this name come first, because they stand earlier in the same {@code all}.
+     */
+    public int ahead;
 
     private int number;
+
+    /** Counts only the taken signals of the name, up to this one. */
+    private int rank;
+
     private boolean hasReply;
 
-    public Signal(String name, Map<String, Integer> taken) {
+    public Signal(String name, SignalQueues queues) {
       this.name = name;
-      this.taken = taken;
+      this.queues = queues;
     }
 
     @Override
     public String entry() {
-      return EntryNames.signal(name, number > 0 ? number : taken.getOrDefault(name, 0) + 1);
+      return EntryNames.signal(name, number > 0 ? number : queues.next(name, ahead));
+    }
+
+    @Override
+    public String call() {
+      return EntryNames.signal(name, isTaken() ? rank : queues.countTaken(name) + 1);
+    }
+
+    public boolean isTaken() {
+      return number > 0;
     }
 
     public String name() {
@@ -36,7 +65,7 @@ public sealed interface Awaitable permits Awaitable.Event, Awaitable.Signal, Ste
     }
 
     public boolean isFirst() {
-      return number == 1;
+      return rank == 1;
     }
 
     /** Returns true once, and only when the handler has taken the signal. */
@@ -47,7 +76,10 @@ public sealed interface Awaitable permits Awaitable.Event, Awaitable.Signal, Ste
     }
 
     public void take() {
-      number = number > 0 ? number : taken.merge(name, 1, Integer::sum);
+      if (!isTaken()) {
+        number = queues.take(name);
+        rank = queues.countTaken(name);
+      }
     }
   }
 }

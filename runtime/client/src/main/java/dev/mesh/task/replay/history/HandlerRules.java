@@ -2,6 +2,7 @@ package dev.mesh.task.replay.history;
 
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
+import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.host.RunHost;
 import java.util.Optional;
 
@@ -87,6 +88,12 @@ public record HandlerRules(
     return behaviour.isAt(host.level())
         && (host.compat() != Compat.RELEASE_04
             || policy.filter(it -> it.kind().isExact()).isPresent());
+  }
+
+  /** Returns whether neither a step nor the task is retried after this failure. */
+  public boolean isPermanent(Throwable failure) {
+    return failure instanceof PermanentFailure
+        || policy.filter(it -> it.kind().doesNotRetry(failure)).isPresent();
   }
 
   public boolean isStrict() {

@@ -2,9 +2,11 @@ package dev.mesh.task.replay.history;
 
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.spec.Attempts;
+import dev.mesh.task.failure.ErrorSummary;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.RelayedFailure;
 import dev.mesh.task.failure.UnreadableFailure;
@@ -72,27 +74,47 @@ public record KindPolicy(Kind<?, ?> kind) {
     }
   }
 
-  /** Returns the notes that go with a failure: the retries, and for a child its exception. */
-  public List<StepRequest> notesFor(RunInput task, Optional<Throwable> thrown) {
+  /**
+   * Returns the notes that go with a failure: the retries, and the exception for a parent or a
+   * caller.
+   */
+  public List<StepRequest> notesFor(RunInput task, Optional<Throwable> thrown, int level) {
+    boolean isForAll = Behaviour.EXACT_KINDS.isAt(level); // from there on, a child may have any id
     Stream<StepRequest> failure =
         thrown.stream()
             .filter(
                 it ->
                     it instanceof Exception
-                        && (task.id().contains(":") || task.metadata().turns().key().isPresent()))
-            .flatMap(it -> entryOf(it).stream())
+                        && (isForAll
+                            || task.id().contains(":")
+                            || task.metadata().turns().key().isPresent()))
+            .flatMap(it -> entriesOf(it, isForAll && kind.isExact()))
             .map(it -> Bytes.utf8(task.token() + " " + it))
             .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
+            .limit(1)
             .map(it -> UnsentRequests.store(EntryKind.FAILURE.entry(), it));
     return Stream.concat(
             Stream.of(UnsentRequests.store(EntryKind.POLICY.entry(), policy())), failure)
         .toList();
   }
 
-  private Optional<String> entryOf(Throwable thrown) {
-    return thrown.getCause() instanceof RelayedFailure other
-        ? other.entry()
-        : Optional.of(write(thrown).asUtf8());
+  /** Returns the forms of an exception, the fullest one first. */
+  private Stream<String> entriesOf(Throwable thrown, boolean hasSummary) {
+    if (thrown.getCause() instanceof RelayedFailure other) {
+      return other.entry().stream();
+    }
+    Bytes entry = write(thrown);
+    return (hasSummary ? ErrorSummary.formsOf(entry, thrown.getClass()) : Stream.of(entry))
+        .map(Bytes::asUtf8);
+  }
+
+  /** Returns the stored exception of a failed child. */
+  static Optional<Bytes> storedCauseOf(String child, RunHistory history) {
+    int ended = history.positionOf(EntryKind.ENDED.entry(child));
+    return history
+        .find(EntryKind.CAUSE.entry(child))
+        .filter(it -> it.position() == ended - 1)
+        .map(RunHistory.Entry::value);
   }
 
   private Bytes write(Throwable thrown) {
@@ -108,12 +130,9 @@ public record KindPolicy(Kind<?, ?> kind) {
             .find(EntryKind.START.entry(child))
             .map(it -> teamOf(Started.Child.of(it.value()).check()))
             .equals(Optional.of(teamOf(kind.name())));
-    int ended = history.positionOf(EntryKind.ENDED.entry(child));
     try {
-      return history
-          .find(EntryKind.CAUSE.entry(child))
-          .filter(it -> it.position() == ended - 1)
-          .map(it -> FailureEntries.readOfChild(it.value(), loader, isOfSameTeam));
+      return storedCauseOf(child, history)
+          .map(it -> FailureEntries.readOfChild(it, loader, isOfSameTeam));
     } catch (UnreadableFailure ofOtherProgram) {
       return Optional.empty();
     }

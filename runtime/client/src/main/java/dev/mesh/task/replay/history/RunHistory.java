@@ -3,7 +3,6 @@ package dev.mesh.task.replay.history;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -21,8 +20,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -77,8 +76,8 @@ public final class RunHistory {
   private Optional<Bytes> published = Optional.empty();
   private Optional<Bytes> keyState = Optional.empty();
 
-  /** The latest value of each tag that the handler has set since its last request. */
-  private final Map<String, String> tags = new TreeMap<>();
+  public final UnsentTags tags = new UnsentTags();
+  public final SignalQueues signals = new SignalQueues();
 
   /** The number of the ledger's entries that were read. */
   private int read;
@@ -126,6 +125,7 @@ public final class RunHistory {
   private void take(HistoryPage page, boolean isOfEarlierRuns) {
     for (HistoryEntry step : page.entries()) {
       String name = step.name();
+      signals.see(step);
       Entry known = entries.get(name);
       if (known == null
           || EntryKind.ENDED.matches(name)
@@ -137,6 +137,7 @@ public final class RunHistory {
       }
       if (isOfEarlierRuns
           && EntryKind.of(name).has(Trait.REPLAYED)
+          && !step.isRetiredVersion()
           && !Release02Histories.isMadeUp(this, name)) {
         unreplayed.add(name);
       } else if (isOfEarlierRuns && EntryKind.NOTE.matches(name)) {
@@ -381,7 +382,7 @@ public final class RunHistory {
   }
 
   /** Returns the names of the entries that are accepted, in no order. */
-  List<String> names(BiPredicate<String, Entry> accepts) {
+  public List<String> names(BiPredicate<String, Entry> accepts) {
     return entries.keySet().stream().filter(it -> accepts.test(it, entries.get(it))).toList();
   }
 
@@ -391,6 +392,7 @@ public final class RunHistory {
   public void makeExact() {
     replay(EntryNames.EXACT);
     unsent.makeExact();
+    openWait = openWait.stream().map(signals::standIn).collect(Collectors.toSet());
   }
 
   /** Requests {@code mesh.exact}, if the run is exact and the history lacks that step. */
@@ -496,22 +498,10 @@ public final class RunHistory {
     }
   }
 
-  /** Sets a tag for the next request, and returns why the task cannot have it. */
-  public Optional<String> tag(String name, String value) {
-    tags.put(name, value);
-    Optional<String> refusal = Tags.refusal(tags);
-    refusal.ifPresent(any -> tags.remove(name));
-    return refusal;
-  }
-
   /** Requests the tags, unless they are old values from a replay. */
   public void addTags() throws InterruptedException {
     if (isReplayed()) {
-      for (Map.Entry<String, String> tag : tags.entrySet()) {
-        unsent.add(
-            UnsentRequests.store(EntryKind.TAG.entry(tag.getKey()), Bytes.utf8(tag.getValue())));
-      }
-      tags.clear();
+      tags.moveTo(unsent);
     }
   }
 

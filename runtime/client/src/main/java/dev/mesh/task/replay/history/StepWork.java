@@ -3,9 +3,11 @@ package dev.mesh.task.replay.history;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.WrongVersion;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 
 /** A step of one run. {@code StepRunner} changes its state. */
 public final class StepWork extends StartedCall implements Awaitable {
@@ -25,9 +27,15 @@ public final class StepWork extends StartedCall implements Awaitable {
   public final int retries;
   public final Backoff backoff;
   public final Optional<Duration> timeout;
-  public final boolean hasFinalFailure;
+  public final Optional<Duration> heartbeatTimeout;
   public final boolean isAtMostOnce;
   public final boolean hasUndo;
+  private final Predicate<Throwable> isNotRetried;
+
+  public boolean hasFinalFailure;
+
+  /** Whether the handler has cancelled the step. */
+  public boolean isStopped;
 
   /** Whether the present try was told to stop, so that its failure does not count. */
   public volatile boolean isInterrupted;
@@ -63,8 +71,10 @@ public final class StepWork extends StartedCall implements Awaitable {
   /** The length of this run's latest try; 0 if the run stores no lengths. */
   public volatile long tookMillis;
 
-  public StepWork(String name, Callable<byte[]> body, Step<?> policy) {
+  public StepWork(String name, Callable<byte[]> body, Step<?> policy, HandlerRules rules) {
     super(name);
+    this.isNotRetried = it -> rules.isPermanent(it) || policy.doesNotRetry(it);
+    this.heartbeatTimeout = policy.heartbeatTimeout();
     this.hasUndo = policy.undo().isPresent();
     this.body = body;
     this.retries = policy.retries();
@@ -87,6 +97,18 @@ public final class StepWork extends StartedCall implements Awaitable {
   /** Returns whether a settling may interrupt the work. */
   public boolean isInterruptible() {
     return !isShielded && !isAtMostOnce;
+  }
+
+  public boolean isPermanent(Throwable thrown) {
+    return isNotRetried.test(StoredFailures.unwrap(thrown));
+  }
+
+  /** Returns whether another try follows one that has failed in this way. */
+  public boolean isRetriedAfter(Throwable thrown) {
+    Throwable cause = StoredFailures.unwrap(thrown);
+    return retried - forgiven < retries
+        && !isPermanent(cause)
+        && !(cause instanceof WrongVersion || cause instanceof Error);
   }
 
   public int tryNumber() {

@@ -85,7 +85,11 @@ public final class StoredFailures {
         rules.get().passesExceptions()
             ? rules.get().policy().orElseThrow().causeOf(name, history, loader)
             : Optional.empty();
-    return cause.orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why));
+    return cause.orElseGet(
+        () ->
+            KindPolicy.storedCauseOf(name, history)
+                .map(it -> TasksException.notCompleted(why, it))
+                .orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why)));
   }
 
   /** Returns the exception that the handler gets from a step that has just failed. */

@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.OutcomeUnknown;
+import dev.mesh.task.steps.StepStopped;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -82,13 +83,25 @@ public final class UnseenFailures {
   }
 
   public void add(StepWork step, Throwable failure) throws InterruptedException {
-    step.failure =
-        Optional.of(new StepWork.Failure(failures.forHandler(failure), history.nextPosition()));
+    fail(step, failure);
     if (step.isAtMostOnce && rules.get().hasCommonOrder()) {
       store(step, step.failure.get().thrown());
     } else {
       unstored.add(step);
     }
+  }
+
+  /** Gives a cancelled step its failure, unless that step has an outcome. */
+  public void addStop(StepWork step) {
+    if (step.failure.isEmpty() && !history.isSettled(step.name)) {
+      fail(step, new StepStopped("step '%s' was cancelled by its handler".formatted(step.name)));
+      unstored.add(step);
+    }
+  }
+
+  private void fail(StepWork step, Throwable failure) {
+    step.failure =
+        Optional.of(new StepWork.Failure(failures.forHandler(failure), history.nextPosition()));
   }
 
   /** Stores the failures that count as unseen, so that no wait lets their steps run again. */
@@ -137,6 +150,6 @@ public final class UnseenFailures {
   }
 
   private static boolean isForGood(StepWork step, Throwable failure) {
-    return step.hasFinalFailure || StoredFailures.unwrap(failure) instanceof PermanentFailure;
+    return step.hasFinalFailure || step.isPermanent(failure);
   }
 }

@@ -86,6 +86,18 @@ public interface RunHost extends ValueTransfers.Store {
     return new Interceptors();
   }
 
+  /**
+   * Returns the time that a try gets to obey the interrupt of its time-out, before its run ends.
+   */
+  default Duration graceOfTry() {
+    return Duration.ofMillis(250);
+  }
+
+  /** Returns whether the run only checks a handler, so that all of it is a replay. */
+  default boolean isDry() {
+    return false;
+  }
+
   /** Calls the work of a step, on whichever thread it runs. */
   default byte[] inStep(String name, Callable<byte[]> work) throws Exception {
     return work.call();
