@@ -38,6 +38,7 @@ import dev.mesh.task.Interceptor;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
 import dev.mesh.task.schedule.service.ScheduleClient;
+import dev.mesh.task.service.PeerDoor;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;

@@ -91,7 +91,7 @@ public interface Door {
 
   CompletionStage<?> cancel(String id);
 
-  CompletionStage<?> cancelIfOpen(String id);
+  CompletionStage<TaskView> cancelIfOpen(String id);
 
   CompletionStage<KeyStatus> key(String name);
 

@@ -18,6 +18,12 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
     /** Switches to these rules. Call this before the first step. */
     void follow(Kind<?, ?> kind);
 
+    /** Returns the kind that the run follows. */
+    Kind<?, ?> typedKind();
+
+    /** Returns the worker's calls to the mesh, for the work of a step. */
+    Door door();
+
     /** Lets the child with this task id keep that id. */
     default void keepChildId(String id) {
       throw new UnsupportedOperationException("this run gives no child the id " + id);

@@ -106,6 +106,22 @@ public abstract class StepsWithId {
     return startVote(name, vote).get();
   }
 
+  // ---- other tasks
+
+  public <T> boolean signalTask(String name, String taskId, Signal<T> signal, T value)
+      throws Exception {
+    return step(new OtherTasks(steps).signal(name, taskId, signal, value));
+  }
+
+  public <T> void signalOrStart(String name, TypedTask<?> task, Signal<T> signal, T value)
+      throws Exception {
+    step(new OtherTasks(steps).signalOrStart(name, task, signal, value));
+  }
+
+  public boolean cancelTask(String name, String taskId) throws Exception {
+    return step(new OtherTasks(steps).cancel(name, taskId));
+  }
+
   // ---- timers
 
   public abstract Pending<Void> timer(String name, Duration duration);

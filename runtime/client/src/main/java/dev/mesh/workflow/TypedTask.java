@@ -15,7 +15,7 @@ public final class TypedTask<R> {
   final Kind<?, R> kind;
   private final Task task;
 
-  private final boolean hasOwnId;
+  final boolean hasOwnId;
 
   /** The warnings about the payload's losses. */
   private final List<String> warnings;

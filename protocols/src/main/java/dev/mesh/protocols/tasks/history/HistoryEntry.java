@@ -14,6 +14,9 @@ import dev.mesh.protocols.tasks.data.LargeValue;
  * @param tookMillis the length of the step's last try; 0 if its worker has not said it
  */
 public record HistoryEntry(String name, long at, Bytes result, String peer, long tookMillis) {
+  /** The value of a version that the code is about to drop. */
+  public static final Bytes RETIRED = Bytes.utf8("retired");
+
   public HistoryEntry(String name, long at, Bytes result, String peer) {
     this(name, at, result, peer, 0);
   }
@@ -39,6 +42,11 @@ public record HistoryEntry(String name, long at, Bytes result, String peer, long
 
   public EntryKind kind() {
     return EntryKind.of(name);
+  }
+
+  /** Returns whether this is the mark of a version that later runs need not meet. */
+  public boolean isRetiredVersion() {
+    return EntryKind.VERSION.matches(name) && result.equals(RETIRED);
   }
 
   public boolean isSignal() {

@@ -1,11 +1,13 @@
 package dev.mesh.client.worker;
 
 import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.SignalCalls;
 import dev.mesh.client.TaskWaits;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
@@ -63,6 +65,14 @@ record RemoteDoor(
   static RemoteDoor of(RemoteMesh mesh, RemoteWorkers workers) {
     return new RemoteDoor(
         mesh, workers, pool(CALL_THREADS), pool(WAIT_THREADS), new CallOrder(MAX_QUEUED), false);
+  }
+
+  /** Returns the calls of a program that registers no handler here, and so needs no closing. */
+  static RemoteDoor ofCaller(MeshClient client) {
+    RemoteMesh mesh = new RemoteMesh(client);
+    return of(
+        mesh,
+        new RemoteWorkers(mesh, WorkerOptions.DEFAULT, HandlerThreads.PLATFORM, Optional::empty));
   }
 
   private static Executor pool(int size) {
@@ -274,7 +284,7 @@ record RemoteDoor(
   }
 
   @Override
-  public CompletionStage<?> cancelIfOpen(String id) {
+  public CompletionStage<TaskView> cancelIfOpen(String id) {
     return call(calls, () -> mesh.cancelIfOpen(id));
   }
 

@@ -34,6 +34,7 @@ import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
+import dev.mesh.workflow.Door;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -495,6 +496,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     }
     stop();
     return new CancellationException(failure.getMessage());
+  }
+
+  @Override
+  public Door door() {
+    return RemoteDoor.ofCaller(client);
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.workflow.Door;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -82,6 +83,11 @@ abstract class ForwardingHost implements RunHost {
   @Override
   public Instant now() {
     return host().now();
+  }
+
+  @Override
+  public Door door() {
+    return host().door();
   }
 
   @Override

@@ -8,6 +8,8 @@ import dev.mesh.task.replay.host.Parking;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.workflow.Door;
+import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Listener;
 import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
@@ -78,5 +80,15 @@ public abstract sealed class TypedContext extends HandlerContext permits Handler
   @Override
   public boolean isReplaying() {
     return parts.host.isDry() || !parts.history.isReplayed() || parts.history.hasWaitAhead();
+  }
+
+  @Override
+  public Kind<?, ?> typedKind() {
+    return parts.rules.policy().orElseThrow().kind();
+  }
+
+  @Override
+  public Door door() {
+    return parts.host.door();
   }
 }

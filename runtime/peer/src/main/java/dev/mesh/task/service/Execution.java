@@ -28,6 +28,7 @@ import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.telemetry.TaskSpans;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.workflow.Door;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -461,6 +462,11 @@ final class Execution implements RunHost, Runnable {
   @Override
   public void warn(String message, Throwable failure) {
     LOG.warn("Task '{}': {}", id(), message, failure);
+  }
+
+  @Override
+  public Door door() {
+    return new PeerDoor(executions.calls(), interceptors(), () -> {}, () -> false);
   }
 
   @Override

@@ -88,7 +88,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   @Override
-  public CompletionStage<?> cancelIfOpen(String id) {
+  public CompletionStage<TaskView> cancelIfOpen(String id) {
     return now(() -> kit.cancelIfOpen(id));
   }
 

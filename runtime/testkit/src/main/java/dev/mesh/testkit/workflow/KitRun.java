@@ -25,6 +25,7 @@ import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.workflow.Door;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -41,6 +42,7 @@ final class KitRun implements RunHost {
   private final StepCommands commands;
   private final ReplayCheck check;
   private final Interceptors interceptors;
+  private final Door door;
   private final Turn run;
   private final String kind;
 
@@ -56,7 +58,9 @@ final class KitRun implements RunHost {
       StepCommands commands,
       ReplayCheck check,
       Interceptors interceptors,
-      KitChecks checks) {
+      KitChecks checks,
+      Door door) {
+    this.door = door;
     this.interceptors = interceptors;
     this.task = task;
     this.ledger = ledger;
@@ -225,6 +229,11 @@ final class KitRun implements RunHost {
             kind,
             retention.isPresent() ? KindRetention.Source.CODE : KindRetention.Source.TYPED,
             retention.map(Duration::toMillis).orElse(KindRetention.TYPED_MILLIS)));
+  }
+
+  @Override
+  public Door door() {
+    return door;
   }
 
   @Override

@@ -13,6 +13,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.checks.Recording;
 import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.workflow.Door;
 import dev.mesh.workflow.HandledKinds;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -37,6 +38,7 @@ final class KitWorker {
   final KitChecks checks = new KitChecks();
 
   private final KitLedger ledger;
+  private final Door door;
   private final boolean replaysEveryStep;
   private final Map<String, TaskHandler> handlers = new HashMap<>();
   private final Set<String> capabilities = new HashSet<>();
@@ -50,7 +52,8 @@ final class KitWorker {
 
   private long effort;
 
-  KitWorker(KitLedger ledger, boolean replaysEveryStep) {
+  KitWorker(KitLedger ledger, Door door, boolean replaysEveryStep) {
+    this.door = door;
     this.ledger = ledger;
     this.commands = new StepCommands(this::admit, ledger::level);
     this.replaysEveryStep = replaysEveryStep;
@@ -150,7 +153,8 @@ final class KitWorker {
               commands,
               check,
               interceptorsOf(task.content().readKind()),
-              checks);
+              checks,
+              door);
       effort += EFFORT_OF_RUN + run.history().entries().size();
       runs.push(run);
       try {

@@ -82,7 +82,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
 
   WorkflowKit(KitLedger ledger, boolean replaysEveryStep, long maxEffort) {
     this.ledger = ledger;
-    this.worker = new KitWorker(ledger, replaysEveryStep);
+    this.worker = new KitWorker(ledger, new KitDoor(this, ledger), replaysEveryStep);
     this.maxEffort = maxEffort;
     worker.handle(
         BuiltInKinds.WINNER,

@@ -2,6 +2,7 @@ package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.SetAside;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunHistory;
 import java.nio.ByteBuffer;
@@ -17,7 +18,6 @@ import java.util.stream.Stream;
  * goes on. Used by one thread at a time.
  */
 public final class UnstoredMarks {
-  private static final int MAX_REASON_BYTES = 1024;
 
   /** The value of the mark of a signal that the handler could not read, and has gone on from. */
   private static final Bytes SKIPPED = Bytes.utf8("skipped");
@@ -66,7 +66,7 @@ public final class UnstoredMarks {
 
   /** Cuts the reason for a sender between two characters. */
   public static Bytes shortened(String reason) {
-    ByteBuffer bytes = ByteBuffer.allocate(MAX_REASON_BYTES);
+    ByteBuffer bytes = ByteBuffer.allocate(SetAside.MAX_REASON_BYTES);
     StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(reason), bytes, true);
     return Bytes.wrap(Arrays.copyOf(bytes.array(), bytes.position()));
   }

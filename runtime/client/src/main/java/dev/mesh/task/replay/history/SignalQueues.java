@@ -95,8 +95,6 @@ public final class SignalQueues {
   }
 
   public Map<String, String> headersOf(String signal) {
-    return senders.containsKey(signal)
-        ? Requests.headersIn(senders.get(signal)).values()
-        : Map.of();
+    return senders.containsKey(signal) ? Requests.headersIn(senders.get(signal)).all() : Map.of();
   }
 }

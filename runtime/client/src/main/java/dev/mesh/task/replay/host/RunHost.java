@@ -7,6 +7,7 @@ import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.Delays;
 import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.workflow.Door;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -96,6 +97,11 @@ public interface RunHost extends ValueTransfers.Store {
   /** Returns whether the run only checks a handler, so that all of it is a replay. */
   default boolean isDry() {
     return false;
+  }
+
+  /** Returns the calls with which a step reaches other tasks, with the worker's own rights. */
+  default Door door() {
+    throw new UnsupportedOperationException(getClass().getName() + " reaches no other tasks");
   }
 
   /** Calls the work of a step, on whichever thread it runs. */

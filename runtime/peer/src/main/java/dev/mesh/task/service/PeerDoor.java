@@ -1,4 +1,4 @@
-package dev.mesh;
+package dev.mesh.task.service;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.KeyStatus;
@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
-/** The calls of {@link Mesh#workflows}. */
-record PeerDoor(Tasks tasks, Interceptors interceptors, Runnable closing, BooleanSupplier hasEnded)
+/** The calls of {@code Mesh.workflows}, and those of a handler on other tasks. */
+public record PeerDoor(
+    Tasks tasks, Interceptors interceptors, Runnable closing, BooleanSupplier hasEnded)
     implements Door {
   @Override
   public void handle(KindHandler<?, ?> handler) {
@@ -58,7 +59,7 @@ record PeerDoor(Tasks tasks, Interceptors interceptors, Runnable closing, Boolea
   }
 
   @Override
-  public CompletionStage<?> cancelIfOpen(String id) {
+  public CompletionStage<TaskView> cancelIfOpen(String id) {
     return tasks.cancelIfOpen(id);
   }
 
