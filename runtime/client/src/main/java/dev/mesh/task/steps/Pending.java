@@ -18,7 +18,8 @@ public interface Pending<T> {
 
   /**
    * Works like {@link #get}, but skips a signal that cannot be read as the type of {@link #as}. A
-   * skipped signal stays skipped, even if later code could read it.
+   * skipped signal stays skipped, even if later code could read it. An exact kind instead sets such
+   * a signal aside, and goes on waiting.
    *
    * @return empty for a skipped signal, and for the value {@code null}
    */

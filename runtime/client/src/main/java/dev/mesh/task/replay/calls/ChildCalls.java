@@ -198,7 +198,8 @@ public final class ChildCalls {
                     .refuse(
                         "the handler asks for the id of child '%s'; start that child first"
                             .formatted(name + id.suffix()));
-              } else if (history.find(start.get()).orElseThrow().value().isEmpty()) {
+              } else if (!ownIdsByEntry.containsKey(EntryKind.START.subjectOf(start.get()))
+                  && history.find(start.get()).orElseThrow().value().isEmpty()) {
                 history.flush();
                 history.refresh();
               }
@@ -207,9 +208,9 @@ public final class ChildCalls {
   }
 
   private String idOf(String entry) {
-    return ownIdsByEntry.getOrDefault(
-        entry,
-        Started.Child.of(history.find(EntryKind.START.entry(entry)).orElseThrow().value()).id());
+    return ownIdsByEntry.containsKey(entry)
+        ? ownIdsByEntry.get(entry)
+        : Started.Child.of(history.find(EntryKind.START.entry(entry)).orElseThrow().value()).id();
   }
 
   public Pending<byte[]> resultOf(String id) {

@@ -7,8 +7,8 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.ReadTypes;
-import dev.mesh.task.replay.flow.UnstoredMarks;
 import dev.mesh.task.replay.flow.TypeShape;
+import dev.mesh.task.replay.flow.UnstoredMarks;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
@@ -157,7 +157,10 @@ public final class Handles {
               return Values.read(json.toArray(), type);
             }
             return typedValues.read(
-                awaitable.entry(), json.toArray(), type, read -> checkFields(read, shape));
+                awaitable.entry(),
+                json.toArray(),
+                type,
+                read -> checkValue(awaitable.entry(), read, shape));
           } catch (IllegalArgumentException e) {
             throw unreadable(awaitable, e.getMessage());
           }
@@ -167,12 +170,7 @@ public final class Handles {
 
   private void check(String entry, byte[] json, Type type, Optional<TypeShape> shape) {
     if (!isPlainText(json, type, shape)) {
-      ReadValue read = typedValues.peek(entry, json, type);
-      checkFields(read, shape);
-      if (read.value() == null && EntryKind.SIGNAL.matches(entry) && rules.get().isExact()) {
-        throw new IllegalArgumentException(
-            "the value is null; send a value of the type %s".formatted(type.getTypeName()));
-      }
+      checkValue(entry, typedValues.peek(entry, json, type), shape);
     }
   }
 
@@ -180,7 +178,10 @@ public final class Handles {
     return rules.get().keepsBytesAndTexts() && shape.isPresent() && Values.isPlainText(value, type);
   }
 
-  private void checkFields(ReadValue read, Optional<TypeShape> shape) {
+  private void checkValue(String entry, ReadValue read, Optional<TypeShape> shape) {
+    if (read.value() == null && EntryKind.SIGNAL.matches(entry) && rules.get().isExact()) {
+      throw new IllegalArgumentException("the value is null; send a value of the signal's type");
+    }
     if (shape.map(types::mayHaveLostField).orElse(true)) {
       read.checkNoneIsRenamed();
     }
