@@ -45,7 +45,7 @@ class Conversions(unittest.TestCase):
         more = mesh.Signal("more", Fraction)
 
         def split(task: mesh.Task, share: Share) -> Share:
-            share.parts[third] += [task.step("halve", lambda: third / 2), task.signal(more)]
+            share.parts[third] += [task.step("halve", lambda: third / 2, returns=Fraction), task.signal(more)]
             task.set_key_state(share)
             return task.key_state(Share)
 

@@ -8,9 +8,7 @@ from .._codec._kinds import Kind, R, Signal
 from .._core._errors import _flat_name
 from .._core._modes import _Async, _call, _calls, _finish, _Plain, _written
 from .._core._values import Json, Seconds, T, _field
-from .._http._routes import _path, _query
 from .._http._streams import StreamEvent
-from .._http._transport import _Call
 from ._passes import Pass, _make_pass
 from ._signal_calls import _SignalCalls
 from ._task_calls import _name_in, _TaskCalls
@@ -39,12 +37,6 @@ class _TaskHandle(Generic[R]):
                   timeout: Seconds | None = None, headers: Mapping[str, str] | None = None) -> Any:
         """Sends a request, once for each id, and waits for its reply. Raises Rejected, NoReply or TimeoutError."""
         return await self._client._ask(self.id, name, value, id, headers, timeout, self._kind)
-
-    @_call
-    async def reply(self, name: str | Signal[Any], id: str) -> Any:
-        """Returns the reply to an earlier request, or None if there is none yet. Raises Rejected or NoReply."""
-        call = _Call("GET", _path(self.id, "signals", _name_in(name), "reply") + _query(id=id))
-        return next(iter(await self._client._fetch_reply(call, name)), None)
 
     @_call
     async def send(self, name: str | Signal[Any], value: Any = None, *, id: str | None = None,

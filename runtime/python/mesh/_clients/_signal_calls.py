@@ -53,7 +53,7 @@ class _SignalCalls(_TaskCalls):
                       headers: Mapping[str, str] | None, receiver: Kind[Any, Any] | str | None) -> bool:
         """Returns False for a repeat."""
         token, packed = str(uuid.uuid4()), self._signal_data(name, value, receiver)
-        sent_id = token if id is None and isinstance(name, Signal) else id
+        sent_id = token if id is None and (isinstance(name, Signal) or getattr(receiver, "exact", False)) else id
         call = _Call("POST", _path(task_id, "signals", _name_in(name)) + _query(id=sent_id)).briefly()
         if sent_id is None:
             call = call._replace(headers={**call.headers, "Mesh-Delivery": token})
@@ -149,28 +149,25 @@ class _SignalCalls(_TaskCalls):
 
     async def _await_reply(self, task_id: str, name: str | Signal[Any], packed: bytes, request_id: str,
                            headers: Mapping[str, str] | None, timeout: Seconds | None) -> Any:
+        refusals = ("rejected", "no-reply", "gone", *(["no-reply-yet"] if self._compat.is_0_4 else []))
+
         async def poll(data: bytes) -> Any:
             data = await _store_large(self, task_id, None, data)
             for wait in _waits(timeout):
                 call = _long_poll("POST", _path(task_id, "signals", _name_in(name)), wait, id=request_id)
-                if found := await self._fetch_reply(_with_signal_headers(call._replace(body=data), headers), name):
-                    return found[0]
+                call = _with_signal_headers(call._replace(body=data, refusals=refusals), headers)
+                status, answer, *_ = await self._fetch(call)
+                if status == 422:
+                    raise Rejected(answer["message"], answer["reason"], bool(answer.get("setAside")))
+                if status >= 300:
+                    raise NoReply(answer["message"], "failed" if status == 424 else answer.get("status"))
+                if status == 200:
+                    return _read_as(_bytes_of(answer, "reply"), name.reply if isinstance(name, Signal) else Any)
             raise TimeoutError(f"task '{task_id}' has not replied to '{_name_in(name)}' yet;"
                                f" ask again with id='{request_id}'")
 
         with await self._spare_slot_for(task_id, is_request=True):
             return await _send_signal(poll, packed)
-
-    async def _fetch_reply(self, call: _Call, name: str | Signal[Any]) -> list[Any]:
-        """Returns a list with the reply, which is empty if there is none yet."""
-        refusals = ("rejected", "no-reply", "gone", *(["no-reply-yet"] if self._compat.is_0_4 else []))
-        status, answer, *_ = await self._fetch(call._replace(refusals=refusals))
-        if status == 422:
-            raise Rejected(answer["message"], answer["reason"], bool(answer.get("setAside")))
-        if status >= 300:
-            raise NoReply(answer["message"], "failed" if status == 424 else answer.get("status"))
-        hint = name.reply if isinstance(name, Signal) else Any
-        return [_read_as(_bytes_of(answer, "reply"), hint)] if status == 200 else []
 
 
 async def _send_signal(send: Callable[[bytes], Awaitable[T]], data: bytes) -> T:

@@ -41,7 +41,6 @@ class _Door:
             "POST /v1/tasks/*/skip": (self._skip, ""),
             "POST /v1/tasks/*/signals/*": (mailbox.signal, "id wait withSignalHeaders"),
             "POST /v1/tasks/*/signals/*/start": (mailbox.signal_or_start, "id wait withHeaders withSignalHeaders"),
-            "GET /v1/tasks/*/signals/*/reply": (mailbox.reply, "id"),
             "GET /v1/tasks/*/stream": (self._stream, "after wait"),
             "POST /v1/tasks/*/values": (self._upload, "kind"),
             "GET /v1/tasks/*/values/*": (lambda query, body, task_id, name: self._values[name], ""),

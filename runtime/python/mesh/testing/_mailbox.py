@@ -14,7 +14,7 @@ from .._stored._entries import _signal_entry
 from ._endings import _EndingLedger
 from ._ledger import _conflict
 from ._letters import _Letter, _Rejection, _Sender
-from ._record import _check_name, _duration, _Record, _require
+from ._record import _check_name, _duration, _Record, _require, _unmodelled
 from ._scheduler import _Scheduler
 
 _MAX_LISTED = 20
@@ -58,7 +58,7 @@ class _Mailbox:
         return {"repeat": True} if letter.has_own_id else {"repeat": True, "warnings": [remedy]}
 
     def _answer(self, query: Json, task_id: str, letter: _Letter, fields: Json) -> _Answer:
-        answer = self.reply(query, None, task_id, letter.name) if "wait" in query else _Answer(200, {}, None)
+        answer = self._reply(query, task_id, letter.name) if "wait" in query else _Answer(200, {}, None)
         return answer._replace(value={"id": task_id, **answer.value, **fields})
 
     def signal_or_start(self, query: Json, body: Json, task_id: str, name: str) -> _Answer:
@@ -87,14 +87,14 @@ class _Mailbox:
         cleanup = None if self._ledger.acts_as_0_4 and sender in task.signals else task.cleanup
         return cleanup if cleanup and sender not in task.replies and sender in cleanup.senders.values() else task
 
-    def reply(self, query: Json, body: None, task_id: str, name: str) -> _Answer:
+    def _reply(self, query: Json, task_id: str, name: str) -> _Answer:
         sender = (name, query["id"])
 
         def is_over() -> bool:
             it = self._replier(task_id, sender)
             return bool(it.end) or sender in it.replies or sender not in it.senders.values()
 
-        if _duration("wait", query.get("wait", "0s")):
+        if _duration("wait", query["wait"]):
             self._scheduler.run_until(self._replier(task_id, sender), is_over)
         task, end = self._replier(task_id, sender), self._ledger.find(task_id).end
         if isinstance(reply := task.replies.get(sender), _Rejection):
@@ -131,6 +131,8 @@ def _with_unread(view: Json, task: _Record) -> Json:
 
 def _redeliver(task: _Record, entry: str) -> None:
     """Queues a signal that was set aside again. Any other unread signal only wakes its task."""
+    if task.end and ":earlier." in task.id:
+        raise _unmodelled("the delivery of an earlier task's signal")
     if task.end not in ("", "failed") or not (sender := _unread_in(task).get(entry)):
         raise _conflict(f"task '{task.id}' has ended, or has no unread signal '{entry}'; name an entry of 'unread'")
     if task.replies.pop(sender, None):

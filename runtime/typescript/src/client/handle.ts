@@ -13,7 +13,7 @@ import { type Abortable, checked } from "./arguments.js";
 import { blocking } from "./blocking.js";
 import { makePass, type Pass, type PassOptions, type SignalPassOptions } from "./passes.js";
 import type { Repair, RepairPlan } from "./repairs.js";
-import { awaitReply, fetchReply, interceptSignal, signalCall, withSignalHeaders } from "./signals.js";
+import { awaitReply, interceptSignal, signalCall, withSignalHeaders } from "./signals.js";
 import { follow, type StreamEvent } from "./streams.js";
 import type { HistoryEntry, TaskView } from "./views.js";
 
@@ -99,14 +99,6 @@ export class TaskHandle<R = unknown> {
     const request = signalOf(name);
     const reply = await this.#deliver(request, value, options, (call) => this.#blocking(signal, () => awaitReply(this.#api, call, this.#isAs04)));
     return decode(`the reply to '${request.name}'`, reply, request.reply);
-  }
-
-  /** Returns the reply to an earlier request, or undefined if there is none yet. Sends nothing, and throws like `ask`. */
-  async reply<Reply>(name: Signal<unknown, Reply> | string, id: string, options: Abortable = {}): Promise<Reply | undefined> {
-    const request = signalOf(name);
-    const path = this.#path + route`/signals/${request.name}/reply` + query({ id });
-    const reply = await fetchReply(this.#api, { method: "GET", path, ...checked("reply()", options) }, this.#isAs04);
-    return reply === undefined ? undefined : decode(`the reply to '${request.name}'`, reply, request.reply);
   }
 
   async #deliver<T>(declared: Signal, value: unknown, options: SignalOptions, post: (call: Call) => Promise<T>): Promise<T> {

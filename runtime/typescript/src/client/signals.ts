@@ -30,17 +30,11 @@ export function interceptSignal<T>({ interceptors }: Api, outgoing: OutgoingSign
 /** Repeats the call of a signal until its reply is there. Throws Rejected or NoReply. */
 export async function awaitReply(api: Api, call: Call, isAs04: boolean): Promise<Data> {
   for (;;) {
-    const reply = await fetchReply(api, { ...call, path: `${call.path}&wait=${POLL.wait}`, timeoutMillis: POLL.timeoutMillis }, isAs04);
-    if (reply !== undefined) return reply;
+    const answer = await api.transport.send({ ...call, path: `${call.path}&wait=${POLL.wait}`, timeoutMillis: POLL.timeoutMillis });
+    const { error, message = "", status, reason = "", setAside } = answer.status >= 400 ? problemOf(answer) : {};
+    if (error === "rejected") throw new Rejected(message, reason, setAside);
+    if (error === "no-reply" || error === "gone") throw new NoReply(message, status);
+    if (error === "no-reply-yet" && isAs04) throw new NoReply(message, "failed");
+    if (answer.status !== 202) return dataOf(api.read(answer), "reply");
   }
-}
-
-/** Returns undefined if there is no reply yet. */
-export async function fetchReply(api: Api, call: Call, isAs04: boolean): Promise<Data | undefined> {
-  const answer = await api.transport.send(call);
-  const { error, message = "", status, reason = "", setAside } = answer.status >= 400 ? problemOf(answer) : {};
-  if (error === "rejected") throw new Rejected(message, reason, setAside);
-  if (error === "no-reply" || error === "gone") throw new NoReply(message, status);
-  if (error === "no-reply-yet" && isAs04) throw new NoReply(message, "failed");
-  return answer.status === 202 ? undefined : dataOf(api.read(answer), "reply");
 }

@@ -40,7 +40,6 @@ export class Door implements Transport {
     "POST /v1/tasks/*/skip": [(it) => this.#change(it, (task) => this.#skip(task))],
     "POST /v1/tasks/*/signals/*": [(it) => this.#signal(it), "id wait withSignalHeaders"],
     "POST /v1/tasks/*/signals/*/start": [(it) => this.#signalOrStart(it), "id wait withHeaders withSignalHeaders"],
-    "GET /v1/tasks/*/signals/*/reply": [(it) => this.#reply(it), "id"],
     "GET /v1/tasks/*/stream": [(it) => this.#stream(it), "after wait"],
     "POST /v1/tasks/*/values": [(it) => ({ "mesh.value": this.ledger.upload(bytesOf(it.body)) }), "kind"],
     "GET /v1/tasks/*/values/*": [(it) => this.ledger.download(it.name)],
@@ -164,13 +163,12 @@ export class Door implements Transport {
   async #reply({ id, name, query, signal }: Asked): Promise<object> {
     const sender = `${name}:${query.get("id")}`;
     const isDone = (it: TaskRecord) => !!it.end || it.replies.has(sender) || ![...it.senders.values()].includes(sender);
-    if (query.has("wait")) await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)), signal);
+    await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)), signal);
     signal?.throwIfAborted();
     const [task, { end }] = [this.#replier(id, sender), this.ledger.find(id)];
     const reply = task.replies.get(sender);
     if (reply instanceof Rejection) throw reply;
     if (reply !== undefined) return { id, ...field("reply", reply) };
-    if (!isDone(task)) throw new Refusal("there is no reply yet", 202, "");
     const why = `task '${id}' has not replied to '${name}', and has`;
     if (task.end === "failed") {
       throw new Refusal(`${why} failed; after a retry, repeat the request with the same id '${query.get("id")}'`, 424, "no-reply-yet");

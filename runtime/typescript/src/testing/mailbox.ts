@@ -2,7 +2,7 @@
 
 import { type Data, textOf } from "../values/data.js";
 import { partOf, type TaskRecord } from "./record.js";
-import { Refusal, Rejection } from "./refusals.js";
+import { NotModelled, Refusal, Rejection } from "./refusals.js";
 
 const MAX_LISTED = 20;
 
@@ -32,6 +32,7 @@ export function unreadView(task: TaskRecord): object {
 
 /** Queues a signal that was set aside again. Any other unread signal only wakes its task. */
 export function redeliver(task: TaskRecord, entry = ""): void {
+  if (task.end && task.id.includes(":earlier.")) throw new NotModelled("the delivery of an earlier task's signal");
   const sender = unreadIn(task).get(entry);
   if (!sender || (task.end && task.end !== "failed")) {
     throw new Refusal(`task '${task.id}' has ended, or has no unread signal '${entry}'; name an entry of 'unread'`);
