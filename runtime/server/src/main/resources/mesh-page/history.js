@@ -12,7 +12,7 @@ import { download } from './values.js';
 const PAGE = 200;
 
 /** Matches the entries that stand for a call of the handler, and captures the call. EntryKind.java lists the entries. */
-const CALL = /^(?:failed:)?([^:]+)$|^(?:start|taken):((?:child|run|timer|sleep|signal):.+)$/;
+const CALL = /^(?:failed:)?([^:]+)$|^(?:start|taken|heard):((?:child|run|timer|sleep|signal):.+)$/;
 
 const callOf = name => name !== EXACT && CALL.exec(name)?.slice(1).find(Boolean);
 
@@ -46,7 +46,7 @@ function rows(task, entries, after) {
   const takesSignals = isOpen(task) || task.status === 'failed';
   function repairs({ name }) {
     const from = callOf(name);
-    const isQueued = takesSignals && name.startsWith('signal:') && !names.has(`taken:${name}`);
+    const isQueued = takesSignals && name.startsWith('signal:') && !['taken', 'heard', 'cleared'].some(it => names.has(`${it}:${name}`));
     if (isQueued) return repairButton('Drop…', task.id, 'dropSignal', name);
     return from && el('div.actions',
       repairButton('Run from here…', task.id, 'rerun', from),

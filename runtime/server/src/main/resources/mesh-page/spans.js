@@ -18,7 +18,9 @@ import { EXACT, showCall, withoutId } from './calls.js';
 import { isOpen, stateWord, textOf } from './taskapi.js';
 
 /** The entries that only the code of a handler causes. Each shows that the handler has come so far. */
-const OF_HANDLER = new Set(['', 'failed', 'unseen', 'taken', 'first', 'version', 'reply', 'start', 'cancelled', 'unwind']);
+const OF_HANDLER = new Set([
+  '', 'failed', 'unseen', 'taken', 'heard', 'first', 'version', 'reply', 'rejected', 'start', 'cancelled', 'unwind',
+]);
 
 /** The words for entries that have no length. Each function gets the subject and the text of its entry, and the task's id. */
 const MARKS = new Map(Object.entries({
@@ -27,7 +29,10 @@ const MARKS = new Map(Object.entries({
   cancel: (none, id, own) => id === own ? { label: 'told to stop' } : { label: 'cleans up after', task: id },
   unwind: (nth, why) => ({ label: nth ? 'the handler unwinds' : `unwinds after a ${why.split(' ')[0]}` }),
   undone: name => ({ label: `undone: ${showCall(name)}`, shape: `undone ${shapeOf(name)}` }),
-  stop: child => ({ label: `cancels child ${showCall(nameIn(child))}` }),
+  stop: name => ({ label: name.includes(':') ? `cancels child ${showCall(nameIn(name))}` : `stops step ${showCall(name)}` }),
+  aside: signal => ({ label: `sets signal ${nameIn(signal)} aside`, shape: `aside ${shapeOf(nameIn(signal))}`, hasValue: true }),
+  heard: signal => ({ label: `a listener gets ${nameIn(signal)}`, shape: `heard ${shapeOf(nameIn(signal))}` }),
+  rejected: signal => ({ label: `rejects ${nameIn(signal)}`, shape: `rejected ${shapeOf(nameIn(signal))}` }),
   send: name => ({ label: `signal ${name.split(':')[2]} to child ${showCall(nameIn(name))}`, shape: `send ${shapeOf(name)}` }),
   unknown: child => ({ label: `the outcome of child ${showCall(nameIn(child))} is unknown` }),
   supplied: (name, failure) => ({ label: `${failure ? 'failure' : 'result'} of ${showCall(name)} supplied`, hasValue: Boolean(failure) }),
@@ -212,6 +217,8 @@ class Reader {
       const count = (this.tries.get(subject)?.count ?? 0) + 1;
       this.tries.set(subject, { count });
       span = { type: 'wait', label: `wait before try ${count + 1} of ${showCall(subject)}`, shape: shapeOf(subject) };
+    } else if (subject === 'mesh.until') {
+      span = { type: 'mark', label: 'waits for a condition, with a time-out', shape: 'until', to: at };
     } else if (prefix === 'lost') {
       span = { type: 'wait', label: `wait for a lost try of ${showCall(subject)}`, shape: shapeOf(subject) };
     } else if (prefix === 'child' || prefix === 'run') {
@@ -273,7 +280,7 @@ class Reader {
     const name = nameIn(entry.name);
     const sent = `sent:${name}:`;
     const span = this.add({ type: 'mark', label: `signal ${name}`, shape: `signal ${shapeOf(name)}`, from: at, to: at, entry });
-    const id = previous?.name.startsWith(sent) ? previous.name.slice(sent.length) : undefined;
+    const id = previous?.name.startsWith(sent) && !previous.name.includes('~') ? previous.name.slice(sent.length) : undefined;
     this.signals.set(entry.name, { span, id, calls: this.calls, reached: this.reached });
   }
 

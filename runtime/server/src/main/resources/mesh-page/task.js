@@ -13,6 +13,7 @@ import {
   attemptOf, cancel, holderOf, isOpen, keyLink, listAddress, retry, signal, stateWord, tagLinks, taskLink, taskPath,
 } from './taskapi.js';
 import { followTimeline } from './timeline.js';
+import { unreadSignals } from './unread.js';
 import { download } from './values.js';
 import { VOTE_KIND, followVotes } from './votes.js';
 
@@ -145,8 +146,10 @@ const verbatim = text => text && el('pre', text);
 
 const contents = it => [
   block(it.status === 'failed' ? 'Error' : 'Error of an earlier attempt', it.error && !it.supersededBy && error(it.error)),
+  block(`Exception ${it.failure?.type}`, it.failure && formatted(JSON.stringify(it.failure.fields))),
   block('Latest exception', verbatim(it.stack)),
   block('Warnings', verbatim(it.warnings?.join('\n'))),
+  unreadSignals(it),
   block('Payload', it.payloadDropped
     ? el('p.quiet', 'It is no longer kept.')
     : download(it.id, 'payload', it.payload) ?? formatted(it.payload)),

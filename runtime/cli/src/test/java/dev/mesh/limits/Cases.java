@@ -68,6 +68,8 @@ final class Cases {
           heavy("a reply; its replies", ValueTrials::replies),
           cheap("tags of a task", ValueTrials::tags),
           cheap("headers of a task", ValueTrials::headers),
+          cheap("headers of a signal", SignalTrials::headers),
+          cheap("unread signals that a task lists", SignalTrials::unread),
           cheap(RETENTION, ValueTrials::retention),
           heavy(RETENTION, ValueTrials::kindsWithRetention),
           new HeldBy(

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 final class ValueTrials {
   private ValueTrials() {}
 
-  private static void refused(Code code, Supplier<CompletionStage<?>> call) {
+  static void refused(Code code, Supplier<CompletionStage<?>> call) {
     assertEquals(code, assertThrows(TasksException.class, () -> Stages.await(call.get())).code());
   }
 

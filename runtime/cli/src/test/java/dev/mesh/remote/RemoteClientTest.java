@@ -49,6 +49,9 @@ class RemoteClientTest {
   class Interceptors extends InterceptorCases {}
 
   @Nested
+  class Mailboxes extends MailboxCases {}
+
+  @Nested
   class Conversations extends ConversationCases {}
 
   @Nested

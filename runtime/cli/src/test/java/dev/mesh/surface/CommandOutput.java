@@ -126,6 +126,7 @@ final class CommandOutput {
   private void conversations() {
     print("submit", "--kind=chat --id=chat --tag=a=b --signal=spare" + peer);
     print("terminate", "chat --dry-run" + peer);
+    print("repair redeliver", "chat signal:spare --dry-run" + peer);
     print("repair drop-signal", "chat signal:spare --dry-run" + peer);
     try (Workflows worker = RemoteWorkflows.at(peer.replace(" --mesh=", ""))) {
       worker.handle(

@@ -49,6 +49,7 @@ final class Routes {
     FailureRoutes.use(peer, samples);
     new ConversationRoutes(peer).use();
     new EndingRoutes(peer).use();
+    new MailboxRoutes(peer).use();
     TypeRoutes.use(peer);
     changeTasks();
     WorkerRoutes.use(peer);

@@ -87,13 +87,6 @@ public record SignalCalls(TaskCalls tasks) {
     }
   }
 
-  /** Reads the reply to an earlier request; empty if there is none yet. */
-  public Optional<Bytes> readReply(String id, String name, String requestId) {
-    JsonNode answer =
-        tasks.client().getBriefly(path(id, name) + "/reply?id=" + Urls.encode(requestId));
-    return Reply.of(answer, Answers.Replied.class).value().reply();
-  }
-
   /** Signals a task, which is the JSON of a {@link NewTask} with an id, or starts it. */
   public Reply<Tasks.Submitted> sendOrStart(JsonNode task, OutgoingSignal signal) {
     JsonNode answer = start(task, signal, false);

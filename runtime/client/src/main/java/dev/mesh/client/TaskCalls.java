@@ -177,7 +177,10 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   public static Optional<TaskDetails> details(JsonNode task) {
     return Optional.of(task)
         .filter(it -> it.has("submitted"))
-        .map(it -> Reply.of(StepFields.toSteps(it), TaskDetails.class).value());
+        .map(
+            it ->
+                StepFields.withUnread(
+                    Reply.of(StepFields.toSteps(it), TaskDetails.class).value(), it));
   }
 
   public Answers.Handler handler(String id) {
@@ -327,7 +330,9 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
 
   /** Reads a task, and leaves the references of large values as they are. */
   public static Reply<TaskView> viewIn(JsonNode json) {
-    return new Reply<>(Reply.of(StepFields.toSteps(json), TaskView.class).value(), json);
+    return new Reply<>(
+        StepFields.withUnread(Reply.of(StepFields.toSteps(json), TaskView.class).value(), json),
+        json);
   }
 
   /** Reads the answer to a wait, which has a payload only if the wait was zero. */

@@ -4,6 +4,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.data.TaskFailure;
+import dev.mesh.task.data.UnreadSignal;
+import dev.mesh.task.data.UnreadSignals;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
@@ -241,6 +243,19 @@ public record TaskView(
    */
   public Optional<TaskFailure> failure() {
     return entry("failure:").flatMap(it -> TaskFailure.read(it.asUtf8()));
+  }
+
+  /**
+   * Returns up to 20 of the signals that the handler has not taken; empty in listings, and below
+   * feature level 4.
+   */
+  public List<UnreadSignal> unread() {
+    return UnreadSignals.attachedTo(output.steps()).listed();
+  }
+
+  /** Returns the number of all such signals. */
+  public int unreadCount() {
+    return UnreadSignals.attachedTo(output.steps()).count();
   }
 
   private Optional<Bytes> entry(String name) {

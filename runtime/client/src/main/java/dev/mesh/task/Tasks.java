@@ -234,11 +234,6 @@ public interface Tasks extends HandlerRegistry {
     return unsupported("ask");
   }
 
-  /** Works like {@link #request} without a wait, but sends no signal. */
-  default CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
-    return unsupported("readReply");
-  }
-
   /**
    * Returns the events of a task's stream after a number; 0 is its beginning. Waits until there are
    * any or the task has ended, for at most {@code wait}.

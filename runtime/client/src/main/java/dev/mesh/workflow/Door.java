@@ -99,8 +99,6 @@ public interface Door {
     return unsupported("request");
   }
 
-  CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId);
-
   default CompletionStage<?> signalOrStart(Task task, OutgoingSignal signal) {
     return unsupported("signalOrStart");
   }

@@ -213,15 +213,6 @@ public final class TaskHandle<R> {
         .thenApply(reply -> read("reply", reply, request.replyType().getType()));
   }
 
-  /**
-   * Returns the reply to an earlier request, and sends nothing; empty if there is none yet, or if
-   * it is null. Throws like {@link #request}.
-   */
-  public <A> Optional<A> reply(Request<?, A> request, String requestId) {
-    return join(door.blocking().readReply(id, request.signal().name(), checked(requestId)))
-        .map(reply -> read("reply", reply, request.replyType().getType()));
-  }
-
   /** Returns a reader of what the handler emits, from the first chunk on. */
   public TaskStream stream() {
     return stream(0);

@@ -37,7 +37,18 @@ final class Audience {
                 it ->
                     task.history()
                         .with(new HistoryEntry(EntryKind.RETRY_REFUSAL, now, Bytes.utf8(it))))
-            .orElseGet(() -> withWarnings(task.history(), ofRetry(state, task), now)));
+            .orElseGet(() -> withWarnings(task.history(), beforeRetry(state, task), now)));
+  }
+
+  /** Says that the warnings are about a retry, because a parent may well go on from a failure. */
+  private static List<String> beforeRetry(LedgerState state, TaskRecord task) {
+    String start = state.has(Behaviour.MAILBOX) ? "this matters only if you retry the task: " : "";
+    String stored =
+        task.history().find(EntryKind.WARNINGS).map(it -> it.result().asUtf8()).orElse("");
+    return ofRetry(state, task).stream()
+        .filter(it -> !stored.contains(it))
+        .map(start::concat)
+        .toList();
   }
 
   static History withWarnings(History history, List<String> warnings, long now) {

@@ -2,15 +2,19 @@ package dev.mesh.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import dev.mesh.client.Reply;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.data.UnreadSignal;
+import dev.mesh.task.data.UnreadSignals;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.TypeNotes;
 import dev.mesh.wire.Wire;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +37,7 @@ public final class TaskText {
                   "why",
                   "progress",
                   "error",
+                  "failure",
                   "replaces",
                   "supersededBy",
                   "group",
@@ -122,6 +127,7 @@ public final class TaskText {
       console.printData("state     " + fields.get("state"));
     }
     StepsText.lines(task.output().steps(), unfinished).forEach(console::print);
+    unread(task).forEach(console::print);
     printHistory(console, task.history());
     task.stack().ifPresent(it -> ("\n" + it).lines().forEach(console::print));
     String output = fields.path("output").asText();
@@ -137,6 +143,28 @@ public final class TaskText {
     if (task.stale()) {
       console.report("mesh: this peer reaches no majority, so this may be out of date");
     }
+  }
+
+  /** Returns a line for each unread signal. */
+  public static List<String> unread(TaskView task) {
+    UnreadSignals all = UnreadSignals.attachedTo(task.output().steps());
+    List<String> lines = new ArrayList<>();
+    for (UnreadSignal it : all.listed()) {
+      lines.add(
+          "%s%s, sent %s%s"
+              .formatted(
+                  it.entry(),
+                  it.id().map(" (id %s)"::formatted).orElse(""),
+                  it.time(),
+                  it.reason().map(", set aside: "::concat).orElse("")));
+    }
+    if (all.count() > all.listed().size()) {
+      lines.add("and %d more".formatted(all.count() - all.listed().size()));
+    }
+    if (all.dropped() > 0) {
+      lines.add("and %d that were set aside, and are no longer kept".formatted(all.dropped()));
+    }
+    return lines.stream().map(it -> line("unread", TextNode.valueOf(it))).toList();
   }
 
   /** Indents the further lines of a value, so that none of them looks like a field. */

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 /** {@code mesh repair}: changes the history of one task, or deletes the task. */
 @Command(
     name = "repair",
-    synopsisSubcommandLabel = "(rerun | copy | drop-signal | supply | delete)",
+    synopsisSubcommandLabel = "(rerun | copy | drop-signal | redeliver | supply | delete)",
     description =
         "Repair a task. Each repair prints its plan, and asks before it changes anything.")
 public final class RepairCommand implements Runnable {
@@ -32,7 +32,8 @@ public final class RepairCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "name an action: rerun, copy, drop-signal, supply or delete");
+        spec.commandLine(),
+        "name an action: rerun, copy, drop-signal, redeliver, supply or delete");
   }
 
   @Command(
@@ -70,6 +71,20 @@ public final class RepairCommand implements Runnable {
               description = "NAME for the first signal of that name, NAME:2 for the second.")
           String signal) {
     task.repair(mesh, TaskRepair.dropSignal(signal));
+  }
+
+  @Command(
+      name = "redeliver",
+      description = "Queue an unread signal again, so that the present code reads it.")
+  void redeliver(
+      @Mixin ClientOptions mesh,
+      @Mixin RepairOptions task,
+      @Parameters(
+              index = "1",
+              paramLabel = "SIGNAL",
+              description = "The unread signal, as 'mesh task' names it.")
+          String signal) {
+    task.repair(mesh, TaskRepair.redeliver(signal));
   }
 
   @Command(

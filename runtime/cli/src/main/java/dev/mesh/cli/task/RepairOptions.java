@@ -69,6 +69,8 @@ final class RepairOptions {
           case DROP_SIGNAL ->
               "plan: drop the signal %s of task %s; a failed task then still needs a retry"
                   .formatted(repair.entry(), id);
+          case REDELIVER ->
+              "plan: deliver the signal %s of task %s again".formatted(repair.entry(), id);
           case DELETE -> "plan: delete task %s with its result, history and stream".formatted(id);
           case TERMINATE ->
               "plan: end task %s and its attached descendants at once, and undo nothing"

@@ -31,6 +31,9 @@ final class WhyText {
     if (task.value().isStuck() && !mesh.json()) {
       mesh.console().report(WAYS_OUT.formatted(ShellWords.operand(task.value().id())));
     }
+    if (!mesh.json()) {
+      reportUnread(mesh, task.value());
+    }
     readBids(mesh, task.value().id())
         .ifPresent(
             bids -> {
@@ -41,6 +44,16 @@ final class WhyText {
               }
             });
     mesh.printIfJson(task.json());
+  }
+
+  private static void reportUnread(ClientOptions mesh, TaskView task) {
+    TaskText.unread(task).forEach(mesh.console()::report);
+    if (task.status() == TaskStatus.QUEUED && task.attempt() > 0 && task.unreadCount() > 0) {
+      mesh.console()
+          .report(
+              "If the handler's code has changed, and reads such a signal now: mesh repair redeliver %s SIGNAL"
+                  .formatted(ShellWords.operand(task.id())));
+    }
   }
 
   /** Returns the bids if it can. A peer without a majority can still show the task, but no bids. */

@@ -234,11 +234,6 @@ record RemoteDoor(
   }
 
   @Override
-  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
-    return call(calls, () -> replyOf(id, () -> signals().readReply(id, name, requestId)));
-  }
-
-  @Override
   public CompletionStage<Tasks.StreamPage> stream(String id, long after, Duration wait) {
     return waitAt(id, wait, () -> mesh.stream(id, after, wait));
   }

@@ -164,6 +164,13 @@ public final class TaskRepair {
     return of(Action.DROP_SIGNAL, entry);
   }
 
+  /**
+   * Queues an {@linkplain UnreadSignal#entry unread signal} again, with its value and its headers.
+   */
+  public static TaskRepair redeliver(String entry) {
+    return of(Repair.Action.REDELIVER, entry, Bytes.EMPTY);
+  }
+
   /** Deletes an ended or failed task, which frees its id. */
   public static TaskRepair delete() {
     return of(Action.DELETE, "");
@@ -227,10 +234,10 @@ public final class TaskRepair {
   /**
    * Returns the action.
    *
-   * @throws IllegalStateException if this repair terminates or supplies
+   * @throws IllegalStateException if this repair terminates, supplies or redelivers
    */
   public Action action() {
-    if (action.isWayOut()) {
+    if (action.isWayOut() || action == Repair.Action.REDELIVER) {
       throw new IllegalStateException(
           "the repair %s has no constant in Action; ask only other repairs for theirs"
               .formatted(action));

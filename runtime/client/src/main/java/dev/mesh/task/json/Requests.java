@@ -69,7 +69,7 @@ public final class Requests {
               .orElseThrow(
                   () ->
                       new WireException(
-                          "'action' must be rerun, copy, dropSignal, delete, supply or terminate, not \"%.100s\""
+                          "'action' must be rerun, copy, dropSignal, redeliver, delete, supply or terminate, not \"%.100s\""
                               .formatted(action)));
       if (known.isSupply() && result.isPresent() == failure.isPresent()) {
         throw new WireException("a supply has one outcome; give either 'result' or 'failure'");

@@ -36,7 +36,11 @@ public final class ArgumentChecks {
     checkText("entry", repair.entry());
     checkText("reason", repair.reason());
     Repair.Action action = repair.ledgerAction();
-    if (action.isWayOut()) {
+    if (action == Repair.Action.REDELIVER && !Behaviour.MAILBOX.isAt(level)) {
+      throw new InvalidTaskException(
+          "redeliver needs feature level %d, and the mesh is at level %d; finish the upgrade first"
+              .formatted(Behaviour.MAILBOX.level(), level));
+    } else if (action.isWayOut()) {
       checkWayOut(repair, level);
     }
     if (action == Repair.Action.DELETE && !repair.entry().isEmpty()) {

@@ -6,8 +6,11 @@ import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
@@ -27,8 +30,10 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.TaskView.Attempt;
 import dev.mesh.task.TaskView.Output;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.data.TaskFailure;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -48,6 +53,7 @@ public final class TaskViews {
   public static TaskView of(Answer.TaskView view, boolean withHistory) {
     TaskRecord task = view.record();
     Optional<End> end = task.end();
+    Unread unread = Unread.shownIn(task.history());
     Optional<String> error =
         end.filter(it -> it.status() == Status.FAILED)
             .map(it -> it.output().asUtf8())
@@ -66,8 +72,8 @@ public final class TaskViews {
         new Output(
             end.filter(it -> it.status() == Status.COMPLETED).map(End::output),
             error,
-            withMark(task, stepsOf(task))),
-        view.why(),
+            UnreadViews.of(unread).attachTo(withMarks(task, stepsOf(task, unread)))),
+        view.why().map(it -> it + UnreadViews.besideWait(unread, awaitedSignals(task))),
         withHistory ? TaskEvents.of(view) : List.of(),
         false,
         Optional.of(view.waitCode()).filter(it -> it != WaitCode.OTHER).map(Wire::text));
@@ -145,9 +151,16 @@ public final class TaskViews {
   }
 
   /** Reads the answer to {@link ContentCall.GetReply}; empty if the wait is over. */
-  public static Optional<Bytes> replyIn(Answer answer, String requestId, Compat compat) {
+  public static Optional<Bytes> replyIn(
+      Answer answer, String id, String name, String requestId, Compat compat) {
     if (answer instanceof Answer.Value reply) {
       return Optional.of(reply.bytes());
+    } else if (answer instanceof Answer.Rejected it) {
+      String what =
+          it.isSetAside()
+              ? "task '%s' has set the signal '%s' aside: ".formatted(id, name)
+              : "task '%s' has rejected the request '%s': ".formatted(id, name);
+      throw new TasksException.Rejected(what + it.reason(), it.reason(), it.isSetAside());
     }
     Answer.TaskView task = ((Answer.Found) answer).task();
     if (task.record().hasFailed() && compat != Compat.RELEASE_04) {
@@ -189,27 +202,44 @@ public final class TaskViews {
    * Leaves out the ids of signals, which the record keeps for repeated calls, and a stack that
    * explains nothing any more.
    */
-  private static List<TaskView.Step> stepsOf(TaskRecord task) {
+  private static List<TaskView.Step> stepsOf(TaskRecord task, Unread unread) {
     boolean isCompleted = task.end().filter(it -> it.status() == Status.COMPLETED).isPresent();
-    return task.history().entries().isEmpty()
-        ? List.of()
-        : task.history().previews(LedgerBounds.DEFAULT).stream()
-            .filter(it -> it.kind() != EntryKind.SENT && it.kind() != EntryKind.SUCCESSORS)
-            .filter(it -> it.kind() != EntryKind.UNREAD && it.kind() != EntryKind.ERROR)
-            .filter(it -> it.kind() != EntryKind.STACK || !(isCompleted || it.result().isEmpty()))
-            .map(TaskViews::step)
-            .toList();
+    if (task.history().entries().isEmpty()) {
+      return List.of();
+    }
+    List<HistoryEntry> previews = task.history().previews(LedgerBounds.DEFAULT);
+    return UnreadViews.warning(unread)
+        .filter(any -> isCompleted && task.history().isExact())
+        .map(
+            it ->
+                Notes.withWarning(History.of(previews), it, task.end().orElseThrow().at())
+                    .entries())
+        .orElse(previews)
+        .stream()
+        .filter(it -> it.kind() != EntryKind.SENT && it.kind() != EntryKind.SUCCESSORS)
+        .filter(it -> it.kind() != EntryKind.UNREAD && it.kind() != EntryKind.ERROR)
+        .filter(it -> it.kind() != EntryKind.STACK || !(isCompleted || it.result().isEmpty()))
+        .map(TaskViews::step)
+        .toList();
   }
 
-  /** Adds the step by which a view knows that its task is stopping or stuck. */
-  private static List<TaskView.Step> withMark(TaskRecord task, List<TaskView.Step> steps) {
-    if (!task.isStopping() && !task.isStuck()) {
-      return steps;
+  /**
+   * Adds the steps by which a view knows how its task has failed, and that it is stopping or stuck.
+   */
+  private static List<TaskView.Step> withMarks(TaskRecord task, List<TaskView.Step> steps) {
+    List<TaskView.Step> marks = new ArrayList<>();
+    task.history()
+        .find(EntryKind.ERROR)
+        .flatMap(it -> TaskFailure.inException(it.result().asUtf8()))
+        .ifPresent(it -> marks.add(mark("failure:", it.toJson().toString())));
+    if (task.isStopping() || task.isStuck()) {
+      marks.add(mark(task.isStuck() ? "stuck:" : "stopping:", ""));
     }
-    TaskView.Step mark =
-        new TaskView.Step(
-            task.isStuck() ? "stuck:" : "stopping:", Instant.EPOCH, Optional.empty(), Bytes.EMPTY);
-    return Stream.concat(steps.stream(), Stream.of(mark)).toList();
+    return marks.isEmpty() ? steps : Stream.concat(steps.stream(), marks.stream()).toList();
+  }
+
+  private static TaskView.Step mark(String name, String text) {
+    return new TaskView.Step(name, Instant.EPOCH, Optional.empty(), Bytes.utf8(text));
   }
 
   public static TaskView.Step step(HistoryEntry step) {

@@ -151,6 +151,10 @@ sealed interface TaskFrame {
       return bytes(keys.keys(), it -> it.key().length() + it.head().orElse("").length());
     } else if (answer instanceof Answer.Queue queue) {
       return bytes(queue.tasks(), String::length);
+    } else if (answer instanceof Answer.Posted posted) {
+      return posted.found().task().bytes();
+    } else if (answer instanceof Answer.Rejected rejected) {
+      return Bytes.utf8(rejected.reason()).length();
     } else if (answer instanceof Answer.FoundKey found) {
       return found.key().state().length() + bytes(found.key().next(), String::length);
     }

@@ -10,6 +10,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.data.UnreadSignals;
 import dev.mesh.task.values.BatchOrder;
 import dev.mesh.task.values.Budget;
 import dev.mesh.task.values.SendOrder;
@@ -160,7 +161,8 @@ record CallValues(
         task.kind(),
         task.status(),
         task.latest(),
-        new TaskView.Output(result, task.error(), steps),
+        new TaskView.Output(
+            result, task.error(), UnreadSignals.attachedTo(task.output().steps()).attachTo(steps)),
         task.why(),
         task.history(),
         task.stale(),

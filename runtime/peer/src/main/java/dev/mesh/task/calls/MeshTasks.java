@@ -354,11 +354,6 @@ public final class MeshTasks
   }
 
   @Override
-  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
-    return signals.readReply(id, name, requestId, Duration.ZERO);
-  }
-
-  @Override
   public CompletionStage<Submitted> signalOrStart(
       Task task, String name, String signalId, byte[] value) {
     return sendOrStart(task, queued(task.id(), name, signalId, value), false)

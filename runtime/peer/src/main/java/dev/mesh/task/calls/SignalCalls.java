@@ -89,7 +89,7 @@ final class SignalCalls {
             ledgers.ledgerOf(id),
             number -> new ContentCall.GetReply(number, id, name, requestId, wait.toMillis()),
             wait)
-        .thenApply(answer -> TaskViews.replyIn(answer, requestId, compat));
+        .thenApply(answer -> TaskViews.replyIn(answer, id, name, requestId, compat));
   }
 
   CompletionStage<Tasks.Signalled> sendOrStart(Task task, OutgoingSignal given, boolean isBrief) {
@@ -104,9 +104,7 @@ final class SignalCalls {
     }
     return ledgers
         .needing(
-            Behaviour.REQUESTS,
-            "signals that start a task",
-            () -> start(task, SignalMessages.starting(task, signal, ledgers.level()), isBrief))
+            Behaviour.REQUESTS, "signals that start a task", () -> start(task, signal, isBrief))
         .thenCompose(answer -> shown(SignalMessages.read(answer), isBrief));
   }
 
@@ -119,9 +117,12 @@ final class SignalCalls {
             ledgers.call(
                 ledgers.ledgerOf(id),
                 number ->
-                    new ContentCall.SignalOrStart(
-                        callOf(number, signal.value(stored.get(1)), isBrief),
-                        TaskContents.of(task.payload(stored.get(0)), trace)),
+                    SignalMessages.call(
+                        number,
+                        signal.value(stored.get(1)),
+                        Optional.of(TaskContents.of(task.payload(stored.get(0)), trace)),
+                        isBrief,
+                        ledgers.level()),
                 Duration.ZERO);
     List<Bytes> both = List.of(task.payload(), value);
     return inTurn(
@@ -164,14 +165,14 @@ final class SignalCalls {
                             stored ->
                                 ledgers.call(
                                     ledger,
-                                    number -> callOf(number, signal.value(stored), isBrief),
+                                    number ->
+                                        SignalMessages.call(
+                                            number,
+                                            signal.value(stored),
+                                            Optional.empty(),
+                                            isBrief,
+                                            ledgers.level()),
                                     Duration.ZERO))));
-  }
-
-  private ContentCall.Signal callOf(long number, OutgoingSignal signal, boolean isBrief) {
-    int level = ledgers.level();
-    return SignalMessages.call(
-        number, signal, isBrief && Behaviour.BRIEF_ANSWERS.isAt(level), level);
   }
 
   private Optional<TasksException> refusal(OutgoingSignal signal) {

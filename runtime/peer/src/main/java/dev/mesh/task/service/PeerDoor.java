@@ -79,11 +79,6 @@ public record PeerDoor(
   }
 
   @Override
-  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
-    return tasks.readReply(id, name, requestId);
-  }
-
-  @Override
   public CompletionStage<Tasks.StreamPage> stream(String id, long after, Duration wait) {
     return tasks.stream(id, after, wait);
   }

@@ -144,10 +144,9 @@ public record SignalRoutes(
   }
 
   private CompletionStage<Response> readReply(Call call) {
-    String id = call.path("id");
-    return mesh.tasks()
-        .readReply(id, call.path("name"), signalId(call))
-        .thenCompose(reply -> replied(call, id, reply, JsonResponses.object()));
+    OutgoingSignal earlier =
+        OutgoingSignal.of(call.path("id"), call.path("name"), Bytes.EMPTY).id(signalId(call));
+    return awaitReply(call, earlier, Duration.ZERO, JsonResponses.object());
   }
 
   private static String signalId(Call call) {
@@ -165,7 +164,7 @@ public record SignalRoutes(
             JsonResponses.ok(Wire.write(new Answers.Replied(id, reply)).<ObjectNode>setAll(facts)))
         : (call.prefersMinimal() ? BriefReads.glance(mesh.tasks(), id) : mesh.tasks().get(id))
             .thenCompose(
-                task -> inliner.answer(call, 202, TaskJson.write(task).<ObjectNode>setAll(facts)));
+                task -> inliner.answer(call, 202, facts.<ObjectNode>setAll(TaskJson.write(task))));
   }
 
   private CompletionStage<Response> signalOrStart(Call call) {
@@ -192,6 +191,8 @@ public record SignalRoutes(
             sent -> {
               ObjectNode facts = factsOf(sent).put("existing", sent.existing());
               if (wait.isPresent()) {
+                // Generated clients read each answer of this route as a task, which needs a status.
+                facts.put("status", sent.view().status().text());
                 return awaitReply(call, signal, wait.get(), facts);
               }
               return isBrief ? minimal(signal, facts) : whole(call, signal, sent, facts);

@@ -66,6 +66,7 @@ public final class Tools {
       List.of(
           new Tool("task_terminate", Role.ADMIN, call -> TaskTools.repair(call, "terminate")),
           new Tool("task_supply", Role.ADMIN, call -> TaskTools.repair(call, "supply")),
+          new Tool("task_redeliver", Role.ADMIN, call -> TaskTools.repair(call, "redeliver")),
           new Tool("swarm_init", Role.WORK, SwarmTools::init),
           new Tool("swarm_status", Role.READ, SwarmTools::status),
           new Tool("swarm_monitor", Role.READ, MeshTools::monitor),

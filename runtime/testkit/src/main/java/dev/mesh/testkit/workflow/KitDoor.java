@@ -25,7 +25,6 @@ import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.ledger.ArgumentChecks;
 import dev.mesh.task.ledger.ListCursor;
-import dev.mesh.task.ledger.SignalMessages;
 import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Door;
@@ -36,7 +35,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /** The calls of {@link WorkflowKit#workflows}. Each has ended when it returns. */
@@ -109,13 +107,15 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   /** Sends a request, and returns the way to look for its reply. */
   private Supplier<Optional<Bytes>> ask(OutgoingSignal request) {
-    kit.call(kit.signalOf(request));
+    kit.call(kit.signalOf(request, Optional.empty()));
     return () -> replyTo(request.taskId(), request.name(), request.id().orElseThrow());
   }
 
   private Optional<Bytes> replyTo(String id, String name, String requestId) {
     return TaskViews.replyIn(
         kit.call(number -> new ContentCall.GetReply(number, id, name, requestId, 0)),
+        id,
+        name,
         requestId,
         ledger.compat());
   }
@@ -129,19 +129,8 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
                   why -> {
                     throw why;
                   });
-          TaskContent content = kit.contentOf(task);
-          LongFunction<Call> call =
-              kit.signalOf(SignalMessages.starting(task, signal, ledger.level()));
-          return kit.call(
-              number ->
-                  new ContentCall.SignalOrStart((ContentCall.Signal) call.apply(number), content));
+          return kit.call(kit.signalOf(signal, Optional.of(kit.contentOf(task))));
         });
-  }
-
-  @Override
-  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
-    return now(
-        () -> kit.poll(Duration.ZERO, () -> replyTo(id, name, requestId), Optional::isPresent));
   }
 
   @Override

@@ -254,10 +254,10 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
   }
 
   Tasks.Signalled send(OutgoingSignal signal) {
-    return SignalMessages.readTimely(call(signalOf(signal)), signal);
+    return SignalMessages.readTimely(call(signalOf(signal, Optional.empty())), signal);
   }
 
-  LongFunction<Call> signalOf(OutgoingSignal given) {
+  LongFunction<Call> signalOf(OutgoingSignal given, Optional<TaskContent> start) {
     OutgoingSignal signal = SignalMessages.checked(given);
     SignalMessages.refusal(signal, ledger.level())
         .ifPresent(
@@ -267,7 +267,8 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
     KitWorker.tooLarge("the signal '%s'".formatted(signal.name()), signal.value().length())
         .ifPresent(WorkflowKit::refuse);
     Bytes stored = ledger.pack(signal.taskId(), KitWorker.SESSION, signal.value());
-    return number -> SignalMessages.call(number, signal.value(stored), false, ledger.level());
+    return number ->
+        SignalMessages.call(number, signal.value(stored), start, false, ledger.level());
   }
 
   /**
