@@ -15,9 +15,10 @@ from .._core._waiting import _call_on, _Outcome, _outcome_of, _settle, _uncut
 from .._replay.calls._timers import _start_timer
 from .._replay.calls._versions import _has_version
 from .._replay.flow._flow import _Flow
+from .._replay.flow._host import _Host
 from .._replay.flow._pending import Pending
 from .._replay.flow._tries import _Step
-from .._replay.flow._turns import _Host, _Wait
+from .._replay.flow._turns import _Wait
 from .._stored._entries import _EntryKind
 from .._stored._old_releases import _Feature
 from ._branches import _Awaits, _Branch, _Branches, _holding_cancels, _is_in_group, _OwnFuture, _TimeLimit

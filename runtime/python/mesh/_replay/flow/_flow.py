@@ -20,13 +20,14 @@ from ..history._rules import _HandlerRules
 from ..history._run_values import _RunValues
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
+from ._host import _Host
 from ._names import _CallNaming
 from ._pending import Pending, _Effect
 from ._settling import _Settling
 from ._signals import _Signals
 from ._steps import _Steps
 from ._tries import _current_try, _Step, _Try
-from ._turns import _Host, _Turns, _Wait
+from ._turns import _Turns, _Wait
 
 _STOPPED: Json = {"waitFor": []}  # an end that only takes the handler out of its calls; _Ending goes on from there
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Callable
 
 from ..._stored._entries import _EntryKind
+from ._host import _Host
 from ._pending import _Effect
 from ._tries import _Step
-from ._turns import _Host
 
 
 class _Settling:

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
-from typing import Any, Awaitable, Callable, ContextManager
+from typing import Any, Awaitable, Callable, Protocol
 
 from ..._core._errors import _Left
-from ..._core._values import Json, Seconds, T
+from ..._core._values import Json
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _kind_of, _turn_entry
 from ..._stored._old_releases import _Feature
@@ -38,78 +37,12 @@ class _Wait:
         self.highest = -1
 
 
-class _Host:
-    """Does what takes time for a plain handler, by blocking its thread. A subclass does it for an async one."""
+class _StepRunner(Protocol):
+    """A _Host, as the turns see it."""
 
-    FIRST_POLL = 0.02
-    LONGEST_POLL = 0.5
+    async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None: ...
 
-    def __init__(self, turns: _Turns) -> None:
-        self.turns = turns
-
-    async def wait(self, wait: _Wait) -> None:
-        """Returns when a wait has had its turn."""
-        turns, poll = self.turns, self.FIRST_POLL
-        turns.open.append(wait)
-        try:
-            is_simple = turns.is_simple(wait)
-            while turns.position_of(wait.sources[0]) is None if is_simple else not turns.choose():
-                await turns.advance(self, poll)
-                poll = min(2 * poll, self.LONGEST_POLL)
-                is_simple = turns.is_simple(wait)
-            if is_simple:
-                turns.finish_simple(wait)
-            else:
-                turns.finish(wait)
-        finally:
-            turns.open.clear()
-
-    async def perform(self, request: Awaitable[T]) -> T:
-        """Awaits a request that a call of the handler makes."""
-        return await request
-
-    def holding_cancels(self) -> ContextManager[None]:
-        """Returns a block that keeps the cancels of asyncio away from its caller."""
-        return contextlib.nullcontext()
-
-    async def leave_alone(self, leave: Callable[[], Awaitable[_Left]]) -> _Left:
-        """Continues as new, once the other branches have ended as they do after a return."""
-        return await leave()
-
-    async def unwind_alone(self, unwind: Callable[[], Awaitable[None]]) -> None:
-        """Stops the other branches, and does the work of an unwind()."""
-        for wait in self.turns.open:
-            wait.is_unwound = not (wait.shields or wait.is_time_limit)
-        await unwind()
-
-    def note_timer(self, entry: str, span: Seconds) -> None:
-        """Learns that the handler asks for a timer, also in a replay."""
-
-    def note_outcome(self, entry: str) -> None:
-        """Learns that the handler gets the outcome of a call."""
-
-    def may_park(self) -> bool:
-        """Returns whether all of the handler stands still while the run waits."""
-        return True
-
-    def resume(self) -> None:
-        """Learns that a parked run goes on with another claim."""
-
-    def release(self) -> None:
-        """Breaks the host's reference cycles after the end of the run."""
-
-    async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
-        turns, steps = self.turns, self.turns.steps
-        if awaited == due and len(steps.running) == 1 and not (turns.open[0].shields or steps.history.is_cleanup):
-            steps.blocking = due[0]
-        try:
-            if due := await turns.confirm(due):
-                steps.start(due, awaited == due)
-        finally:
-            steps.blocking = None
-
-    async def await_work(self, poll: float | None) -> None:
-        await self.turns.steps.await_work(poll)
+    async def await_work(self, poll: float | None) -> None: ...
 
 
 class _Turns:
@@ -315,7 +248,7 @@ class _Turns:
         """Returns whether the open waits are still those of the last advance()."""
         return self._crossed == set(self.open)
 
-    async def advance(self, host: _Host, poll: float) -> None:
+    async def advance(self, host: _StepRunner, poll: float) -> None:
         """Returns when something may have changed, or ends the run for a wait."""
         steps, oldest = self.steps, self.open[0]
         awaited = [it for wait in self.open for it in self._meet(wait)]

@@ -11,9 +11,10 @@ from ..._core._errors import _Left
 from ..._core._values import Seconds, T, _millis
 from ..._core._waiting import _awaited_outcome, _LoopBell, _Outcome, _outcome_of, _settle
 from ..flow._flow import _Flow
+from ..flow._host import _Host
 from ..flow._pending import Pending, _Effect
 from ..flow._tries import _Step
-from ..flow._turns import _Host, _Wait
+from ..flow._turns import _Wait
 from ._event_loop import _RULE_5
 from ._loop_tasks import _LoopTask, _LoopTasks
 from ._loop_timers import _DurableTimers
