@@ -38,25 +38,28 @@ from ._core._errors import (
     PermanentFailure,
     Rejected,
     RetryAfter,
+    StepStopped,
     WrongVersion,
 )
 from ._core._values import Json as Json, Seconds as Seconds, T as T
 from ._http._interceptors import Interceptor, NewTask, OutgoingSignal, TaskRun
 from ._http._streams import StreamEvent
 from ._http._transport import OutcomeUnknown
-from ._replay.calls._async_task import AsyncChild, AsyncRequest, AsyncTask
+from ._replay.calls._async_task import AsyncChild, AsyncRequest, AsyncStep, AsyncTask
 from ._replay.calls._awaiting import AsyncPending
 from ._replay.calls._child_handles import Child
+from ._replay.calls._listening import Listening
 from ._replay.calls._replies import Request
 from ._replay.calls._task import Handler as Handler, Task, Work as Work
 from ._replay.calls._undos import Undone
 from ._replay.calls._votes import Verdict
-from ._replay.flow._pending import Pending
+from ._replay.flow._pending import Pending, Step
 from ._replay.host._leases import _LeaseProcess as _LeaseProcess
 from ._workers._worker import Worker
 
-__all__ = ["AsyncChild", "AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncTask",
-           "Cancelled", "Change", "Child", "Client", "Entry", "Handle", "Interceptor", "Kind", "Lock", "LockLost",
-           "Memory", "MeshError", "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown", "OutgoingSignal", "Pass",
-           "Pending", "PermanentFailure", "Rejected", "Request", "RetryAfter", "Signal", "StreamEvent", "Task",
-           "TaskRun", "Undone", "Verdict", "VersionMismatch", "Worker", "WrongVersion", "register_class"]
+__all__ = ["AsyncChild", "AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncStep",
+           "AsyncTask", "Cancelled", "Change", "Child", "Client", "Entry", "Handle", "Interceptor", "Kind", "Listening",
+           "Lock", "LockLost", "Memory", "MeshError", "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown",
+           "OutgoingSignal", "Pass", "Pending", "PermanentFailure", "Rejected", "Request", "RetryAfter", "Signal",
+           "Step", "StepStopped", "StreamEvent", "Task", "TaskRun", "Undone", "Verdict", "VersionMismatch", "Worker",
+           "WrongVersion", "register_class"]

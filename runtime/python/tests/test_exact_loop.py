@@ -32,6 +32,14 @@ async def block(work: Any, seconds: float) -> Any:
         return await work
 
 
+async def first_completed(work: Any, seconds: float) -> Any:
+    branch = asyncio.ensure_future(work)
+    try:
+        return await next(iter(asyncio.as_completed([branch], timeout=seconds)))
+    finally:
+        branch.cancel()
+
+
 async def in_scope(work: Any, seconds: float) -> Any:
     with importlib.import_module("anyio").move_on_after(seconds):
         return await work
@@ -68,7 +76,7 @@ class Timers(Case):
 
     def test_the_time_outs_of_asyncio_outlast_the_run(self) -> None:
         self.check(asyncio.wait_for)
-        self.check(lambda call, seconds: next(iter(asyncio.as_completed([call], timeout=seconds))))
+        self.check(first_completed)
 
     @needs_3_11
     def test_a_block_outlasts_the_run(self) -> None:

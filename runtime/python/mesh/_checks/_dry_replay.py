@@ -56,7 +56,8 @@ class _DryReplay:
         self._handler = handler
         self._later = later
         self._first_claim = self._claim = run.claimed
-        run.on_call = self._note
+        self._mistakes: list[str] = []
+        run.on_call, run.on_mistake = self._note, self._mistakes.append
 
     def _note(self, entry: str, given: object) -> None:
         self._follow_claim()
@@ -73,6 +74,8 @@ class _DryReplay:
         """Returns a finding, or "". Blocks. Call it before the mesh gets this report."""
         self._follow_claim()
         self.trace.end, self.replayed = end, None
+        if self._mistakes:
+            return f"task '{self._run.id}' breaks {self._mistakes[0]}; see runtime/docs/rules.md"
         steps = [] if "error" in end else self._history_after(end)
         if not any(_is_own_call(it["name"]) for it in steps):  # such a handler may do its work without steps
             return ""
@@ -128,5 +131,5 @@ def _entry_of(request: Json) -> Json:
 
 def _is_own_call(entry: str) -> bool:
     kind = _kind_of(entry)
-    return kind in (_EntryKind.START, _EntryKind.FAILED, _EntryKind.TAKEN) or (
+    return kind in (_EntryKind.START, _EntryKind.FAILED, _EntryKind.TAKEN, _EntryKind.HEARD) or (
         kind is _EntryKind.STEP and not entry.startswith("mesh."))

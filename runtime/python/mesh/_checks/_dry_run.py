@@ -24,6 +24,8 @@ class _DryRun(_Run):
     load: returns the value behind a reference, or None
     """
 
+    IS_DRY = True
+
     def __init__(self, client: _Transport, claimed: Json, keeper: _LeaseKeeper,
                  load: Callable[[bytes], bytes | None]) -> None:
         super().__init__(client, claimed, keeper, math.inf)

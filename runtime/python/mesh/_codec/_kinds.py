@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Generic, TypeVar, overload
+from typing import Any, Generic, Iterable, TypeVar, Union, overload
 
 from .._core._errors import _flat_name
 from .._core._values import Seconds, T, _millis, _pauses_of
@@ -11,6 +11,7 @@ from ._losses import _log_once
 
 P = TypeVar("P")
 R = TypeVar("R")
+_ErrorClasses = Union[type[Exception], Iterable[type[Exception]]]
 
 _VALID_NAME = re.compile(r"[A-Za-z0-9._-]{1,100}")
 _BUILT_IN_KINDS = ("echo", "sleep", "sha256", "wordcount", "exec", "agree", "notify")
@@ -27,6 +28,13 @@ def _valid_name(name: str) -> str:
     return name
 
 
+def _error_classes(owner: str, given: _ErrorClasses) -> tuple[type[Exception], ...]:
+    classes = tuple(given) if isinstance(given, Iterable) else (given,)
+    if not all(isinstance(it, type) and issubclass(it, Exception) for it in classes):
+        raise TypeError(f"{owner} has do_not_retry={given!r:.120}; give it classes of exceptions, like [ValueError]")
+    return classes
+
+
 class Kind(Generic[P, R]):
     """A kind of tasks: its name, the types of its payloads and results, and its policy.
 
@@ -38,6 +46,7 @@ class Kind(Generic[P, R]):
         then takes an `id`. In other kinds, a name that is used again becomes NAME.2
     retries: of a task, and of each step that names none; 0 to 100
     backoff: the pause before the first retry, and the longest one
+    do_not_retry: classes of exceptions that count as permanent, in the handler and in each step
     timeout: for one run of the handler; its waits do not count
     retention: how long the mesh keeps an ended task; by default the time that other workers have named, or a day
     strict: whether a value that would not arrive as it was is refused; else it gives a warning
@@ -50,29 +59,34 @@ class Kind(Generic[P, R]):
 
     __module__ = _flat_name(__name__)
     exact = False  # for a pickle of release 0.5
+    do_not_retry: tuple[type[Exception], ...] = ()  # the same
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...) -> None: ...
 
     def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
                  retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
-                 keep_alive: int = 0, only_state: bool = False, exact: bool = False) -> None:
+                 keep_alive: int = 0, only_state: bool = False, exact: bool = False,
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ()) -> None:
         first, longest = map(_millis, _pauses_of(f"kind '{name}'", backoff))
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
@@ -90,6 +104,7 @@ class Kind(Generic[P, R]):
         self.result: Any = result
         self.retries = retries
         self.backoff = backoff
+        self.do_not_retry = _error_classes(f"kind '{name}'", do_not_retry)
         self.timeout = timeout
         self.retention = retention
         self.strict = strict or exact

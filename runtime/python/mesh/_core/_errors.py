@@ -111,6 +111,12 @@ class Cancelled(Exception):
     __module__ = _LIBRARY
 
 
+class StepStopped(Exception):
+    """The final failure of a step that the handler has cancelled."""
+
+    __module__ = _LIBRARY
+
+
 class _Left(BaseException):
     """Takes the thread out of the handler, because the run has ended. Handlers let it pass."""
 

@@ -38,7 +38,7 @@ class _LoopHost(_Host):
     LOCKS_MARK = _EntryKind.VERSION.entry("mesh.timeouts")
 
     def __init__(self, flow: _Flow, names: _GuessedNames) -> None:
-        super().__init__(flow.turns)
+        super().__init__(flow.mailbox)
         self.branches = _Branches(self.wake, lambda: not (self.is_over or self._is_between_turns),
                                   self._is_cancel_early)
         self.branches.on_expiry = self._note_expiry

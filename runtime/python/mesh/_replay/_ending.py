@@ -7,7 +7,7 @@ from typing import Any, Awaitable, Callable
 from .._codec._packing import _Place
 from .._core._errors import _is_cancel, _Left
 from .._core._values import Json, _field
-from .._core._waiting import _Outcome
+from .._core._waiting import _awaited_outcome, _Outcome
 from .._stored._entries import _EntryKind, _Reason
 from ._failed_attempts import _AttemptFailure
 from .calls._undos import _due_undos, _run_undos
@@ -58,7 +58,7 @@ class _Ending:
     async def _own_end(self, handler: Callable[[], Awaitable[_Outcome]], place: _Place) -> Json:
         flow, result = self._flow, b""
         try:
-            returned = (await handler()).get()
+            returned = (await self._call(handler)).get()
             self._run.check_goes_on()
             if not (flow.cancels.is_seen and self._history.is_exact):
                 result = flow.values.write(returned, place)
@@ -68,6 +68,12 @@ class _Ending:
                 raise
             (await flow.await_end()).get()
         return _field("result", await self._run.upload_aside(place.name, result))
+
+    async def _call(self, handler: Callable[[], Awaitable[_Outcome]]) -> _Outcome:
+        outcome = await _awaited_outcome(handler())
+        self._flow.mailbox.end()
+        own: _Outcome = self._flow.mailbox.take_failure() or outcome.get()
+        return own
 
     async def after_failure(self, error: BaseException) -> None:
         """Ends a task that will not be retried. Returns if the exception is reported as that of any failed attempt."""

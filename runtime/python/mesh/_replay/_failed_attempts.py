@@ -17,7 +17,7 @@ from .._core._errors import (
 from .._core._values import Json
 from .._http._transport import OutcomeUnknown
 from .._stored._entries import _EntryKind, _kind_of, _starts_pause
-from .._stored._failures import _freeze
+from .._stored._failures import _forms_for_callers
 from .._stored._old_releases import _Feature
 from .flow._flow import _Flow
 from .flow._tries import _Step
@@ -101,12 +101,13 @@ class _AttemptFailure:
         return bool(kind and claimed.get("failures", 0) >= claimed.get("ownRetries", kind.retries))
 
     def add_notes(self, policy: str) -> None:
-        """Adds the kind's retries to a failure, and for a child its exception."""
+        """Adds the kind's retries to a failure, and for a child or an exact kind its exception."""
         run, unsent, thrown = self.run, self.history.unsent, self.flow.steps.thrown
         unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
-        if isinstance(thrown, Exception) and (":" in run.id or self.history.key_state() is not None):
-            for keeps_library_objects in (self.flow.values.has_additions, False):
-                note = b"%d %s" % (run.token, _freeze(thrown, False, keeps_library_objects))
+        is_exact = self.flow.rules.is_exact
+        if isinstance(thrown, Exception) and (is_exact or ":" in run.id or self.history.key_state() is not None):
+            for form in _forms_for_callers(thrown, self.flow.values.has_additions, is_exact):
+                note = b"%d %s" % (run.token, form)
                 if len(note) <= self.MAX_FAILURE_BYTES:
                     unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
                     return
@@ -153,7 +154,9 @@ class _AttemptFailure:
             return {"error": _text_of(error), "wrongVersion": True}
         if isinstance(error, PermanentFailure):
             return {"error": _text_of(error), "permanent": True}
-        if any(it.is_final for it in failed) or (self.history.is_exact and _is_cancel(error)):
+        is_final = any(it.is_final or any(map(it.never_retries, chain)) for it in failed) or any(
+            isinstance(it, self.flow.rules.do_not_retry) for it in (error, *_members_of(error)))
+        if is_final or (self.history.is_exact and _is_cancel(error)):
             return {"error": _describe(error), "permanent": True}
         return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
 
@@ -163,9 +166,10 @@ class _AttemptFailure:
         step = min(names, key=lambda it: history.position(_EntryKind.FAILED.entry(it)))
         failed_at = history.position(_EntryKind.FAILED.entry(step))
         since = [name for name, entry in history.entries.items()
-                 if entry.position >= failed_at and _kind_of(name).is_by_handler and not _starts_pause(name)]
+                 if entry.position >= failed_at and _kind_of(name).is_by_handler and not _starts_pause(name)
+                 and _kind_of(name) is not _EntryKind.ASIDE]
         has_only_failed = all(_EntryKind.FAILED.wraps(it, _EntryKind.STEP) for it in since)
-        may_undo = self.run.has(_Feature.UNDO) and not self.flow.signals.marks and has_only_failed
+        may_undo = self.run.has(_Feature.UNDO) and not self.flow.signals.has_new_marks() and has_only_failed
         return (step, since) if may_undo else None
 
     def _undo(self, names: list[str]) -> bool:

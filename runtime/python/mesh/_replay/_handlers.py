@@ -32,6 +32,8 @@ from .host._kept import _Home
 from .host._run import _Run
 from .loop._exact_driver import _ExactDriver
 
+_TASK_HINTS = (Task, AsyncTask, "mesh.Task", "mesh.AsyncTask")
+
 
 def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[inspect.Parameter]:
     with contextlib.suppress(ValueError):  # some built-in functions have no signature
@@ -59,6 +61,8 @@ class _Handler:
         needed = [it.name for it in parameters[:2] if it.kind is not it.VAR_POSITIONAL
                   and (it.default is it.empty or (expects_payload and it.annotation is not it.empty))]
         self._takes_payload = len(needed) > 1
+        if kind and kind.exact and any(it.annotation in _TASK_HINTS for it in inner[1:2]):
+            raise TypeError(f"the handler of kind '{kind.name}' takes its task second; write def handle(task, payload)")
         self._payload = kind.payload if kind else Any
         if self._takes_payload and self._payload is Any:
             self._payload = _hint_of(function, needed[1])

@@ -6,6 +6,7 @@ import enum
 import functools
 import hashlib
 import re
+import uuid
 from typing import Literal, NamedTuple, Sequence
 
 
@@ -97,6 +98,7 @@ class _EntryKind(enum.Enum):
 
     # Calls that have no entry. Their names occur as the value of CANCELLED.
     ALL = "all:"
+    UNTIL = "until:"
     CONTINUE_AS_NEW = "continueAsNew:"
 
     OTHER = ":"  # any prefix that this library ignores
@@ -133,6 +135,7 @@ class _EntryKind(enum.Enum):
 
 _KINDS_BY_PREFIX = {it.prefix: it for it in _EntryKind}
 _EXACT_STEP = "mesh.exact"  # marks the history of exact runs
+_RETIRED = b"retired"  # the value of a VERSION that later code may leave out
 _ESCAPED_IN_ID = re.compile(rb"[^A-Za-z0-9.-]")
 
 
@@ -144,6 +147,10 @@ def _kind_of(entry: str) -> _EntryKind:
         return _EntryKind.STEP
     second, colon, _ = rest.partition(":")
     return _KINDS_BY_PREFIX.get(f"{head}:{second}{colon}") or _KINDS_BY_PREFIX.get(head + ":", _EntryKind.OTHER)
+
+
+def _must_be_met(entry: str, value: bytes) -> bool:
+    return (kind := _kind_of(entry)).is_replayed and not (value == _RETIRED and kind is _EntryKind.VERSION)
 
 
 def _is_of_call(entry: str) -> bool:
@@ -203,6 +210,10 @@ def _signal_in(entry: str) -> str:
     return _EntryKind.SIGNAL.parts(entry)[0]
 
 
+def _number_of_signal(entry: str) -> int:
+    return int([*_EntryKind.SIGNAL.parts(entry), "1"][1])
+
+
 def _turn_entry(number: int, at_level_1: bool = False) -> str:
     """Returns the entry that says which of several waits has ended. Peers of 0.3 refuse a name with "~"."""
     return _EntryKind.FIRST.numbered(":turn" if at_level_1 else "~turn", number)
@@ -219,6 +230,12 @@ def _chunk_entry(number: int, step: str) -> str:
 def _step_of_chunk(entry: str) -> str:
     """Returns the step that has emitted a chunk; empty for the code outside steps."""
     return _EntryKind.CHUNK.parts(entry)[1]
+
+
+def _idempotency_key(seed: str, step: str) -> str:
+    key = bytearray(hashlib.sha256(f"{seed} {step}".encode()).digest()[:16])
+    key[6], key[8] = key[6] & 0x0F | 0x80, key[8] & 0x3F | 0x80  # version 8 and the variant of RFC 9562
+    return str(uuid.UUID(bytes=bytes(key)))
 
 
 def _announcement(key: str, has_undo: bool, is_at_most_once: bool = False) -> bytes:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import json
-from typing import Callable
+from typing import Callable, Iterator
 
-from .._codec._classes import _class_name
+from .._codec._classes import _attributes_of, _class_name
+from .._codec._json_forms import _write_json
 from .._codec._losses import _log_once
 from .._core._errors import _describe, _text_of
 from .._core._values import _MAX_VALUE_BYTES, Json
@@ -41,6 +42,26 @@ def _freeze(error: Exception, needs_form_of_0_3: bool = False, keeps_library_obj
             return _with_literals(stored, copy) or entry
     warn(_loss_of_copy(error, "everything but its message"))
     return _freeze(Exception(_describe(error)), needs_form_of_0_3)
+
+
+def _forms_for_callers(error: Exception, keeps_library_objects: bool, is_exact: bool) -> Iterator[bytes]:
+    """Returns ever shorter forms of a handler's exception. In exact runs, they have "error" for other languages."""
+    if not is_exact:
+        yield from (_freeze(error, False, it) for it in (keeps_library_objects, False))
+        return
+    shown = {"type": type(error).__name__, "fields": dict(_plain_fields(error))}
+    for keeps in (keeps_library_objects, False):
+        yield _dump_failure({**json.loads(_freeze(error, False, keeps, lambda _: None)), "error": shown})
+    for fields in (shown["fields"], {}):
+        yield _dump_failure({"message": _text_of(error)[:500], "error": {**shown, "fields": fields}})
+
+
+def _plain_fields(error: Exception) -> Iterator[tuple[str, object]]:
+    """Returns the public attributes that have a form in JSON."""
+    for name, value in _attributes_of(error).items():
+        if not name.startswith("_"):
+            with contextlib.suppress(Exception):
+                yield name, json.loads(_write_json(value))
 
 
 def _add_whole(stored: Json, error: Exception, limits: _Limits) -> _Freezer | None:

@@ -122,6 +122,8 @@ class _ExportedRun(_DryRun):
         """Returns None if the task would go on with this handler."""
         end = self._execute(handler, has_begun)
         self._take_note(end)
+        if misfit := self._new_misfit():
+            return misfit
         if "error" in end:
             return self._check_failure(end)
         awaited = {_signal_in(it) for it in end.get("waitFor", ()) if _kind_of(it) is _EntryKind.SIGNAL}
@@ -135,6 +137,16 @@ class _ExportedRun(_DryRun):
             self.note_read(_PAYLOAD)
         return self._unread.check(self._values_left_after(end), self._misfit) or (
             self._open_version(signals) if has_begun else self._unreplayed_call())
+
+    def _new_misfit(self) -> _Finding | None:
+        if self._task:
+            flow = self._task._flow
+            new = {name: it.value for name, it in flow.history.entries.items()
+                   if it.position >= flow.history.first_fresh}
+            for name, why in {**new, **flow.signals.marks}.items():
+                if _kind_of(name) is _EntryKind.ASIDE:
+                    return _Finding(True, f"the handler cannot use '{_EntryKind.ASIDE.subject(name)}': {why.decode()}")
+        return None
 
     def _check_failure(self, end: Json) -> _Finding | None:
         """Lets a handler fail as it has failed before, once it has met the whole history."""
@@ -166,8 +178,9 @@ class _ExportedRun(_DryRun):
         """Returns the values that a later run could still read."""
         entries = {_PAYLOAD: self.payload}
         entries.update((it["name"], _bytes_of(it, "value")) for it in self.claimed.get("steps", ()))
+        kept = _EntryKind.SIGNAL, _EntryKind.ASIDE
         return {name: it for name, it in entries.items()
-                if "waitFor" in end or ("continueAsNew" in end and _kind_of(name) is _EntryKind.SIGNAL)}
+                if "waitFor" in end or ("continueAsNew" in end and _kind_of(name) in kept)}
 
     def _misfit(self, name: str, stored: bytes, named: _Type) -> str:
         """Returns why a value does not fit its type; empty if it does."""
@@ -183,8 +196,10 @@ class _ExportedRun(_DryRun):
     def _open_version(self, signals: list[str]) -> _Finding | None:
         """An export lacks the wait that a signal has just ended, and a version depends on that wait."""
         names = {it["name"] for it in self.claimed.get("steps", ())}
+        marks = _EntryKind.TAKEN, _EntryKind.HEARD, _EntryKind.ASIDE
         if self._has_new_version and not signals and any(
-                _kind_of(it) is _EntryKind.SIGNAL and _EntryKind.TAKEN.entry(it) not in names for it in names):
+                _kind_of(it) is _EntryKind.SIGNAL and names.isdisjoint(mark.entry(it) for mark in marks)
+                for it in names):
             return _Finding(False, "a signal may just have woken it, so its answer to a version is open")
         return None
 

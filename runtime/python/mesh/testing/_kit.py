@@ -259,10 +259,10 @@ class _KitRun(_Run):
     def clock(self) -> float:
         return self._kit._ledger.now / 1000
 
-    def within(self, seconds: float, work: Callable[[], Any]) -> _Outcome | None:
+    def within(self, seconds_left: Callable[[], float], work: Callable[[], Any]) -> _Outcome | None:
         """Measures the work by the kit's clock, which the work may move."""
-        began, outcome = self.now(), _outcome_of(work)
-        return outcome if (self.now() - began).total_seconds() < seconds else None
+        outcome = _outcome_of(work)
+        return outcome if seconds_left() > 0 else None
 
     def renew(self, note: str | None = None) -> None:
         self._task.progress = note

@@ -37,7 +37,7 @@ class _UnreadValues:
         for name, value in entries.items():
             kind = _kind_of(name)
             if (kind not in _FOR_HANDLER or name in self.read or name.startswith("mesh.")
-                    or _EntryKind.FAILED.entry(name) in entries):
+                    or _EntryKind.FAILED.entry(name) in entries or _EntryKind.ASIDE.entry(name) in entries):
                 continue
             is_signal = kind is _EntryKind.SIGNAL
             if named := self.types.get(_signal_entry(_signal_in(name), 1) if is_signal else name):

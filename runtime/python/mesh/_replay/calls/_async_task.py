@@ -17,7 +17,7 @@ from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
-from ..flow._pending import Pending
+from ..flow._pending import Pending, Step
 from ..flow._signals import _Signal
 from ._awaiting import AsyncPending, _AsyncDriver
 from ._base_task import _BaseTask
@@ -28,6 +28,8 @@ from ._chunks import _sparing
 from ._continuation import _continue_as_new
 from ._joins import _all_results
 from ._key_state import _KeyState
+from ._listening import Listening, _listen, _until
+from ._other_tasks import _OtherTask
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _StepOptions
 from ._task import Task
@@ -43,7 +45,7 @@ if TYPE_CHECKING:
 
 
 class AsyncRequest(Generic[T]):
-    """A request of Client.ask(), with its `value`."""
+    """A request of Client.ask(), with its `value` and the `headers` of its sender."""
 
     __module__ = _flat_name(__name__)
 
@@ -52,9 +54,32 @@ class AsyncRequest(Generic[T]):
         self._task = task
         self._request = request
 
+    @property
+    def headers(self) -> dict[str, str]:
+        return self._request.headers
+
     def reply(self, value: Any = None) -> AsyncPending[None]:
         """Sends the one reply, of at most 256 KiB. Await it outside steps, and before continue_as_new()."""
         return self._task._later(f"the reply to '{self._request._signal}'", lambda: self._request._send(value))
+
+    def reject(self, reason: str) -> AsyncPending[None]:
+        """Answers in place of reply(), so that the sender gets mesh.Rejected. Await this call."""
+        return self._task._later(f"the rejection of '{self._request._signal}'", lambda: self._request._reject(reason))
+
+
+class AsyncStep(AsyncPending[T]):
+    """A step of an async handler. Await it for its result."""
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, task: AsyncTask, step: Step[T]) -> None:
+        super().__init__(task._driver, f"'{step._entry()}'", None)
+        self._task = task
+        self._pending = self._step = step
+
+    def cancel(self) -> AsyncPending[None]:
+        """Stops the step like Step.cancel(). Await this call, which does not wait for the end of the try."""
+        return self._task._later(f"the cancel of {self._what}", lambda: self._step._flow.cancel_step(self._step))
 
 
 class AsyncChild(AsyncPending[T]):
@@ -66,6 +91,10 @@ class AsyncChild(AsyncPending[T]):
         super().__init__(task._driver, f"'{child._entry()}'", None)
         self._task = task
         self._pending = self._child = child
+
+    def id(self) -> AsyncPending[str]:
+        """Returns the id of the child's task."""
+        return self._task._later(f"the id of {self._what}", lambda: self._task._flow.id_of_child(self._child._name))
 
     def signal(self, name: Signal[Any] | str, value: Any = None) -> AsyncPending[None]:
         """Queues a signal for the child, once and in order. Await this call."""
@@ -173,27 +202,27 @@ class AsyncTask(_BaseTask):
 
     @overload
     def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], _Later[T]],
-             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...
+             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncStep[T]: ...
 
     @overload
     def step(self, name: str, work: Callable[_AsyncArguments, _Later[T]], /, *args: _AsyncArguments.args,
-             **keywords: _AsyncArguments.kwargs) -> AsyncPending[T]: ...
+             **keywords: _AsyncArguments.kwargs) -> AsyncStep[T]: ...
 
     @overload
     def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], T],
-             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...
+             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncStep[T]: ...
 
     @overload
     def step(self, name: str, work: Callable[_AsyncArguments, T], /, *args: _AsyncArguments.args,
-             **keywords: _AsyncArguments.kwargs) -> AsyncPending[T]: ...
+             **keywords: _AsyncArguments.kwargs) -> AsyncStep[T]: ...
 
     def step(self, name: str, work: Callable[..., Any], *args: Any,  # type: ignore[misc]
-             **options: Any) -> AsyncPending[Any]:
+             **options: Any) -> AsyncStep[Any]:
         """Starts a step, which runs from the handler's next wait on, or at its end. See Task.step().
 
         Async work runs on the event loop, and is cancelled when the run is lost. Plain work runs on a thread.
         """
-        return self._begun(self._plain.start(name, work, *args, **options))
+        return AsyncStep(self, self._plain.start(name, work, *args, **options))
 
     start = step
 
@@ -281,6 +310,29 @@ class AsyncTask(_BaseTask):
     def next_request(self, name: Signal[Any] | str) -> AsyncPending[AsyncRequest[Any]]:
         """Returns the next request of a name, like next_signal()."""
         return self._begun(self._plain.next_request(name))
+
+    def listen_for_requests(self, name: Signal[T] | str, listener: Callable[[AsyncRequest[T]], object]) -> Listening:
+        """Is listen() for a function that gets each AsyncRequest, and replies to it or rejects it."""
+        return _listen(self._flow, _PendingRequest, name, listener)
+
+    def until(self, condition: Callable[[], object], timeout: Seconds | None = None) -> AsyncPending[bool]:
+        """Waits until listeners or other branches have made a condition true. Returns False after the time-out."""
+        return self._later("until()", lambda: _until(self._flow, condition, timeout))
+
+    def signal_task(self, name: str, task_id: str, signal: Signal[Any] | str, value: Any = None, *,
+                    id: _CallId = _UNSET) -> AsyncPending[bool]:
+        """Sends another task a signal, once, as the step `name`. Returns False if no such task is open."""
+        return self._begun(_OtherTask(self, name, id, task_id).signal(signal, value))
+
+    def cancel_task(self, name: str, task_id: str, *, id: _CallId = _UNSET) -> AsyncPending[bool]:
+        """Cancels another task, as the step `name`, and does not wait for its end. Returns False unless it is open."""
+        return self._begun(_OtherTask(self, name, id, task_id).cancel())
+
+    def signal_or_start(self, /, name: str, task_id: str, signal: Signal[Any] | str, value: Any = None, *,
+                        kind: Kind[Any, Any] | str, payload: Any = None, id: _CallId = _UNSET,
+                        **fields: Any) -> AsyncPending[bool]:
+        """Does Client.signal_or_start() once, as the step `name`. Returns True."""
+        return self._begun(_OtherTask(self, name, id, task_id).signal_or_start(signal, value, kind, payload, fields))
 
     def result_of(self, task_id: str, *, type: Any = Any) -> AsyncPending[Any]:
         """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""

@@ -7,24 +7,30 @@ import re
 import threading
 import typing
 import uuid
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator, overload
 
 from ..._codec._classes import _UNSET
 from ..._codec._hints import _is_record
 from ..._codec._json_forms import _write_json
+from ..._codec._kinds import Signal
 from ..._codec._packing import _Place
 from ..._codec._typed import _is_beyond_json
 from ..._core._background import _running_loop
 from ..._core._blocks import _block
+from ..._core._errors import _Left
 from ..._core._modes import _finish
-from ..._core._values import _MAX_STATE_BYTES, Json
+from ..._core._values import _MAX_STATE_BYTES, Json, T
 from ..._http._routes import _tag_value
-from ..._stored._entries import _EntryKind
+from ..._stored._entries import _RETIRED, _EntryKind, _signal_entry
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
+from ..flow._signals import _Signal
 from ..flow._tries import _current_try
 from ._checkpoints import _Checkpoints
+from ._chunks import _is_spared
 from ._key_state import _KeyState
+from ._listening import Listening, _listen
+from ._logging import _QuietLogger
 from ._versions import _has_version
 
 
@@ -109,6 +115,48 @@ class _BaseTask:
         current = _current_try.get()
         return self._flow.run.is_lost or self._flow.run.has_returned or bool(current and current.step.is_interrupted)
 
+    @property
+    def is_replaying(self) -> bool:
+        """Whether an earlier run has gone on from here; never inside a step. Use it only for logs and metrics."""
+        return not _current_try.get() and (self._flow.run.IS_DRY or not self._flow.history.is_at_end())
+
+    def logger(self, logger: T) -> T:
+        """Wraps a logger, such as one of `logging`, so that it is silent while is_replaying."""
+        if not hasattr(logger, "info"):
+            raise TypeError(f"{logger!r:.120} is no logger; pass one like logging.getLogger(__name__)")
+        return typing.cast(T, _QuietLogger(logger, lambda: self.is_replaying))
+
+    def warn(self, warning: str) -> None:
+        """Shows a warning with the task, once for each text. Steps may call this, too."""
+        self._flow.values.warn(str(warning))
+
+    def heartbeat(self) -> None:
+        """Begins the calling step's heartbeat_timeout again. Sends nothing. Ends the work of a try that is to stop."""
+        current = self._flow.own_try("heartbeat()")
+        if current.has_timed_out or (self.is_lost and not _is_spared()):
+            raise _Left()
+        current.beat()
+
+    @overload
+    def listen(self, name: Signal[T], listener: Callable[[T], object]) -> Listening: ...
+
+    @overload
+    def listen(self, name: str, listener: Callable[[Any], object]) -> Listening: ...
+
+    def listen(self, name: Signal[Any] | str, listener: Callable[[Any], object]) -> Listening:
+        """Gives the value of each signal of a name to a function, while the handler waits. It needs an exact kind.
+
+        Listeners run one at a time, and all other waits pause meanwhile. A listener is handler code, and may make any
+        call except until(), unwind() and continue_as_new(). Its exception is that of the handler.
+        """
+        return _listen(self._flow, _Signal, name, listener)
+
+    def headers_of(self, name: Signal[Any] | str) -> dict[str, str]:
+        """Returns the sender's headers of the signal with this name that the handler or a listener has got last."""
+        with self._flow.call() as flow:
+            text = name.name if isinstance(name, Signal) else flow.names.checked(name)
+            return flow.signals.headers_of(_signal_entry(text, flow.signals.taken.get(text, 0)))
+
     def tag(self, name: str, value: str | int | uuid.UUID) -> None:
         """Sets one of the task's 16 tags, from the next step or wait on. Later children inherit it."""
         with self._flow.call() as flow:
@@ -117,6 +165,12 @@ class _BaseTask:
             if not (isinstance(text, str) and re.fullmatch(r"[^\ud800-\udfff]{1,200}", text)):
                 raise flow.run.refuse(f"the tag '{name}' has the value {value!r:.220}; give it 1 to 200 characters")
             flow.history.tags[name] = text
+
+    def untag(self, name: str) -> None:
+        """Removes a tag, from the next step or wait on. It needs an exact kind."""
+        with self._flow.call() as flow:
+            flow.require_exact_run("untag()")
+            flow.history.tags[flow.names.checked(name)] = ""
 
     @_block
     def uncancellable(self) -> Iterator[None]:
@@ -190,3 +244,10 @@ class _BaseTask:
         """Returns False for a task that older code has taken beyond this point, and else True."""
         with self._flow.call() as flow:
             return _has_version(flow, _EntryKind.VERSION.entry(flow.names.checked(name)))
+
+    def retire_version(self, name: str) -> None:
+        """Stands in the place of a version() whose old way is gone. Later code may leave this call out."""
+        with self._flow.call() as flow:
+            flow.require_exact_kind("retire_version()")
+            value = _RETIRED if flow.history.is_exact else b""
+            _has_version(flow, _EntryKind.VERSION.entry(flow.names.checked(name)), value)

@@ -57,6 +57,7 @@ class _Checkpoints:
         with current.lock, _sparing(self._flow):
             if current.is_over:
                 raise RuntimeError(f"step '{current.step.name}' has ended; save its checkpoint before its work returns")
+            current.beat()
             self._add(current.step.name, value)
 
     def _add(self, step: str, value: Any) -> None:

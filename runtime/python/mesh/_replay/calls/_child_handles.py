@@ -11,7 +11,6 @@ from ..._core._values import T
 from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
 from ..flow._pending import _Effect
-from ._undos import _require_exact_kind
 
 
 class Child(_Effect[T]):
@@ -19,6 +18,10 @@ class Child(_Effect[T]):
 
     __module__ = _flat_name(__name__)
     _flow: _Flow
+
+    def id(self) -> str:
+        """Returns the id of the child's task."""
+        return self._flow.block(self._flow.id_of_child, self._name)
 
     def signal(self, name: Signal[Any] | str, value: Any = None) -> None:
         """Queues a signal for the child, once and in order. The signal leaves with the next step or wait."""
@@ -45,15 +48,9 @@ class Child(_Effect[T]):
         self._stop()
 
     def _stop(self) -> None:
-        flow, entry = self._flow, _EntryKind.STOP.entry(self._name)
         self._require_exact_run("cancel")
-        if entry not in flow.names.used and flow.must_store(entry):
-            flow.history.store(entry)
-        flow.names.used.add(entry)
+        self._flow.store_stop(self)
         self.is_wanted = False
 
     def _require_exact_run(self, call: str) -> None:
-        _require_exact_kind(self._flow, f"the {call} of '{self._name}'")
-        if not self._flow.history.is_exact:
-            raise self._flow.run.refuse(f"the handler uses the {call} of '{self._name}', but its task has not begun as"
-                                        " an exact one; let such tasks use the client in a step")
+        self._flow.require_exact_run(f"the {call} of '{self._name}'", f"let such tasks use task.{call}_task()")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..._codec._kinds import _WINNER_KIND, Kind
 from ..._codec._packing import _Place
@@ -11,7 +11,7 @@ from ..._core._values import _MAX_VALUE_BYTES, Json, _dump, _field
 from ..._http._headers import _with_checked_headers
 from ..._http._interceptors import NewTask, _Around
 from ..._http._large import _LONGEST_REFERENCE, _needs_reference
-from ..._http._routes import _has_tags, _task_fields
+from ..._http._routes import _has_tags, _id_with_key, _task_fields
 from ..._stored._entries import _announcement, _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
@@ -24,9 +24,16 @@ from ._undos import _check_undo, _id_or_inherited, _Undo
 from ._votes import _VOTE_KIND
 
 
+class _ChildStart(NamedTuple):
+    is_detached: bool
+    payload: bytes
+    is_on_loop: bool
+    task_id: str | None
+
+
 def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: Any, is_detached: bool,
                  fields: Json, call_id: _CallId, undo: _Undo | None = None, handle: type[Child[Any]] = Child,
-                 hint: Any = Any) -> Child[Any]:
+                 hint: Any = Any, task_id: str | None = None) -> Child[Any]:
     """hint: the type of the result, unless the kind has one"""
     entry = flow.names.of_child(name, getattr(kind, "name", kind), payload, call_id)
     _check_undo(flow, entry, undo)
@@ -44,8 +51,11 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
         raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
     flow.run.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
     kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, hint)
+    if task_id is not None:
+        _choose_id(flow, entry, task_id, fields)
     if flow.must_start(entry):
-        _intercept_child(flow, entry, {**fields, "kind": kind}, is_detached, data, flow.is_handler())
+        _intercept_child(flow, entry, {**fields, "kind": kind},
+                         _ChildStart(is_detached, data, flow.is_handler(), task_id))
         if undo and flow.history.is_exact:
             flow.history.store(_EntryKind.ANNOUNCED.entry(entry), _announcement("-", has_undo=True))
     else:
@@ -61,6 +71,13 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
     return started
 
 
+def _choose_id(flow: _Flow, entry: str, task_id: str, fields: Json) -> None:
+    flow.require_exact_run(f"a task_id for '{entry}'")
+    if not (isinstance(task_id, str) and task_id):
+        raise flow.run.refuse(f"'{entry}' has the task_id {task_id!r:.120}; give it a text that is not empty")
+    flow.child_ids[entry] = _id_with_key({**fields, "id": task_id})
+
+
 async def _child_id(flow: _Flow, name: str, call_id: _CallId) -> str:
     name = flow.names.latest_use(_EntryKind.CHILD, name, _id_or_inherited(call_id))
     child = _EntryKind.CHILD.entry(f"{name}")
@@ -70,15 +87,15 @@ async def _child_id(flow: _Flow, name: str, call_id: _CallId) -> str:
     return await flow.id_of_child(child)
 
 
-def _intercept_child(flow: _Flow, entry: str, task: Json, is_detached: bool, payload: bytes, is_on_loop: bool) -> None:
+def _intercept_child(flow: _Flow, entry: str, task: Json, start: _ChildStart) -> None:
     """An interceptor's exception ends the run, because a later run could not repeat it for the handler."""
     if not flow.interceptors.starts or task["kind"] in (_VOTE_KIND, _WINNER_KIND):
-        return _request_child(flow, entry, task, is_detached, payload, is_on_loop)
-    new = NewTask(f"{flow.run.id}:{_EntryKind.CHILD.subject(entry)}", task)
+        return _request_child(flow, entry, task, start)
+    new = NewTask(flow.child_ids.get(entry) or f"{flow.run.id}:{_EntryKind.CHILD.subject(entry)}", task)
 
     def request() -> None:
         with _Around(flow.interceptors.starts, new):
-            _request_child(flow, entry, new._applied_to(task), is_detached, payload, is_on_loop)
+            _request_child(flow, entry, new._applied_to(task), start)
 
     try:
         _context_without_steps().run(request)
@@ -90,10 +107,11 @@ def _intercept_child(flow: _Flow, entry: str, task: Json, is_detached: bool, pay
         raise flow.run.leave({"error": why, "permanent": isinstance(error, PermanentFailure)}) from error
 
 
-def _request_child(flow: _Flow, entry: str, task: Json, is_detached: bool, payload: bytes, is_on_loop: bool) -> None:
+def _request_child(flow: _Flow, entry: str, task: Json, start: _ChildStart) -> None:
     run, history, is_shielded = flow.run, flow.history, flow.cancels.shields > 0
     task, what = _checked_child(run, entry, task), f"the payload of '{entry}'"
-    is_put_off = _needs_reference(payload) and is_on_loop
+    payload = start.payload
+    is_put_off = _needs_reference(payload) and start.is_on_loop
     data = b" " * _LONGEST_REFERENCE if is_put_off else run.upload(what, payload)
     task = {**task, **_field("payload", data)}
     if is_put_off:
@@ -102,7 +120,8 @@ def _request_child(flow: _Flow, entry: str, task: Json, is_detached: bool, paylo
         history.mark_uncancellable(entry)
     size = len(data) + len(_dump(task.get("tags")))
     size += sum(len(_dump(task[it])) for it in ("taskHeaders", "tracestate") if it in task)
-    history.start(entry, {"task": task, "check": task["kind"], "detached": is_detached or is_shielded}, size)
+    request = {"task": task, "check": task["kind"], "detached": start.is_detached or is_shielded}
+    history.start(entry, {**request, "taskId": start.task_id} if start.task_id else request, size)
 
 
 def _checked_child(run: _Run, entry: str, task: Json) -> Json:

@@ -25,6 +25,7 @@ def _emit_chunk(flow: _Flow, data: bytes) -> None:
         with current.lock, _sparing(flow):
             if current.is_over:
                 raise RuntimeError(f"step '{current.step.name}' has ended; emit before its work returns")
+            current.beat()
             flow.history.unsent.add_chunk(current.step.name, data)
     elif flow.is_own_caller() or not flow.steps.running:
         flow.history.unsent.add_chunk("", data)

@@ -16,9 +16,10 @@ async def _continue_as_new(flow: _Flow, payload: Any) -> _Left:
     """Ends the run after its started steps, and returns what to raise. A cancelled task may not start afresh."""
     data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
     _refuse_inside_undo(flow, "continue_as_new()")
+    flow.mailbox.refuse_inside_listener("continue_as_new()")
     if not flow.history.is_exact:
         return await _leave(flow, data)
-    with flow.cancels.shielded(-flow.cancels.shields):
+    with flow.cancels.shielded(-flow.cancels.shields), flow.mailbox.deaf():
         flow.cancels.check_may_start()
         return await flow.host.leave_alone(lambda: _leave(flow, data))
 

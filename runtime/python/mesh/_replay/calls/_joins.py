@@ -33,15 +33,30 @@ async def _await_all(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> Non
     for pending in awaited:
         flow.cancels.check_may_await(pending)
     for pending in awaited:
-        pending._take()
+        if not flow.history.is_exact:
+            pending._take()
         if isinstance(pending, _Step):
             flow.steps.want(pending)
     if awaited:
-        await flow.host.wait(_Wait(call, awaited, flow.cancels.shields, needs_all=True))
+        await _wait_in_ranks(flow, _Wait(call, awaited, flow.cancels.shields, needs_all=True))
         flow.unhandled = None
     for pending in awaited:
+        pending._take()
         if not (flow.rules.settles and isinstance(pending, _Effect) and flow.steps.is_unknown(pending)):
             flow.failure_of(pending)  # an unknown outcome counts as got only if it is raised
+
+
+async def _wait_in_ranks(flow: _Flow, wait: _Wait) -> None:
+    """Lets the signals of one name stand for the next ones of that name, without taking any."""
+    ranks: dict[str, int] = {}
+    for signal in dict.fromkeys(wait.signals):
+        signal._rank = ranks[signal._name] = ranks.get(signal._name, -1) + 1
+        signal._ask()
+    try:
+        await flow.host.wait(wait)
+    finally:
+        for signal in wait.signals:
+            signal._rank = 0
 
 
 async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
@@ -52,6 +67,8 @@ async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pen
     else:
         await _decide_race(flow, entry, awaited)
     stored = flow.history.text(entry)
+    if flow.signals.is_aside(stored) and (earliest := flow.turns.earliest(awaited)):  # the mesh has chosen it unread
+        stored = awaited[earliest[1]]._entry()
     winner = next((it for it in awaited if it._entry() == stored), None)
     if winner is None:
         raise flow.run.wrong_version(f"in an earlier run, '{stored}' came first at '{entry}',"

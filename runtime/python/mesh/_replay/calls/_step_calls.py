@@ -11,6 +11,7 @@ from typing import Any, Awaitable, Callable, TypedDict, Union
 
 from ..._codec._classes import _UNSET
 from ..._codec._hints import _signature_of
+from ..._codec._kinds import Kind, _error_classes, _ErrorClasses
 from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
 from ..._stored._old_releases import _Feature, _LooseAnnotation
@@ -28,6 +29,8 @@ class _StepOptions(TypedDict, total=False):
     backoff: tuple[Seconds, Seconds] | None
     returns: Any
     timeout: Seconds | None
+    heartbeat_timeout: Seconds | None
+    do_not_retry: _ErrorClasses
     final_failure: bool
     at_most_once: bool
     undo: _Undo | None
@@ -44,6 +47,19 @@ def _is_option(flow: _Flow, keyword: str, work: Callable[..., Any], args: tuple[
     return False
 
 
+def _take_limits(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...],
+                 keywords: Json) -> tuple[float | None, tuple[type[Exception], ...]]:
+    """Removes the options heartbeat_timeout and do_not_retry from some keywords, and returns their values."""
+    span, classes = (keywords.pop(it) if it in keywords and _is_option(flow, it, work, args) else None
+                     for it in ("heartbeat_timeout", "do_not_retry"))
+    try:
+        if span is not None and not _seconds(span) > 0:
+            raise ValueError(f"step '{name}' has the heartbeat time-out {span}; choose more than 0, or None")
+        return None if span is None else _seconds(span), _error_classes(f"step '{name}'", classes or ())
+    except (TypeError, ValueError) as error:
+        raise flow.run.refuse(str(error)) from None
+
+
 def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
                 options: _StepOptions, is_own: bool = False) -> _Step:
     """Adds a step to the run, or fails the task for good if the step cannot work. is_own: like now()"""
@@ -58,6 +74,9 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     except TypeError as error:
         raise flow.run.refuse(str(error)) from None
     first, longest = map(_seconds, pauses)
+    if isinstance(work, Kind):
+        raise flow.run.refuse(f"step '{name}' has {work!r} as its work; start a child with task.child(name, kind,"
+                              " payload)")
     if not callable(work):
         raise flow.run.refuse(f"step '{name}' has no function; pass it without calling it")
     if not (0 <= retries <= 1000 and 0 <= first <= longest):
@@ -70,6 +89,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     call_id = keywords.pop("id") if "id" in keywords and _is_option(flow, "id", work, args) else _UNSET
     call_id = call_id if is_own else _id_or_inherited(call_id)
     undo = keywords.pop("undo") if "undo" in keywords and _is_option(flow, "undo", work, args) else None
+    heartbeat_timeout, do_not_retry = _take_limits(flow, name, work, args, keywords) if keywords else (None, ())
     if keywords:
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
             _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
@@ -84,6 +104,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
         step.loose = _LooseAnnotation(entry, work, hint, flow.run.acts_as_0_4)
     if timeout is not None:
         step.timeout = _seconds(timeout)
+    step.heartbeat_timeout, step.do_not_retry = heartbeat_timeout, do_not_retry + flow.rules.do_not_retry
     if is_final:
         step.is_final, step.is_at_most_once = is_final, is_at_most_once
     step.names_no_retries = (options.get("retries") == 0 and flow.rules.warns_of_correct_programs

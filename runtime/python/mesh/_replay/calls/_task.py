@@ -18,7 +18,7 @@ from ..._http._streams import _MAX_CHUNK_BYTES
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._names import _CallId
-from ..flow._pending import Pending
+from ..flow._pending import Pending, Step
 from ..flow._signals import _Signal
 from ..flow._tries import _Step
 from ..flow._turns import _MAX_AWAITED
@@ -28,6 +28,8 @@ from ._children import _child_id, _start_child
 from ._chunks import _emit_chunk, _sparing
 from ._continuation import _continue_as_new
 from ._joins import _all_results, _first_of
+from ._listening import Listening, _listen, _next_signal, _until
+from ._other_tasks import _OtherTask
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _start_step, _StepOptions
 from ._timers import _comes_in_time, _sleep, _start_timer
@@ -117,6 +119,8 @@ class Task(_BaseTask):
         backoff: the pause before the first retry, and the longest one; each retry doubles it. RetryAfter overrides it
         returns: the type of the result; by default the work's annotation, or else plain JSON
         timeout: for each try, which then fails with TimeoutError. Async work is cancelled; a thread goes on
+        heartbeat_timeout: the same for the time between two calls of heartbeat(), save_checkpoint() or emit()
+        do_not_retry: classes of exceptions that count as permanent, besides those of the Kind
         final_failure: whether no retry of the task runs the failed step again; it has no retries by default
         at_most_once: whether the work never starts twice; after a crash, the step fails with OutcomeUnknown
         undo: in an exact kind, handler code that gets a mesh.Undone, and takes the effect back with steps of its own.
@@ -131,23 +135,23 @@ class Task(_BaseTask):
 
     @overload
     def start(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],
-              **options: Unpack[_StepOptions]) -> Pending[T]: ...
+              **options: Unpack[_StepOptions]) -> Step[T]: ...
 
     @overload
     def start(self, name: str, work: Callable[_WorkArguments, _Later[T]], /, *args: _WorkArguments.args,
-              **keywords: _WorkArguments.kwargs) -> Pending[T]: ...
+              **keywords: _WorkArguments.kwargs) -> Step[T]: ...
 
     @overload
     def start(self, name: str, work: Callable[[Unpack[_Positional]], T], *args: Unpack[_Positional],
-              **options: Unpack[_StepOptions]) -> Pending[T]: ...
+              **options: Unpack[_StepOptions]) -> Step[T]: ...
 
     @overload
     def start(self, name: str, work: Callable[_WorkArguments, T], /, *args: _WorkArguments.args,
-              **keywords: _WorkArguments.kwargs) -> Pending[T]: ...
+              **keywords: _WorkArguments.kwargs) -> Step[T]: ...
 
     def start(self, name: str, work: Callable[..., Any], *args: Any, retries: int | None = None,  # type: ignore[misc]
               backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET, timeout: Seconds | None = None,
-              final_failure: bool = False, at_most_once: bool = False, **keywords: Any) -> Pending[Any]:
+              final_failure: bool = False, at_most_once: bool = False, **keywords: Any) -> Step[Any]:
         """Starts a step, which runs beside others from the handler's next wait on."""
         with self._flow.call() as flow:
             return _start_step(flow, name, work, args, keywords, _StepOptions(
@@ -188,16 +192,22 @@ class Task(_BaseTask):
     def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> Child[Any]: ...
 
     def child(self, name: str, kind: Kind[Any, Any] | str, payload: Any = None, *, detached: bool = False,
-              id: _CallId = _UNSET, undo: _Undo | None = None, **fields: Any) -> Child[Any]:
+              id: _CallId = _UNSET, undo: _Undo | None = None, task_id: str | None = None,
+              **fields: Any) -> Child[Any]:
         """Starts the task ID:name, which is cancelled with this one unless it is detached.
 
         The fields are those of Client.submit(). get() raises NotCompleted if there is no result.
         For a child with a key, ID:name is a proxy that ends as the real task does.
         id: in an exact kind, tells the children of one name apart; the task is then ID:name~id
         undo: like that of a step, but it runs only if the child has completed
+        task_id: in an exact kind, the whole id of the task. If another task has it, the child fails without running
         """
         with self._flow.call() as flow:
-            return _start_child(flow, name, kind, payload, detached, fields, _id_or_inherited(id), undo)
+            if isinstance(name, Kind):
+                raise flow.run.refuse(f"a child has {name!r} as its name; write task.child(name, kind, payload), and"
+                                      " wait for its result with get() or await")
+            return _start_child(flow, name, kind, payload, detached, fields, _id_or_inherited(id), undo,
+                                task_id=task_id)
 
     @overload
     def winner(self, kind: Kind[Any, R], task_id: str) -> R: ...
@@ -268,11 +278,10 @@ class Task(_BaseTask):
         return self._flow.block(self._take, _Signal, name, timeout)
 
     def _next(self, kind: type[_Signal], name: Signal[Any] | str) -> _Signal:
-        flow = self._flow
-        flow.names.note_pause()
-        if isinstance(name, Signal):
-            return kind(flow, flow.signals, name.name, name.value, name.reply)
-        return kind(flow, flow.signals, flow.names.checked(name))
+        self._flow.names.note_pause()
+        signal = _next_signal(self._flow, kind, name)
+        signal._ask()
+        return signal
 
     async def _take(self, kind: type[_Signal], name: Signal[Any] | str, timeout: Seconds | None) -> Any:
         flow, pending = self._flow, self._next(kind, name)
@@ -294,6 +303,28 @@ class Task(_BaseTask):
         """Returns the next request of a name, like next_signal()."""
         with self._flow.call():
             return self._next(_PendingRequest, name)
+
+    def listen_for_requests(self, name: Signal[Any] | str, listener: Callable[[Request], object]) -> Listening:
+        """Is listen() for a function that gets each Request, and replies to it or rejects it."""
+        return _listen(self._flow, _PendingRequest, name, listener)
+
+    def until(self, condition: Callable[[], object], timeout: Seconds | None = None) -> bool:
+        """Waits until the listeners have made a condition true. Returns False if the time is over first."""
+        return self._flow.block(_until, self._flow, condition, timeout)
+
+    def signal_task(self, name: str, task_id: str, signal: Signal[Any] | str, value: Any = None, *,
+                    id: _CallId = _UNSET) -> bool:
+        """Sends another task a signal, once, as the step `name`. Returns False if no such task is open."""
+        return _OtherTask(self, name, id, task_id).signal(signal, value).get()
+
+    def cancel_task(self, name: str, task_id: str, *, id: _CallId = _UNSET) -> bool:
+        """Cancels another task, as the step `name`, and does not wait for its end. Returns False unless it is open."""
+        return _OtherTask(self, name, id, task_id).cancel().get()
+
+    def signal_or_start(self, /, name: str, task_id: str, signal: Signal[Any] | str, value: Any = None, *,
+                        kind: Kind[Any, Any] | str, payload: Any = None, id: _CallId = _UNSET, **fields: Any) -> bool:
+        """Does Client.signal_or_start() once, as the step `name`. Returns True."""
+        return _OtherTask(self, name, id, task_id).signal_or_start(signal, value, kind, payload, fields).get()
 
     def result_of(self, task_id: str, *, type: Any = Any) -> Any:
         """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""

@@ -51,7 +51,7 @@ async def _comes_in_time(flow: _Flow, pending: _Signal, span: Seconds) -> bool:
 
 def _is_late_timer(flow: _Flow, timer: str) -> bool:
     """Knows no place among branches, which may start their timers and children in any order within a turn."""
-    return not flow.has_branches and flow.history.is_late_timer(timer, bool(flow.signals.marks))
+    return not flow.has_branches and flow.history.is_late_timer(timer, flow.signals.has_new_marks())
 
 
 def _check_place_of_timer(flow: _Flow, timer: str, is_late: bool) -> None:

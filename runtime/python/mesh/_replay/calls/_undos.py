@@ -38,11 +38,6 @@ class Undone(Generic[T]):
 _Undo = Callable[[Undone[Any]], object]
 
 
-def _require_exact_kind(flow: _Flow, what: str) -> None:
-    if not flow.rules.has_exact_kind:
-        raise flow.run.refuse(f"the handler uses {what}, which needs an exact kind; give its Kind exact=True")
-
-
 def _refuse_inside_undo(flow: _Flow, what: str) -> None:
     if undone := _being_undone.get():
         raise flow.run.refuse(f"the undo of '{undone._name}' uses {what}; leave that out, because an undo is final")
@@ -58,7 +53,7 @@ def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
         if _announces_undo(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))):
             raise flow.run.wrong_version(f"'{entry}' has no undo, but an earlier run has begun it with one; {_OLD_WAY}")
         return
-    _require_exact_kind(flow, f"an undo for '{entry}'")
+    flow.require_exact_kind(f"an undo for '{entry}'")
     _refuse_inside_undo(flow, f"an undo for '{entry}'")
     if not callable(undo) or (inspect.iscoroutinefunction(undo) and not flow.run.is_async):
         raise flow.run.refuse(f"'{entry}' has the undo {undo!r:.120}; give it a function like lambda was:"
@@ -124,10 +119,11 @@ async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
 
 async def _unwind(flow: _Flow) -> None:
     """Stops and undoes all that the handler has started so far."""
-    _require_exact_kind(flow, "unwind()")
+    flow.require_exact_kind("unwind()")
+    flow.mailbox.refuse_inside_listener("unwind()")
     _refuse_inside_undo(flow, "unwind()")
     flow.check_may_compensate()
-    with flow.cancels.shielded(), flow.host.holding_cancels():
+    with flow.cancels.shielded(), flow.host.holding_cancels(), flow.mailbox.deaf():
         await flow.host.unwind_alone(lambda: _settle_and_undo(flow))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ..flow._flow import _Flow
 
 
-def _has_version(flow: _Flow, mark: str) -> bool:
+def _has_version(flow: _Flow, mark: str, value: bytes = b"") -> bool:
     history = flow.history
     if mark not in flow.versions:
         flow.cancels.replay(mark)
@@ -13,6 +13,6 @@ def _has_version(flow: _Flow, mark: str) -> bool:
         if mark not in history and history.is_at_end():
             with flow.cancels.shielded(int(history.is_exact)):
                 flow.begin_new(mark)
-            history.store(mark)
+            history.store(mark, value)
         flow.versions[mark] = mark in history
     return flow.versions[mark]

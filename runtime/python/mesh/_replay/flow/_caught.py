@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 from typing import Any
 
 from ..._core._errors import Cancelled, NotCompleted, _log, _with_causes
@@ -82,6 +83,9 @@ class _CaughtFailures:
         ended = NotCompleted(why)
         if winner := self._history.text(_EntryKind.WINNER.entry(child)):
             ended.superseded_by = winner
+        with contextlib.suppress(ValueError, KeyError, TypeError):  # only an exact child describes its exception
+            shown = json.loads(self._stored_cause(child))["error"]
+            ended.error_type, ended.error_fields = shown["type"], shown["fields"]
         return ended
 
     def _refuse_or_warn(self, reason: str) -> None:
@@ -93,11 +97,14 @@ class _CaughtFailures:
             _log.warning("task '%s' gets a failure for a task that has completed: %s. To fail the task instead,"
                          " use a Kind or sticky_cancel=True", self._run.id, reason)
 
-    def _cause_of(self, child: str) -> bytes | None:
-        """Returns the exception of a child of a typed kind, if the handler gets it and knows its class."""
+    def _stored_cause(self, child: str) -> bytes:
         cause = self._history.entries.get(_EntryKind.CAUSE.entry(child))
         ended_at = self._history.position(_EntryKind.ENDED.entry(child))
-        if self._rules.gets_exceptions_of_children and cause and cause.position == ended_at - 1:
+        return cause.value if cause and cause.position == ended_at - 1 else b""
+
+    def _cause_of(self, child: str) -> bytes | None:
+        """Returns the exception of a child of a typed kind, if the handler gets it and knows its class."""
+        if self._rules.gets_exceptions_of_children and (cause := self._stored_cause(child)):
             with contextlib.suppress(Exception):
-                return self._values.freeze(_thaw(cause.value), f"the failure of '{child}'")
+                return self._values.freeze(_thaw(cause), f"the failure of '{child}'")
         return None

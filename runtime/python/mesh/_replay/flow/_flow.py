@@ -21,6 +21,7 @@ from ..history._run_values import _RunValues
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._host import _Host
+from ._mailbox import _Mailbox
 from ._names import _CallNaming
 from ._pending import Pending, _Effect
 from ._settling import _Settling
@@ -42,7 +43,8 @@ class _Flow:
 
     The other rules are in its parts: the place of a replay in _History, waits in _Turns, retries in _Steps, marks in
     _Signals, names in _CallNaming, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
-    _RunValues. _Settling waits for all work. The room `calls` has the rules of each family of calls.
+    _RunValues. _Mailbox serves listeners, and _Settling waits for all work. The room `calls` has the rules of each
+    family of calls.
     """
 
     def __init__(self, history: _History, rules: _HandlerRules, payload_type: Any, interceptors: _Interceptors,
@@ -60,6 +62,7 @@ class _Flow:
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.cross_border, self._settle_for_cancel)
+        self.mailbox = _Mailbox(self.turns, self.signals, self.cancels, self.cross_border)
         self.store_key_state: Callable[[], object] = bool  # at each border of an exact run
         self.use_plain_host()
         self.on_claim: list[Callable[[Json], None]] = []  # each gets the claim with which a parked run goes on
@@ -72,13 +75,14 @@ class _Flow:
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
         self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self.versions: dict[str, bool] = {}  # the answers that the handler has got, by their marks
+        self.child_ids: dict[str, str] = {}  # those that the handler has chosen, by the entries of the children
         self._thread = None if run.is_async else threading.current_thread()
         self._is_in_call = False
 
     def use_plain_host(self) -> None:
         """Sets all that an async handler replaces."""
         run = self.run
-        self.host = _Host(self.turns)
+        self.host = _Host(self.mailbox)
         self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is a branch of an async handler
         self.note_call: Callable[[], None] = lambda: None
         self.call_as_handler: Callable[[Callable[[], Coroutine[Any, Any, Any]]], Awaitable[_Outcome]] = (
@@ -96,6 +100,7 @@ class _Flow:
         self.cancels.known.clear()
         self.on_claim.clear()
         self.turns.close()
+        self.mailbox.close()
         self.host.release()
 
     def resume(self) -> None:
@@ -127,6 +132,8 @@ class _Flow:
                          " wait for each asyncio task or thread that it starts", self.run.id)
             if self.is_own_caller():
                 self.note_call()  # cancels the branch, which must not fail a task that still waits for its steps
+        if self.mailbox.is_testing:
+            raise self.run.refuse("the condition of until() makes a call of its task; let it only read variables")
         if self._is_in_call or not self.is_own_caller():
             raise self.refuse_caller()
         self.note_call()
@@ -135,6 +142,22 @@ class _Flow:
             self.check_own(pending)
         if self.knows_attempt:  # the handler may take another way in each attempt
             self.history.open_steps.clear()
+
+    def call_back(self, code: Callable[[T], object], value: T) -> _Outcome:
+        """Runs code of the handler from inside one of its calls."""
+        was_in_call, self._is_in_call = self._is_in_call, False
+        outcome = _outcome_of(code, value)
+        self._is_in_call = was_in_call
+        return outcome
+
+    def require_exact_kind(self, what: str) -> None:
+        if not self.rules.has_exact_kind:
+            raise self.run.refuse(f"the handler uses {what}, which needs an exact kind; give its Kind exact=True")
+
+    def require_exact_run(self, what: str, remedy: str = "let such tasks end with their old code") -> None:
+        self.require_exact_kind(what)
+        if not self.history.is_exact:
+            raise self.run.refuse(f"the handler uses {what}, but its task has not begun as an exact one; {remedy}")
 
     def check_own(self, pending: Iterable[Pending[Any]]) -> None:
         if not all(isinstance(it, Pending) and it._flow is self for it in pending):
@@ -269,6 +292,21 @@ class _Flow:
         self.signals.store_marks()
         self.steps.lost.start_timers()
 
+    def store_stop(self, effect: _Effect[Any]) -> bool:
+        """Makes the call that cancels a step or a child. Returns False if the handler has done that before."""
+        if (entry := _EntryKind.STOP.entry(effect._name)) in self.names.used:
+            return False
+        if self.must_store(entry):
+            self.history.store(entry)
+        self.names.used.add(entry)
+        return True
+
+    async def cancel_step(self, step: _Step) -> None:
+        self.require_exact_run(f"the cancel of step '{step.name}'")
+        await self.settle_before(_EntryKind.STOP.entry(step.name))
+        if self.store_stop(step):
+            self.steps.cancel(step)
+
     # -- outcomes
 
     def note_outcome(self, entry: str) -> None:
@@ -296,6 +334,8 @@ class _Flow:
         return _outcome_of(pending._read, stored)
 
     async def id_of_child(self, entry: str) -> str:
+        if entry in self.child_ids:
+            return self.child_ids[entry]
         if not self.history.text(start := _EntryKind.START.entry(entry)):
             await self.host.perform(self.history.flush())
             await self.host.perform(self.history.refresh())
@@ -306,7 +346,7 @@ class _Flow:
             with self.cancels.shielded():
                 return await self._await_success(pending)
         self.cancels.check_may_await(pending)
-        await self.host.wait(_Wait(pending._entry(), [pending], self.cancels.shields))
+        await self.host.wait(_Wait(pending._call(), [pending], self.cancels.shields))
         self.unhandled = None
         if (position := self.turns.position_of(pending)) is not None:
             self.history.reach(position)

@@ -7,9 +7,10 @@ from typing import Any, Awaitable, Callable, ContextManager
 
 from ..._core._errors import _Left
 from ..._core._values import Seconds, T
+from ._mailbox import _Hearing, _Mailbox
 from ._pending import Pending
 from ._tries import _Step
-from ._turns import _Turns, _Wait
+from ._turns import _Wait
 
 
 class _Host:
@@ -18,25 +19,40 @@ class _Host:
     FIRST_POLL = 0.02
     LONGEST_POLL = 0.5
 
-    def __init__(self, turns: _Turns) -> None:
-        self.turns = turns
+    def __init__(self, mailbox: _Mailbox) -> None:
+        self.mailbox = mailbox
+        self.turns = mailbox.turns
 
     async def wait(self, wait: _Wait) -> None:
-        """Returns when a wait has had its turn."""
-        turns, poll = self.turns, self.FIRST_POLL
+        """Returns when a wait has had its turn, or its condition holds."""
+        turns, mailbox, poll = self.turns, self.mailbox, self.FIRST_POLL
+        mailbox.check_unheard(wait)
         turns.open.append(wait)
         try:
-            is_simple = turns.is_simple(wait)
-            while turns.position_of(wait.sources[0]) is None if is_simple else not turns.choose():
-                await turns.advance(self, poll)
+            while True:
+                while (wait.signals or mailbox.listeners) and (hearing := await mailbox.sort()):
+                    await self._hear(hearing)
+                    if wait.holds and wait.holds():
+                        return
+                    poll = self.FIRST_POLL
+                if turns.is_simple(wait):
+                    if turns.position_of(wait.sources[0]) is not None:
+                        return turns.finish_simple(wait)
+                elif turns.choose():
+                    return turns.finish(wait)
+                await turns.advance(self, poll, mailbox.listened())
                 poll = min(2 * poll, self.LONGEST_POLL)
-                is_simple = turns.is_simple(wait)
-            if is_simple:
-                turns.finish_simple(wait)
-            else:
-                turns.finish(wait)
         finally:
             turns.open.clear()
+
+    async def _hear(self, hearing: _Hearing) -> None:
+        turns, mailbox = self.turns, self.mailbox
+        mailbox.paused, turns.open = turns.open, []
+        error = await mailbox.hear(hearing)
+        turns.open, mailbox.paused = mailbox.paused, []
+        if error is not None:
+            raise mailbox.fail(error)
+        turns.steps.run.check_goes_on()
 
     async def perform(self, request: Awaitable[T]) -> T:
         """Awaits a request that a call of the handler makes."""

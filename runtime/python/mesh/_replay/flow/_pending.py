@@ -23,6 +23,8 @@ class _Waits(Protocol):
 
     async def get(self, pending: Pending[Any]) -> _Outcome: ...
 
+    async def cancel_step(self, step: Any) -> None: ...
+
 
 class Pending(Generic[T]):
     """The outcome of a step, a child, a timer or a signal, which may not be there yet."""
@@ -43,6 +45,10 @@ class Pending(Generic[T]):
     def _entry(self) -> str:
         return self._name
 
+    def _call(self) -> str:
+        """Returns the name of the call that waits for this outcome."""
+        return self._name
+
     def _first_entry(self) -> str:
         return self._name
 
@@ -56,6 +62,19 @@ class Pending(Generic[T]):
 
     def _convert(self, data: bytes) -> Any:
         return self._flow.values.read(f"'{self._entry()}'", data, self._hint)
+
+
+class Step(Pending[T]):
+    """A step that start() has returned."""
+
+    __module__ = _flat_name(__name__)
+
+    def cancel(self) -> None:
+        """Interrupts the step's try, and allows no further one. It needs an exact kind.
+
+        get() then waits for the end of that try, and raises StepStopped unless the work has returned all the same.
+        """
+        self._flow.block(self._flow.cancel_step, self)
 
 
 class _Effect(Pending[T]):

@@ -5,12 +5,10 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import functools
-import hashlib
 import itertools
 import json
 import queue
 import threading
-import uuid
 from typing import Any, Callable
 
 from ..._codec._additions import _changes_value, _split_additions
@@ -19,7 +17,7 @@ from ..._core._modes import _finish
 from ..._core._values import _millis
 from ..._core._waiting import _outcome_of
 from ..._http._transport import OutcomeUnknown
-from ..._stored._entries import _announcement, _EntryKind
+from ..._stored._entries import _announcement, _EntryKind, _idempotency_key
 from ..._stored._failures import _thaw
 from ..._stored._library_objects import _read_http_bodies
 from ..history._history import _Entry, _History
@@ -106,11 +104,7 @@ class _Steps:
     def key_of(self, step: _Step) -> str:
         """Returns the idempotency key of a step; empty below feature level 4."""
         announced, seed = self.history.text(_EntryKind.ANNOUNCED.entry(step.name)), self.run.claimed.get("seed")
-        if announced or not seed:
-            return announced.partition(" ")[0]
-        key = bytearray(hashlib.sha256(f"{seed} {step.name}".encode()).digest()[:16])
-        key[6], key[8] = key[6] & 0x0F | 0x80, key[8] & 0x3F | 0x80  # version 8 and the variant of RFC 9562
-        return str(uuid.UUID(bytes=bytes(key)))
+        return announced.partition(" ")[0] if announced or not seed else _idempotency_key(seed, step.name)
 
     def thaw(self, name: str, frozen: bytes) -> Exception:
         try:
@@ -216,6 +210,14 @@ class _Steps:
         if step in self._on_loop and self.run.cancel_work(self._on_loop[step]):
             self._abandoned.add(step)
 
+    def cancel(self, step: _Step) -> None:
+        self.give_up(step)
+        step.is_cancelled = True
+        if step in self.running:
+            step.interrupt()
+        elif self.is_open(step):
+            self._fail(step, step.stopped())
+
     def interrupt(self) -> None:
         for step in self.running:
             step.interrupt()
@@ -304,13 +306,9 @@ class _Steps:
     def _attempt_on_loop(self, current: _Try) -> None:
         """Starts async work on the caller's event loop. A time-out ends the try at once, and cancels the work."""
         async def attempt() -> None:
-            timer = step.timeout and asyncio.get_running_loop().call_later(step.timeout, time_out)
             try:
-                try:
+                with current.timed(time_out):
                     result = await current.call_on_loop()
-                finally:
-                    if timer:
-                        timer.cancel()
                 if not current.has_timed_out:
                     data = self._write(step, result)
                     self._hand_in(step, data, await self.run.upload_aside(step.subject(), data, step.may_end_late))
@@ -397,11 +395,14 @@ class _Steps:
         history, used = self.history, step.retried - step.forgiven
         if isinstance(outcome, bytes):
             history.entries.setdefault(step.name, _Entry(next(history.positions), outcome))
+        elif step.is_cancelled and not step.is_at_most_once:
+            self._fail(step, step.stopped())
         elif is_interrupted or isinstance(outcome, asyncio.CancelledError if is_abandoned else _GivenUp):
             self._restore(step)
         elif not isinstance(outcome, Exception):
             raise self.run.leave({"error": _describe(outcome)})
-        elif used < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):
+        elif used < step.retries and not (isinstance(outcome, (PermanentFailure, WrongVersion))
+                                          or step.never_retries(outcome)):
             pause = min(step.backoff[0] * 2 ** min(used, 31), step.backoff[1])
             pause = outcome.seconds if isinstance(outcome, RetryAfter) else pause
             note = ascii(f"{step.name}: {_describe(outcome)}")[1:-1][:200]
@@ -410,13 +411,18 @@ class _Steps:
             step.retried += 1
             history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
             self._enqueue(step)
-        else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
-            frozen = step._flow.values.freeze(outcome, f"the failure of step '{step.name}'")
-            self.stacks.keep_frames(outcome, copy := _thaw(frozen))
-            if not self.rules.hides_frames_of_steps:
-                self.stacks.reveal_frames(copy)
-            step.failure = _Failure(next(history.positions), copy, frozen, step.took_millis)
-            if step.is_at_most_once:
-                self._store_unseen(step, frozen)
-            else:
-                self._failed.append(step)
+        else:
+            self._fail(step, outcome)
+
+    def _fail(self, step: _Step, error: Exception) -> None:
+        """The first run gets a copy, too, so that it cannot act on more than later runs see."""
+        frozen = step._flow.values.freeze(error, f"the failure of step '{step.name}'")
+        self.stacks.keep_frames(error, copy := _thaw(frozen))
+        if not self.rules.hides_frames_of_steps:
+            self.stacks.reveal_frames(copy)
+        step.is_final = step.is_final or step.never_retries(error)  # the copy may lack that class
+        step.failure = _Failure(next(self.history.positions), copy, frozen, step.took_millis)
+        if step.is_at_most_once and step.unseen:
+            self._store_unseen(step, frozen)
+        else:
+            self._failed.append(step)

@@ -7,25 +7,26 @@ import concurrent.futures
 import contextlib
 import contextvars
 import inspect
-import math
 import threading
 import time
 import typing
-from typing import Any, Awaitable, Callable, Coroutine, NamedTuple
+from typing import Any, Awaitable, Callable, ContextManager, Coroutine, NamedTuple
 
 from ..._codec._hints import _function_in, _hint_of
 from ..._codec._json_forms import _write_json
 from ..._codec._packing import _Place
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _is_beyond_json
-from ..._core._errors import Cancelled, PermanentFailure, WrongVersion, _flat_name, _Left
+from ..._core._errors import Cancelled, PermanentFailure, StepStopped, WrongVersion, _flat_name, _Left
 from ..._core._values import _MAX_LARGE_BYTES, _check_size, _checked, _dump
+from ..._core._waiting import _call_on
 from ..._http._interceptors import _Around
 from ..._http._transport import OutcomeUnknown
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _LooseAnnotation
 from ..host._run import _Run
-from ._pending import _Effect, _Waits
+from ._deadlines import _Deadline
+from ._pending import Step, _Effect, _Waits
 from ._variables import _StepVariables
 
 _BUILT_IN_VALUES = frozenset((str, int, float, bool, bytes, list, dict, type(None)))  # spares the search for an await
@@ -46,7 +47,7 @@ class _GivenUp(asyncio.CancelledError):
     __module__ = _flat_name(__name__)
 
 
-class _Step(_Effect[Any]):
+class _Step(_Effect[Any], Step[Any]):
     """A call of step() or start(). The class has the defaults, because most steps keep them."""
 
     context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
@@ -54,6 +55,9 @@ class _Step(_Effect[Any]):
     has_async_handler = False
     around: Callable[[], _Around] | None = None  # makes the interceptors of one try
     timeout: float | None = None  # for each try, in seconds
+    heartbeat_timeout: float | None = None
+    do_not_retry: tuple[type[Exception], ...] = ()  # with those of its kind
+    is_cancelled = False  # by its own cancel()
     is_final = False  # whether its last failure counts as permanent
     is_at_most_once = False
     names_no_retries = False  # whether the 0 retries are its own
@@ -134,15 +138,25 @@ class _Step(_Effect[Any]):
             self.is_interrupted = True
             if work := self.async_work:
                 self._flow.run.cancel_soon(work)
+        elif self.is_cancelled and not self.is_at_most_once:  # the run itself would spare this work
+            work, self.async_work, self.is_interrupted = self.async_work, None, True
+            if work:
+                _call_on(work.get_loop(), work.cancel)
 
     def note_async_work(self, work: asyncio.Task[Any]) -> None:
         self.async_work = work
         if self.is_interrupted:
             self.interrupt()
 
+    def stopped(self) -> StepStopped:
+        return StepStopped(f"the handler has cancelled step '{self.name}'")
+
+    def never_retries(self, error: object) -> bool:
+        return isinstance(error, (StepStopped, *self.do_not_retry)) and not isinstance(error, (Cancelled, WrongVersion))
+
     def has_permanent_failure(self) -> bool:
         error = self.failure and self.failure.error
-        return isinstance(error, PermanentFailure) or (
+        return isinstance(error, PermanentFailure) or self.never_retries(error) or (
             self.is_final and error is not None and not isinstance(error, (Cancelled, WrongVersion)))
 
     def retry_timer(self, later: int = 0) -> str:
@@ -186,21 +200,31 @@ class _Try:
         self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
         self.has_timed_out = False  # whether async work was cancelled for that reason
         self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
-        self._deadline = 0.0  # for the event loop
-        self._latest_begin = step.began_at + step.timeout if step.timeout else math.inf
+        self._deadline: _Deadline | None = None  # by the run's clock
+        self._loop_deadline: _Deadline | None = None  # by the real one, also in a kit
+        if step.timeout or step.heartbeat_timeout:
+            self._deadline = _Deadline(step.timeout, step.heartbeat_timeout, step._flow.run.clock)
+            self._loop_deadline = _Deadline(step.timeout, step.heartbeat_timeout, time.monotonic)
         self._variables: _StepVariables | None = None
         self._around: _Around | None = None  # while the interceptors are open
         self._context: contextvars.Context | None = None  # of plain work, and so of its interceptors
 
     def call(self) -> Any:
-        step = self.step
-        if step.timeout is None:
+        if not self._deadline:
             return self._call_in_context()
-        self._deadline = time.monotonic() + step.timeout
-        outcome = step._flow.run.within(step.timeout, self._call_in_context)
+        outcome = self.step._flow.run.within(self._deadline.left, self._call_in_context)
         if outcome and not self.has_timed_out:
             return outcome.get()
         raise self.time_out()
+
+    def beat(self) -> None:
+        if self._deadline and self._loop_deadline:
+            self._deadline.beat()
+            self._loop_deadline.beat()
+
+    def timed(self, on_time_out: Callable[[], None]) -> ContextManager[None]:
+        """Returns the block in which the caller's event loop watches the time-outs."""
+        return self._loop_deadline.watched(on_time_out) if self._loop_deadline else contextlib.nullcontext()
 
     def time_out(self) -> Exception:
         """Ends the try, and returns its failure."""
@@ -210,7 +234,7 @@ class _Try:
         return self._timeout_error()
 
     def _timeout_error(self) -> Exception:
-        why = f"step '{self.step.name}' has not ended within {self.step.timeout:g} s"
+        why = f"step '{self.step.name}' {self._deadline and self._deadline.describe()}"
         if self.step.is_at_most_once:
             return OutcomeUnknown(f"{why}; check whether it has had its effect")
         return TimeoutError(why)
@@ -232,9 +256,9 @@ class _Try:
         try:
             self._open_interceptors()
             returned = self._variables.watch(self._work) if self._variables else self._work()
-            if inspect.iscoroutine(returned) and (step.timeout or not (step.may_use_loop or step.is_shielded)):
+            if inspect.iscoroutine(returned) and (self._deadline or not (step.may_use_loop or step.is_shielded)):
                 returned = self._unless_over(returned)
-            if step.timeout is not None and inspect.isawaitable(returned):
+            if self._deadline and inspect.isawaitable(returned):
                 returned = self._until_deadline(returned)
             elif step.may_use_loop and inspect.isawaitable(returned):
                 self.rest = returned, contextvars.copy_context()
@@ -265,7 +289,7 @@ class _Try:
             raise _Left()
         if self.step.is_interrupted:
             raise _GivenUp()
-        if self.has_timed_out or run.clock() >= self._latest_begin:
+        if self.has_timed_out or (self._deadline and self._deadline.left() <= 0):
             raise self._timeout_error()
 
     async def call_on_loop(self) -> Any:
@@ -312,11 +336,8 @@ class _Try:
         def cancel() -> None:
             self.has_timed_out = task.cancel()
 
-        timer = task.get_loop().call_later(self._deadline - time.monotonic(), cancel)
-        try:
+        with self.timed(cancel):
             return await task
-        finally:
-            timer.cancel()
 
 
 _current_try: contextvars.ContextVar[_Try | None] = contextvars.ContextVar("mesh_try", default=None)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Awaitable, Callable, Protocol
+import contextvars
+from typing import Any, Awaitable, Callable, Protocol, Sequence
 
 from ..._core._errors import _Left
 from ..._core._values import Json
@@ -18,6 +19,8 @@ from ._steps import _Steps
 from ._tries import _Failure, _Step
 
 _MAX_AWAITED = 100
+# The signal whose listener is the caller, or has started the caller's branch.
+_being_heard: contextvars.ContextVar[str] = contextvars.ContextVar("mesh_heard", default="")
 
 
 class _Wait:
@@ -31,6 +34,9 @@ class _Wait:
         self.is_race = call.startswith(_EntryKind.FIRST.prefix)  # the history keeps its winner
         self.is_time_limit = False  # it stands for a time-out of asyncio, and so never gets the cancel
         self.is_unwound = False  # whether the unwind() of another branch stops it
+        self.heard = _being_heard.get()
+        self.signals = [it for it in sources if isinstance(it, _Signal) and not it._number]
+        self.holds: Callable[[], bool] | None = None  # the condition of an until()
         # A wait for all goes from the last source to the first. The last most likely ends last, which saves wake-ups.
         self.missing = list(sources)
         self.unmet: list[tuple[str, int]] = []  # the outcomes that are there, with their positions
@@ -143,7 +149,7 @@ class _Turns:
         if wait.is_unwound:
             return True
         return cancels.is_sticking() and not (wait.shields or wait.is_time_limit) and (
-            wait.is_race or not all(map(cancels.may_await, wait.sources)))
+            wait.is_race or not wait.sources or not all(map(cancels.may_await, wait.sources)))
 
     # -- turns
 
@@ -163,6 +169,19 @@ class _Turns:
             if (self._position(wait) is None or wait.is_race) and self._cancels.needs_settling():
                 wait, self._unsettled = None, wait
         return wait
+
+    def foresee(self) -> tuple[_Wait, int] | None:
+        """Returns the wait that an outcome would end in the next turn, with the position of that outcome."""
+        wait = self._next()
+        return None if not wait or self._is_barred(wait) or (at := self._position(wait)) is None else (wait, at)
+
+    def place(self) -> str:
+        return self.open[0].call + (f" {self._contested + 1}" if len(self.open) > 1 else "")
+
+    def begin_again(self) -> None:
+        """Lets the open waits count as new calls, after a change that is no turn."""
+        self._crossed.clear()
+        self._noted, self._has_settled = ("", 0), False
 
     def _next(self) -> _Wait | None:
         if len(self.open) == 1 and not (self._history.is_cleanup or self.open[0].is_unwound):
@@ -197,7 +216,7 @@ class _Turns:
             self._cancels.check_may_start()
         if not self._is_decided(wait):
             self._cancels.replay(wait.call)
-            self._meet(wait)
+            self.meet(wait)
             if position is None or (wait.is_race and not has_crossed):
                 self._cross_border(wait.call)
                 if position is None or not self._history.is_exact:
@@ -209,7 +228,7 @@ class _Turns:
 
     def finish_simple(self, wait: _Wait) -> None:
         self._crossed.clear()
-        self._meet(wait)
+        self.meet(wait)
 
     def _turn(self) -> str:
         """Returns the entry of the next turn. One that was stored at feature level 1 has another name."""
@@ -231,7 +250,7 @@ class _Turns:
         is_fresh = any(isinstance(it, _Step) and at >= history.first_fresh for it, at in ended)
         return not is_fresh or all(isinstance(it, _Step) for other in self.open for it in other.sources)
 
-    def _meet(self, wait: _Wait) -> list[Pending[Any]]:
+    def meet(self, wait: _Wait) -> list[Pending[Any]]:
         """Meets a wait, and returns the sources of which one has to end next."""
         for entry, position in wait.unmet:
             self._history.meet_wait([entry])
@@ -248,10 +267,10 @@ class _Turns:
         """Returns whether the open waits are still those of the last advance()."""
         return self._crossed == set(self.open)
 
-    async def advance(self, host: _StepRunner, poll: float) -> None:
-        """Returns when something may have changed, or ends the run for a wait."""
+    async def advance(self, host: _StepRunner, poll: float, listened: Sequence[Pending[Any]] = ()) -> None:
+        """Returns when something may have changed, or ends the run for a wait. listened: further events"""
         steps, oldest = self.steps, self.open[0]
-        awaited = [it for wait in self.open for it in self._meet(wait)]
+        awaited = [it for wait in self.open for it in self.meet(wait)]
         if self._unsettled:
             await self._settle(self._unsettled.call)
             self._has_settled = True
@@ -262,18 +281,19 @@ class _Turns:
             self._cancels.deliver(oldest.call)
         elif await self._read_cancel():
             return
+        if not (awaited or listened):
+            raise self._run.refuse("the handler calls until(), but nothing can change the condition; open a listener"
+                                   " with listen() first, or give it a time-out")
         self._crossed = set(self.open)
-        own: dict[_Step, None] = {}
-        events: list[str] = []
-        for source in awaited:
-            if isinstance(source, _Step):
-                own[source] = None
-                steps.want(source)
-            else:
-                events.append(source._entry())
+        own = dict.fromkeys(it for it in awaited if isinstance(it, _Step))
+        events = [it._entry() for it in awaited if not isinstance(it, _Step)]
+        awaited += listened
+        for step in own:
+            steps.want(step)
         due = await self.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
         if not steps.running:
-            return await self.wait_for(events + [it.retry_timer() for it in (*own, *steps.paused)])
+            retries = [it.retry_timer() for it in (*own, *steps.paused)]
+            return await self.wait_for(events + retries + [it._entry() for it in listened])
         if due or (oldest.call, self._contested) != self._noted:
             self.announce(due, _entries_of(awaited))
             self._noted = oldest.call, self._contested
@@ -283,7 +303,7 @@ class _Turns:
         if due:
             await host.start(due, awaited)
         if steps.running:
-            await host.await_work(poll if events or steps.paused else None)
+            await host.await_work(poll if events or listened or steps.paused else None)
         self._run.check_goes_on()
         await self._read_cancel()
 
@@ -305,7 +325,7 @@ class _Turns:
 
     async def hand_over(self) -> _Left:
         """Stores all that a run without working steps has, and gives its task back. Returns what to raise."""
-        history, awaited = self._history, [it._entry() for wait in self.open for it in self._meet(wait)]
+        history, awaited = self._history, [it._entry() for wait in self.open for it in self.meet(wait)]
         self._cross_border(history.last_call)
         await self.steps.lost.await_stops(self.steps.all)
         self.steps.lost.leave_behind(self.steps.all)

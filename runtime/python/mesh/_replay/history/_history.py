@@ -16,6 +16,7 @@ from ..._stored._entries import (
     _is_of_call,
     _is_of_timed_wait,
     _kind_of,
+    _must_be_met,
     _series_of,
     _shows_run,
     _shows_steps,
@@ -58,12 +59,14 @@ class _History:
         self.is_cleanup = False  # whether it has the entry CANCEL, which an exact run may also read on its way
         self.last_call = ""
         self.state: bytes | None = None
-        self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
+        self.tags: dict[str, str] = {}  # set by the handler, and not yet requested; an empty value removes one
+        self.senders: dict[str, bytes] = {}  # the values of the entries SENT, by the entries right behind them
         self.first_fresh = 0  # the first position that this run has added
         self.is_loaded = False
         self.is_exact = False  # whether it has _EXACT_STEP, or gets that at the first border
         self._lacks_exact_mark = False
         self._reached = -1
+        self._last_sender = b""
 
     def __contains__(self, name: str) -> bool:
         return name in self.entries
@@ -112,7 +115,7 @@ class _History:
         self.first_fresh, self.is_loaded = next(self.positions), True
         if not self.entries:
             return
-        self.unreplayed.update((name, None) for name in self.entries if _kind_of(name).is_replayed)
+        self.unreplayed.update((name, None) for name, it in self.entries.items() if _must_be_met(name, it.value))
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
         note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
         self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
@@ -152,6 +155,9 @@ class _History:
         self.is_cleanup = _EntryKind.CANCEL.entry() in self.entries
 
     def _take_entry(self, name: str, value: bytes) -> None:
+        if self._last_sender:
+            self.senders[name] = self._last_sender
+        self._last_sender = value if name.startswith(_EntryKind.SENT.prefix) else b""
         if name not in self.entries or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
             self.entries[name] = _Entry(next(self.positions), value)
         elif _kind_of(name) is _EntryKind.START:
@@ -308,7 +314,7 @@ class _History:
         if self.tags and self.is_replayed():
             tags, self.tags = self.tags, {}
             for name, value in sorted(tags.items()):
-                self.unsent.add(_storing(_EntryKind.TAG.entry(name), value.encode()))
+                self.unsent.add(_storing((_EntryKind.TAG if value else _EntryKind.UNTAG).entry(name), value.encode()))
 
     def add_state(self) -> None:
         """Adds the latest state, but none that a replay has only passed through."""

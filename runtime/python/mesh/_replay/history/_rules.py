@@ -74,6 +74,10 @@ class _HandlerRules(NamedTuple):
         return bool(self.policy and self.policy.strict)
 
     @property
+    def do_not_retry(self) -> tuple[type[Exception], ...]:
+        return self.policy.do_not_retry if self.policy else ()
+
+    @property
     def step_retries(self) -> int:
         return self.policy.retries if self.policy else 0
 

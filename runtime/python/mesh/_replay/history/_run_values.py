@@ -176,6 +176,15 @@ class _RunValues:
                                 "check whether a finished step has used another value").describe(place))
         return value
 
+    def misfit(self, data: bytes, hint: Any) -> str:
+        """Returns why an exact run cannot convert a value; empty if it can. Stores nothing, and gives no warning."""
+        converter = _Converter(False)
+        try:
+            converter.read(data, hint)
+        except ValueError as error:
+            return str(error) or "the value does not fit its type"
+        return next((f"{it.path} {it.change}" for it in _first_losses(converter.losses)), "")
+
     def _storable(self, place: str, generated: dict[str, tuple[Any, Any]]) -> Json:
         """Returns the defaults that a later run can read, and warns of the others."""
         defaults = {}

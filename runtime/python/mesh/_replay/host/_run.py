@@ -71,6 +71,7 @@ class _Run:
     GATEWAY_PAUSE = 0.2
     HAS_PARALLEL_STEPS = True
     LOGS_FAILURES = True
+    IS_DRY = False
 
     def __init__(self, client: _Transport, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
         self.client = client
@@ -87,6 +88,7 @@ class _Run:
         self.is_worker_stopping: Callable[[], bool] = bool
         self.on_late_call: Callable[[], None] | None = None  # is told of each call that comes after the end
         self.on_call: Callable[[str, object], None] | None = None  # gets each step's partial and each child's payload
+        self.on_mistake: Callable[[str], None] | None = None  # of a checked run; gets the rule that it breaks
         self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
         self.cancels_once = False  # whether async work gets no second cancel, which could cut its `finally`
         self.has_run_step = False
@@ -338,7 +340,7 @@ class _Run:
         """Returns the seconds by which within() measures."""
         return time.monotonic()
 
-    def within(self, seconds: float, work: Callable[[], Any]) -> _Outcome | None:
+    def within(self, seconds_left: Callable[[], float], work: Callable[[], Any]) -> _Outcome | None:
         """Does work on another thread. Returns None if the time is over first; the work then goes on by itself."""
         outcomes: queue.SimpleQueue[_Outcome] = queue.SimpleQueue()
         context = contextvars.copy_context()
@@ -346,9 +348,10 @@ class _Run:
             self.spawn(lambda: outcomes.put(_outcome_of(context.run, work)))
         except RuntimeError as error:  # no failure of the work, so the handler must not catch it
             raise self.leave({"error": f"a step has no thread: {error}"}) from None
-        with contextlib.suppress(queue.Empty):
-            return outcomes.get(timeout=min(seconds, threading.TIMEOUT_MAX))
-        return None
+        while (seconds := seconds_left()) > 0:
+            with contextlib.suppress(queue.Empty):
+                return outcomes.get(timeout=min(seconds, threading.TIMEOUT_MAX))
+        return None if outcomes.empty() else outcomes.get()
 
     def spawn(self, work: Callable[[], None]) -> None:
         """Does the work of a step on another thread. Raises RuntimeError if there is none."""

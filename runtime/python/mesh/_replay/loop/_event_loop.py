@@ -15,7 +15,6 @@ from ..host._run import _Run
 
 _RULE_1 = "rule 1: only steps touch the world"
 _RULE_5 = "rule 5: outside steps, wait only for your task"
-_SLEEP_CODE = asyncio.tasks.sleep.__code__
 _IO_METHODS = (
     "add_reader add_signal_handler add_writer connect_accepted_socket connect_read_pipe connect_write_pipe"
     " create_connection create_datagram_endpoint create_server create_unix_connection create_unix_server getaddrinfo"
@@ -51,7 +50,7 @@ class _LoopTimer(_Callback):
     deadline: float  # by the loop's clock
     seconds: float
     owner: asyncio.Task[Any] | None  # the task that has set it
-    is_sleep = False  # whether asyncio.sleep() has set it
+    number: int  # lower than that of each task that is started later
 
     def when(self) -> float:
         return self.deadline
@@ -172,13 +171,12 @@ class _HandlerLoop(asyncio.AbstractEventLoop):
     call_soon_threadsafe = call_soon  # type: ignore[assignment]
 
     def call_later(self, delay: float, callback: Any, *args: Any, context: Any = None) -> Any:  # type: ignore[override]
-        timer = self.call_at(self.now + delay, callback, *args, context=context)
-        timer.is_sleep = sys._getframe(1).f_code is _SLEEP_CODE
-        return timer
+        return self.call_at(self.now + delay, callback, *args, context=context)
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Any = None) -> Any:  # type: ignore[override]
         timer = _LoopTimer(callback, args, context)
         timer.deadline, timer.seconds, timer.owner = when, when - self.now, asyncio.current_task(self)
+        timer.number = self._numbers
         if _running_loop() is not self:
             self.call_soon(callback)  # refuses
         else:

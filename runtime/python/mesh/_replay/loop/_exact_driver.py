@@ -54,9 +54,18 @@ class _ExactDriver:
                 self._run.leave({"error": "asyncio has cancelled the handler; stop the worker before its loop"})
             raise _Left() from None
         finally:
+            self._report_mistakes()
             host.close(self._main)
             self._main, self._end, flow.cancels.shields = None, None, 0
             await flow.history.unsent.upload()
+
+    def _report_mistakes(self) -> None:
+        """Judges only a handler that has come to its end, because any other one might still read its signal."""
+        run, losers = self._run, self._host.losers
+        has_ended = (self._end and self._end.error is None) or "continueAsNew" in (run.end or ())
+        if losers and run.on_mistake and has_ended and not self.flow.cancels.is_seen:
+            for mistake in losers.mistakes():
+                run.on_mistake(mistake)
 
     def _start(self, handler: Callable[[], Any]) -> None:
         self._main = _LoopTask(self._host.tasks, self._run_main(handler))
@@ -67,6 +76,7 @@ class _ExactDriver:
         except BaseException as error:
             self._end = _Outcome(None, error)
             self.unawaited.clear()
+        self.flow.mailbox.end()
 
     async def _give_turns(self) -> _Outcome:
         host, turns = self._host, 0
@@ -76,6 +86,10 @@ class _ExactDriver:
             turns += 1
             if turns % self.TURNS_IN_A_ROW == 0:
                 await asyncio.sleep(0)
+            if host.mailbox.running:  # each end waits for the listener
+                host.timers.follow(host.calls)
+                await host.take_turn()
+                continue
             is_unwinding = self.flow.cancels.is_unwinding
             end = self._outcome()
             if host.may_leave and (end or is_unwinding):
@@ -138,6 +152,7 @@ class _ExactDriver:
                 return error
         return self._host.loop.refuse(
             "the handler waits for something that no call of its task can end", _RULE_5,
+            "wait for a listener with task.until(condition)" if self.flow.mailbox.listeners else
             "move the wait for a thread, or for a lock, an event or a queue from outside the handler, into a step")
 
     def _check_awaited(self) -> None:
@@ -150,7 +165,7 @@ class _ExactDriver:
         branch = asyncio.current_task()
         if self._host.loop.is_ending:
             raise _Left() if branch is self._main else asyncio.CancelledError()
-        if branch is not self._main:
+        if branch is not self._main and branch is not self._host.listener:
             self.flow.has_branches = True
             if isinstance(branch, _LoopTask):
                 branch.has_called = True

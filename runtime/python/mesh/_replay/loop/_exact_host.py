@@ -12,12 +12,14 @@ from ..._core._values import Seconds, T, _millis
 from ..._core._waiting import _awaited_outcome, _LoopBell, _Outcome, _outcome_of, _settle
 from ..flow._flow import _Flow
 from ..flow._host import _Host
+from ..flow._mailbox import _Hearing
 from ..flow._pending import Pending, _Effect
 from ..flow._tries import _Step
 from ..flow._turns import _Wait
 from ._event_loop import _RULE_5
 from ._loop_tasks import _LoopTask, _LoopTasks
 from ._loop_timers import _DurableTimers
+from ._race_losers import _RaceLosers
 
 
 class _ExactHost(_Host):
@@ -27,7 +29,7 @@ class _ExactHost(_Host):
     MAX_UNWINDINGS = 100  # for branches that catch their cancels, and wait again
 
     def __init__(self, flow: _Flow) -> None:
-        super().__init__(flow.turns)
+        super().__init__(flow.mailbox)
         self.tasks = _LoopTasks(flow.run, self._awaits_cancel)
         self.loop = flow.run.handler_loop = self.tasks.loop
         self.timers = _DurableTimers(flow, self.loop)
@@ -36,6 +38,10 @@ class _ExactHost(_Host):
         self.leaver: asyncio.Task[Any] | None = None  # the branch that continues as new
         self.may_leave: asyncio.Future[_Outcome] | None = None  # while that branch waits for the others
         self.failed_leave: _Outcome | None = None
+        self.listener: _LoopTask | None = None  # the branch of the latest one
+        self.losers = _RaceLosers() if flow.run.on_mistake else None
+        if self.losers:
+            self.tasks.new_branch = self.losers.new_branch
         self._flow = flow
         self._run = flow.run
         self._request: tuple[Awaitable[Any], asyncio.Future[_Outcome]] | None = None
@@ -43,6 +49,7 @@ class _ExactHost(_Host):
         self._bell: _LoopBell | None = None
         self._alone: asyncio.Future[None] | None = None  # ends when no branch waits beside the one that unwinds
         self._joined: list[asyncio.Future[_Outcome]] = []  # the further calls of unwind(), which end with the first
+        self._unwinders: list[_LoopTask] = []  # the branches of all those calls
 
     # -- for the branches
 
@@ -54,6 +61,7 @@ class _ExactHost(_Host):
             if self.is_handler():
                 raise asyncio.CancelledError()
             return await super().wait(wait)  # the run itself waits for the steps that its handler has left
+        self.mailbox.check_unheard(wait)
         self.turns.open.append(wait)
         future = self.calls[wait] = asyncio.Future(loop=self.loop)
         try:
@@ -95,6 +103,10 @@ class _ExactHost(_Host):
             await unwind()
 
         cancels = self._flow.cancels
+        if self.mailbox.running and self.listener:
+            await asyncio.wait([self.listener])
+        if isinstance(branch := asyncio.current_task(), _LoopTask):
+            self._unwinders.append(branch)
         if cancels.is_unwinding:
             self._joined.append(asyncio.Future(loop=self.loop))
             outcome = await self._joined[-1]
@@ -102,6 +114,7 @@ class _ExactHost(_Host):
             cancels.is_unwinding = True
             outcome = await _awaited_outcome(lead())
             cancels.is_unwinding = False
+            self._unwinders.clear()
             while self._joined:
                 _settle(self._joined.pop(0), outcome)
         outcome.get()
@@ -182,29 +195,60 @@ class _ExactHost(_Host):
         """Stops the waits outside uncancellable() for an unwind(). Returns whether that call may now go on."""
         for wait in self.calls:
             wait.is_unwound = not wait.shields
-        if self.timers.stop_sleeps() or self.calls or not self._alone or self._alone.done():
+        if self.calls or not self._alone or self._alone.done() or self.timers.stop_newest(self._unwinders):
             return False
         self.loop.inject(self._alone.set_result, None)
         return True
 
     async def take_turn(self) -> None:
-        """Works until a wait can end, and ends it. Raises _Left at the end of the run."""
-        turns, poll = self.turns, self.FIRST_POLL
+        """Works until a wait can end or a listener is due, and wakes the handler. Raises _Left if the run ends."""
+        turns, self._is_time_out = self.turns, False
         if len(self.calls) > 1:
             turns.check_no_rivals()
-        while not (wait := turns.choose()):
-            await turns.advance(self, poll)
-            if self._flow.history.is_cleanup:  # the cancel may be new
-                self.timers.route_cancel(self.calls)
+        if self.losers:
+            self.losers.note_turn({it: wait.signals[0]._name for wait, it in self.calls.items() if wait.signals})
+        await (self._take_turn_of_listener() if self.mailbox.running else self._wake())
+        self.loop.begin_turn()
+
+    async def _take_turn_of_listener(self) -> None:
+        turns, waits, is_paused = self.turns, self.turns.open, self.mailbox.is_paused
+        turns.open = [it for it in waits if not is_paused(it)]
+        try:
+            if not turns.open:
+                raise self.loop.refuse("a listener waits for another branch, which pauses until that listener returns",
+                                       _RULE_5, "let it await only its own calls; it needs no lock")
+            await self._wake()
+        finally:
+            turns.open = [it for it in waits if is_paused(it) or it in turns.open]
+
+    async def _wake(self) -> None:
+        turns, poll = self.turns, self.FIRST_POLL
+        if wait := next((it for it in turns.open if it.holds and it.holds()), None):
+            turns.open.remove(wait)
+            turns.begin_again()
+            return self.loop.inject(_settle, self.calls.pop(wait), _Outcome(None))
+        while not (hearing := await self.mailbox.sort()):
+            if wait := turns.choose():
+                return self._finish(wait)
+            await turns.advance(self, poll, self.mailbox.listened())
             poll = min(2 * poll, self.LONGEST_POLL)
-        outcome = _outcome_of(turns.finish, wait)
+        hearing.listener.context.run(self.loop.inject, self._start_listener, hearing)
+
+    def _start_listener(self, hearing: _Hearing) -> None:
+        async def hear() -> None:
+            if (error := await self.mailbox.hear(hearing)) is not None and not self.loop.is_ending:
+                self.mailbox.fail(error)
+
+        self.listener = cast(_LoopTask, self.loop.create_task(hear()))
+
+    def _finish(self, wait: _Wait) -> None:
+        outcome = _outcome_of(self.turns.finish, wait)
         self._run.check_goes_on()
         self._is_time_out = wait not in self.calls
         if self._is_time_out:
             self.timers.finish(wait, outcome.error)
         else:
             self.loop.inject(_settle, self.calls.pop(wait), outcome)
-        self.loop.begin_turn()
 
     def drop(self, wait: _Wait, has_returned: bool) -> None:
         """Cancels the wait of a call. After a return, its children are losers; otherwise its work goes on."""

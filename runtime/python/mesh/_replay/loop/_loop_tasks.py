@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import sys
 from typing import Any, Callable, Coroutine, Generator, Iterator
 
 from ..._core._blocks import _block
 from ..host._run import _Run
-from ._event_loop import _RULE_5, _HandlerLoop
+from ._event_loop import _RULE_5, _HandlerLoop, _LoopTimer
 
 # The blocks of uncancellable() around the caller. A time-out that was set inside a block may cut that block.
 _blocks_around: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks_around", default=())
@@ -20,12 +21,14 @@ class _WatchedCoroutine(Coroutine[Any, Any, Any]):
     def __init__(self, inner: Coroutine[Any, Any, Any], loop: _HandlerLoop) -> None:
         self.inner = inner
         self.awaited: Any = None
+        self.thrown: BaseException | None = None  # comes in place of whatever wakes it next
         self._loop = loop
 
     def send(self, value: Any) -> Any:
-        return self._checked(self.inner.send(value))
+        return self.throw(self.thrown) if self.thrown else self._checked(self.inner.send(value))
 
     def throw(self, error: Any, *details: Any) -> Any:
+        error, self.thrown = self.thrown or error, None
         return self._checked(self.inner.throw(error))
 
     def _checked(self, awaited: Any) -> Any:
@@ -56,6 +59,7 @@ class _LoopTask(asyncio.Task[Any]):
         self.watched = _WatchedCoroutine(coroutine, group.loop)
         self._group = group
         self._number = group.loop.next_number()
+        self._parent = asyncio.current_task(group.loop)
         super().__init__(self.watched, loop=group.loop, **options)
 
     def __hash__(self) -> int:
@@ -92,6 +96,20 @@ class _LoopTask(asyncio.Task[Any]):
         del self._group.held[self]
         return self.cancelling()
 
+    def throw(self, error: BaseException) -> None:
+        """Cancels whatever the branch awaits, and lets that await raise another exception."""
+        self.watched.thrown = error
+        super().cancel()
+        if sys.version_info >= (3, 11):
+            super().uncancel()
+
+    def is_inside(self, timer: _LoopTimer) -> bool:
+        """Returns whether this branch has set a timer, or stems from a branch that the timer's owner began later."""
+        branch = self
+        while branch._parent is not timer.owner and isinstance(branch._parent, _LoopTask):
+            branch = branch._parent
+        return self is timer.owner or (branch._parent is timer.owner and branch._number > timer.number)
+
     def may_release_cancel(self) -> bool:
         return self in self._group.held and not (self.block or self._group.awaits_cancel(self))
 
@@ -122,6 +140,7 @@ class _LoopTasks:
     def __init__(self, run: _Run, awaits_cancel: Callable[[_LoopTask], bool]) -> None:
         self.loop = _HandlerLoop(run, self._add)  # type: ignore[abstract]  # nobody starts or stops it
         self.awaits_cancel = awaits_cancel
+        self.new_branch: Callable[..., _LoopTask] = _LoopTask
         self.open: dict[_LoopTask, None] = {}  # oldest first
         self.failed: list[tuple[_LoopTask, BaseException]] = []  # in the order of their ends
         self.held: dict[_LoopTask, Any] = {}  # the branches with a held cancel, each with its message
@@ -129,7 +148,7 @@ class _LoopTasks:
     def _add(self, coroutine: Any, **options: Any) -> _LoopTask:
         if not asyncio.iscoroutine(coroutine):
             raise TypeError(f"a coroutine was expected, got {coroutine!r}")
-        task = _LoopTask(self, coroutine, **{name: it for name, it in options.items() if it is not None})
+        task = self.new_branch(self, coroutine, **{name: it for name, it in options.items() if it is not None})
         self.open[task] = None
         task.add_done_callback(self._note_end)
         return task

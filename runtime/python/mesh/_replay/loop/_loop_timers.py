@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any, Collection
+from typing import Collection
 
 from ..._stored._entries import _EntryKind
 from ..calls._timers import _check_place_of_timer, _is_late_timer, _start_timer
 from ..flow._cancellation import _shields
 from ..flow._flow import _Flow
-from ..flow._turns import _Wait
-from ._event_loop import _HandlerLoop, _LoopTimer, _NumberedFuture
+from ..flow._turns import _being_heard, _Wait
+from ._event_loop import _HandlerLoop, _LoopTimer
 from ._loop_tasks import _LoopTask
 
 
@@ -18,6 +18,8 @@ class _DurableTimers:
 
     The clock starts at 0, and moves to the deadline of each timer whose end the handler sees. So it is the same in
     every run, and never ahead of the real time.
+
+    All timers have one rule: a cancel or an unwind() goes to the calls first, and then to the newest timer.
     """
 
     def __init__(self, flow: _Flow, loop: _HandlerLoop) -> None:
@@ -37,11 +39,11 @@ class _DurableTimers:
     def has_shielded(self) -> bool:
         """Returns whether a timer is set inside uncancellable()."""
         timers = (*self.open.values(), *self._loop.new_timers)
-        return any(it.context.get(_shields, 0) > 0 and not it.is_cancelled for it in timers)
+        return any(_shields_of(it) and not it.is_cancelled for it in timers)
 
     def has_unshielded(self, owner: _LoopTask) -> bool:
         timers = (*self.open.values(), *self._loop.new_timers)
-        return any(it.owner is owner and not (it.context.get(_shields, 0) or it.is_cancelled) for it in timers)
+        return any(it.owner is owner and not (_shields_of(it) or it.is_cancelled) for it in timers)
 
     def follow(self, calls: Collection[_Wait]) -> None:
         """Lets the waits match the timers of an idle handler. calls: its other open waits"""
@@ -53,8 +55,7 @@ class _DurableTimers:
             if not timer.is_cancelled:
                 self._start(timer)
         self._loop.new_timers.clear()
-        if flow.history.is_cleanup:
-            self.route_cancel(calls)
+        self.route_cancel(calls)
 
     def _start(self, timer: _LoopTimer) -> None:
         flow = self._flow
@@ -63,30 +64,32 @@ class _DurableTimers:
         is_late = _is_late_timer(flow, entry)
         flow.turns.open.append(wait := _Wait(entry, [_start_timer(flow, entry, timer.seconds)], 0))
         self.open[wait], self._deadlines[entry] = timer, timer.deadline
+        wait.heard = timer.context.get(_being_heard, "")
         if is_late:
             self._late.add(wait)
 
-    def stop_sleeps(self) -> bool:
-        """Stops the sleeps outside uncancellable() for an unwind(). Returns whether any branch still sleeps."""
-        sleeps = {wait: it for wait, it in self.open.items() if it.is_sleep}
-        for wait, timer in sleeps.items():
-            wait.is_unwound = not timer.context.get(_shields, 0)
-        return bool(sleeps)
+    def stop_newest(self, unwinders: list[_LoopTask]) -> bool:
+        """Stops one timer for an unwind(), once no call is open. Returns whether that call still has to wait."""
+        timers = {wait: it for wait, it in self.open.items() if not any(branch.is_inside(it) for branch in unwinders)}
+        if newest := _newest_to_stop(timers):
+            newest.is_unwound = True
+        return bool(newest) or any(map(_shields_of, timers.values()))
 
     def route_cancel(self, calls: Collection[_Wait]) -> None:
         """Lets a cancel go to a call. Without one, it goes to the newest timer, such as a sleep inside a time-out."""
-        sleeper = None
-        if not (calls or self.has_shielded()):
-            sleeper = next((wait for wait, it in reversed(self.open.items()) if _future_behind(it)), None)
-        shields = 0 if sleeper else min((it.shields for it in calls), default=1)
-        for wait, timer in self.open.items():
-            wait.is_time_limit, wait.shields = wait is not sleeper, timer.context.get(_shields, 0) or shields
+        is_paused = self._flow.mailbox.is_paused
+        calls = [it for it in calls if not is_paused(it)]
+        timers = {wait: it for wait, it in self.open.items() if not is_paused(wait)}
+        newest = None if calls else _newest_to_stop(timers)
+        shields = 0 if newest else min((it.shields for it in calls), default=1)
+        for wait, timer in timers.items():
+            wait.is_time_limit, wait.shields = wait is not newest, _shields_of(timer) or shields
 
     def finish(self, wait: _Wait, cancel: BaseException | None) -> None:
         """Fires the timer whose wait has had its turn, or gives the cancel to the branch that has set it."""
         flow, timer = self._flow, self.open.pop(wait)
-        if cancel is not None:
-            self._loop.inject(_future_behind(timer).set_exception, cancel)
+        if cancel is not None and isinstance(timer.owner, _LoopTask):
+            self._loop.inject(timer.owner.throw, cancel)
             return
         flow.history.reach(flow.history.position(wait.call))
         _check_place_of_timer(flow, wait.call, wait in self._late)
@@ -94,7 +97,13 @@ class _DurableTimers:
         self._loop.ready.append(timer)
 
 
-def _future_behind(timer: _LoopTimer) -> Any:
-    """Returns the future that the owner of a timer awaits; None if the owner awaits other branches, or has ended."""
-    awaited = timer.owner.watched.awaited if isinstance(timer.owner, _LoopTask) else None
-    return awaited if isinstance(awaited, _NumberedFuture) and not awaited.done() else None
+def _shields_of(timer: _LoopTimer) -> int:
+    return timer.context.get(_shields, 0)
+
+
+def _newest_to_stop(timers: dict[_Wait, _LoopTimer]) -> _Wait | None:
+    """Leaves out a timer whose branch has ended or is inside uncancellable(). Timers in such a block end first."""
+    if any(map(_shields_of, timers.values())):
+        return None
+    return next((wait for wait, it in reversed(timers.items())
+                 if isinstance(it.owner, _LoopTask) and not (it.owner.done() or it.owner.block)), None)

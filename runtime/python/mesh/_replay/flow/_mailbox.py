@@ -1,0 +1,216 @@
+"""Decides where listeners get their signals. See "Listeners" and "Signals that do not fit" in docs/histories.md."""
+
+from __future__ import annotations
+
+import collections
+import contextvars
+from typing import Any, Awaitable, Callable, Iterator, NamedTuple
+
+from ..._core._blocks import _block
+from ..._core._errors import _is_cancel
+from ..._core._values import Json
+from ..._core._waiting import _Outcome
+from ..._stored._entries import _EntryKind, _signal_in
+from ._cancellation import _Cancellation
+from ._pending import Pending
+from ._signals import _Signal, _Signals
+from ._tries import _Step
+from ._turns import _being_heard, _Turns, _Wait
+
+_LISTENER_FAILED: Json = {"waitFor": []}  # an end that only takes the handler out of its calls
+
+
+class _Listener:
+    """ask: returns the next signal of its name. call: runs the user's function for a signal"""
+
+    def __init__(self, ask: Callable[[], _Signal], call: Callable[[_Signal], Awaitable[_Outcome]]) -> None:
+        self.ask = ask
+        self.call = call
+        self.next = ask()
+        self.context = contextvars.copy_context()
+
+
+class _Hearing(NamedTuple):
+    """A call of a listener that is due."""
+
+    listener: _Listener
+    signal: _Signal
+    shields: int
+
+
+class _Mailbox:
+    """Does all that comes before a turn of an exact run: it sets misfits aside, and gives signals to listeners."""
+
+    def __init__(self, turns: _Turns, signals: _Signals, cancels: _Cancellation,
+                 cross_border: Callable[[str], None]) -> None:
+        self.listeners: dict[str, _Listener] = {}  # by the names of their signals, oldest first
+        self.running = ""  # the signal whose listener has not returned yet
+        self.paused: list[_Wait] = []  # the wait on whose stack a plain listener runs
+        self.is_testing = False  # whether the condition of an until() runs
+        self.turns = turns
+        self._signals = signals
+        self._cancels = cancels
+        self._cross_border = cross_border
+        self._history = signals.history
+        self._run = signals.history.run
+        self._unmet: collections.deque[str] | None = None  # the entries HEARD of earlier runs
+        self._deafness = 0  # the reasons for which no wait has a place
+        self._failure: BaseException | None = None
+
+    def close(self) -> None:
+        self.listeners.clear()
+        del self._cross_border
+
+    # -- for the calls
+
+    def add(self, listener: _Listener) -> None:
+        name = listener.next._name
+        if name in self.listeners:
+            raise self._run.refuse(f"the handler listens to the signal '{name}' twice; close the first listener")
+        self.listeners[name] = listener
+        for wait in (*self.paused, *self.turns.open):
+            self.check_unheard(wait)
+
+    def check_unheard(self, wait: _Wait) -> None:
+        for signal in wait.signals:
+            if signal._name in self.listeners:
+                raise self._run.refuse(f"the handler both listens to the signal '{signal._name}' and waits for it;"
+                                       " close the listener first, or wait with until()")
+
+    def refuse_inside_listener(self, what: str) -> None:
+        if self.running and _being_heard.get() == self.running:
+            raise self._run.refuse(f"the listener of '{_signal_in(self.running)}' uses {what}; let it set a variable,"
+                                   " and let the handler wait for that with until()")
+
+    @_block
+    def deaf(self) -> Iterator[None]:
+        self._deafness += 1
+        try:
+            yield
+        finally:
+            self._deafness -= 1
+
+    def end(self) -> None:
+        """Learns that the handler has ended."""
+        self.listeners.clear()
+        self._deafness += 1
+
+    def take_failure(self) -> _Outcome | None:
+        """Returns the exception of a listener as the handler's own, and lets the run go on to its ending."""
+        if self._run.end is not _LISTENER_FAILED:
+            return None
+        self._run.end = None
+        return _Outcome(None, self._failure)
+
+    # -- for the hosts
+
+    def is_paused(self, wait: _Wait) -> bool:
+        return bool(self.running) and wait.heard != self.running
+
+    def listened(self) -> list[Pending[Any]]:
+        """Returns the signals that could be heard at the open waits."""
+        return [it.next for it in self.listeners.values()] if self._has_place() else []
+
+    async def sort(self) -> _Hearing | None:
+        """Returns the hearing that comes before the next turn. After None, no misfit can end that turn."""
+        if not (self._history.is_exact and (self.listeners or any(it.signals for it in self.turns.open))):
+            return None
+        has_place = self._has_place()
+        if has_place and (stored := self._stored()):
+            return self._begin(stored)
+        await self._sort_joins()
+        while True:
+            turn = self.turns.foresee()
+            listener = self._new_before(turn) if has_place else None
+            signal = listener.next if listener else self._signal_that_ends(*turn) if turn else None
+            if not (signal and await self._set_aside_misfit(signal)):
+                return self._begin(listener) if listener else None
+
+    async def hear(self, hearing: _Hearing) -> BaseException | None:
+        """Calls a listener, and returns its exception unless that is the cancel."""
+        self.running, self._cancels.shields = hearing.signal._entry(), hearing.shields
+        _being_heard.set(self.running)
+        try:
+            error = (await hearing.listener.call(hearing.signal)).error
+        except BaseException as raised:
+            error = raised
+        self.running = ""
+        self.turns.begin_again()
+        return None if error is not None and _is_cancel(error) and self._cancels.is_seen else error
+
+    def fail(self, error: BaseException) -> BaseException:
+        """Ends the handler for the exception of a listener, unless the run has ended. Returns what to raise."""
+        self._failure = error
+        return self._run.left() if self._run.is_lost else self._run.leave(_LISTENER_FAILED)
+
+    # -- the rules
+
+    def _has_place(self) -> bool:
+        return bool(self.listeners) and not (self.running or self._deafness or any(
+            map(self._lacks_place, self.turns.open)))
+
+    def _lacks_place(self, wait: _Wait) -> bool:
+        if self._cancels.is_seen and not wait.shields:
+            return True
+        return not (wait.is_race or wait.needs_all) and any(
+            it in self._cancels.known or (isinstance(it, _Step) and it.ignores_cancel) for it in wait.sources)
+
+    def _shields(self) -> int:
+        return min(it.shields for it in self.turns.open)
+
+    def _stored(self) -> _Listener | None:
+        """Returns the listener that an earlier run has called next, if it has done so here."""
+        history = self._history
+        if self._unmet is None:
+            self._unmet = collections.deque(it for it in history.unreplayed if it.startswith(_EntryKind.HEARD.prefix))
+        if not self._unmet or history.text(entry := self._unmet[0]) != self.turns.place():
+            return None
+        if not self._cancels.is_seen and 0 <= history.position(_EntryKind.CANCELLED.entry()) < history.position(entry):
+            return None
+        listener = self.listeners.get(_signal_in(signal := _EntryKind.HEARD.subject(entry)))
+        if not listener or listener.next._entry() != signal:
+            return None
+        self._unmet.popleft()
+        return listener
+
+    def _new_before(self, turn: tuple[_Wait, int] | None) -> _Listener | None:
+        """Returns the listener of the earliest new signal, if that signal comes before the turn."""
+        history, turns, listeners = self._history, self.turns, list(self.listeners.values())
+        if history.unreplayed or _EntryKind.UNWIND.entry() in history:
+            return None
+        self._cancels.shields = self._shields()
+        earliest = turns.earliest([it.next for it in listeners])
+        if not earliest or (turn and turn[1] < earliest[0]):
+            return None
+        for wait in [turn[0]] if turn else turns.open:
+            turns.meet(wait)
+        is_ahead = turn and history.wait_ahead and not turn[0].is_race
+        return listeners[earliest[1]] if history.is_replayed() and not is_ahead else None
+
+    def _begin(self, listener: _Listener) -> _Hearing:
+        signal, entry = listener.next, _EntryKind.HEARD.entry(listener.next._entry())
+        if entry not in self._history:
+            self._cross_border(entry)
+            self._history.store(entry, self.turns.place().encode())
+        self._history.meet_call(entry)
+        self.turns.begin_again()
+        signal._take_number()
+        listener.next = listener.ask()
+        return _Hearing(listener, signal, self._shields())
+
+    def _signal_that_ends(self, wait: _Wait, position: int) -> _Signal | None:
+        winner = self._history.text(wait.call) if wait.is_race else ""
+        return next((it for it in wait.signals if (at := self.turns.position_of(it)) is not None
+                     and (at == position or it._entry() == winner)), None)
+
+    async def _sort_joins(self) -> None:
+        for wait in self.turns.open:
+            for signal in wait.signals if wait.needs_all else ():
+                self._cancels.shields = wait.shields
+                while self.turns.position_of(signal) is not None and await self._set_aside_misfit(signal):
+                    pass
+
+    async def _set_aside_misfit(self, signal: _Signal) -> bool:
+        if is_misfit := await self._signals.set_aside_misfit(signal):
+            self.turns.begin_again()
+        return is_misfit
