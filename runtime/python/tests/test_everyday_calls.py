@@ -67,7 +67,7 @@ class InKit(Case):
 
         inbox, send = self.start(lambda task: [task.signal("note"), task.signal("note")]), self.kit.client.signal
         with mock.patch.object(self.kit.client, "signal", side_effect=lossy) as patched:
-            self.result(lambda task: [task.signal_task("tell", inbox.id, "note", it, id=it) for it in "ab"])
+            self.result(lambda task: [task.signal_task("tell", inbox.id, "note", it, id=it) for it in "ab"], retries=1)
         self.assertEqual(["a", "b"], inbox.result())
 
     def test_callers_get_the_class_and_the_fields_of_an_error(self) -> None:

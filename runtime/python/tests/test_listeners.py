@@ -85,6 +85,20 @@ class Listeners(Case):
             self.kit.run_for(0)
             self.assertEqual("cancelled", self.task.get()["status"])
 
+    def test_the_dry_replay_hears_no_more_than_its_run(self) -> None:
+        def handler(task: mesh.Task) -> list[int]:
+            heard: list[int] = []
+            task.listen(ADD, heard.append)
+            with contextlib.suppress(mesh.NotCompleted):
+                task.child("pay", "none").get()
+            return heard
+
+        self.start(handler)
+        self.kit.run_for(0)
+        self.kit.client.cancel(self.task.id + ":pay")
+        self.task.signal(ADD, 1)
+        self.assertEqual([], self.task.result())
+
     def test_misuses_are_explained(self) -> None:
         async def locks(task: mesh.AsyncTask) -> None:
             async with (lock := asyncio.Lock()):
@@ -119,6 +133,18 @@ class TimersOfTheLoop(Case):
     def test_an_unwind_spares_the_block_around_it(self) -> None:
         self.check(block)
         self.result(handler_of(lambda task: block(task.unwind(), 5)))
+
+    def test_a_stopped_sleep_does_not_settle_for_a_later_cancel(self) -> None:
+        async def other(task: mesh.AsyncTask) -> None:
+            with contextlib.suppress(mesh.Cancelled):
+                await task.sleep(1)
+            with task.uncancellable():
+                await asyncio.sleep(60)
+
+        self.start(handler_of(lambda task: asyncio.gather(task.unwind(), other(task))))
+        self.kit.run_for(0)
+        self.task.cancel()
+        self.task.result()
 
 
 class Races(Case):

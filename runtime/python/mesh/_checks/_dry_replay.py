@@ -115,7 +115,16 @@ class _DryReplay:
                 return []
             steps += page.get("steps", [])
         steps = [it for it in steps if it["name"] != _EntryKind.NOTE.entry()]  # the run has gone on from that wait
-        return steps + [_entry_of(it) for it in end["steps"] if not _kind_of(it["name"]).is_replacing]
+        steps += [_entry_of(it) for it in end["steps"] if not _kind_of(it["name"]).is_replacing]
+        return _without_unread_signals(steps) if any(it["name"] == _EXACT_STEP for it in steps) else steps
+
+
+def _without_unread_signals(history: list[Json]) -> list[Json]:
+    """A listener could rightly hear these in the replay. Each one leaves a blank entry behind its headers."""
+    names, marks = {it["name"] for it in history}, (_EntryKind.TAKEN, _EntryKind.HEARD)
+    unread = {it for it in names
+              if _kind_of(it) is _EntryKind.SIGNAL and names.isdisjoint(mark.entry(it) for mark in marks)}
+    return [{"name": _EntryKind.OTHER.entry(), "value": ""} if it["name"] in unread else it for it in history]
 
 
 def _has_cancel(history: list[Json]) -> bool:

@@ -7,7 +7,7 @@ from typing import Any, Callable
 from ..._codec._kinds import Kind, Signal
 from ..._core._errors import MeshError, PermanentFailure
 from ..._core._values import Json
-from ..._http._routes import _path
+from ..._http._routes import _in_camel_case, _path
 from ..flow._names import _CallId
 from ..flow._pending import Pending
 from ._base_task import _BaseTask
@@ -16,8 +16,6 @@ from ._step_calls import _start_step, _StepOptions
 
 class _OtherTask:
     """One such step. Its work uses the worker's Client, and each of its tries gives the same result."""
-
-    RETRIES = 1000  # for a mesh that is unavailable; a refusal is permanent
 
     def __init__(self, own: _BaseTask, step: str, call_id: _CallId, task_id: str) -> None:
         self._own = own
@@ -55,9 +53,10 @@ class _OtherTask:
         def send() -> bool:
             own = self._own
             trace = {"traceparent": own.traceparent, "tracestate": own.tracestate}
-            usual = {name: it for name, it in {**trace, "task_headers": own.headers}.items() if it}
+            given = {**{name: it for name, it in trace.items() if it}, **_in_camel_case(fields)}
+            given["taskHeaders"] = {**own.headers, **(given.get("taskHeaders") or {})}
             self._client.signal_or_start(self._id, signal, value, kind=kind, payload=payload, id=own.idempotency_key(),
-                                         **{**usual, **fields})
+                                         **given)
             return True
 
         return self._start(send)
@@ -73,7 +72,7 @@ class _OtherTask:
             try:
                 return send()
             except (MeshError, TypeError, ValueError) as error:
-                if isinstance(error, MeshError) and error.is_passing:
+                if isinstance(error, MeshError) and (error.is_passing or error.status == 409):  # as during a clean-up
                     raise
                 raise PermanentFailure(f"step '{self._step}' is refused for task '{task_id}': {error}") from error
 
@@ -81,5 +80,4 @@ class _OtherTask:
             if not (isinstance(self._id, str) and self._id):
                 raise flow.run.refuse(f"step {self._step!r:.120} is for the task {self._id!r:.120}; give the name of"
                                       " the step first, and then the id of the task")
-            return _start_step(flow, self._step, work, (self._id,), {"id": self._call_id},
-                               _StepOptions(returns=bool, retries=self.RETRIES))
+            return _start_step(flow, self._step, work, (self._id,), {"id": self._call_id}, _StepOptions(returns=bool))

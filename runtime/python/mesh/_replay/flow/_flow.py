@@ -226,7 +226,7 @@ class _Flow:
 
     async def settle_before(self, call: str) -> None:
         """Settles for a new call that will get the cancel, so that an async handler need not run again for that."""
-        if self.cancels.needs_settling() and call not in self.history:
+        if self.cancels.needs_settling() and not (call in self.history or self.cancels.is_unwinding):
             await self.host.perform(self._settle_for_cancel(call))
 
     async def _settle_for_cancel(self, call: str, may_wait: bool = True) -> None:
