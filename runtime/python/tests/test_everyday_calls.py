@@ -67,8 +67,13 @@ class InKit(Case):
 
         inbox, send = self.start(lambda task: [task.signal("note"), task.signal("note")]), self.kit.client.signal
         with mock.patch.object(self.kit.client, "signal", side_effect=lossy) as patched:
-            self.result(lambda task: [task.signal_task("tell", inbox.id, "note", it, id=it) for it in "ab"], retries=1)
+            self.result(lambda task: [task.signal_task("tell", inbox.id, "note", it, id=it) for it in "ab"])
         self.assertEqual(["a", "b"], inbox.result())
+
+    def test_only_the_first_cancel_finds_an_open_task(self) -> None:
+        inbox = self.start(lambda task: task.signal("note"))
+        self.assertEqual([True, False], self.result(
+            lambda task: [task.sleep(1) or task.cancel_task("stop", inbox.id, id=it) for it in range(2)]))
 
     def test_callers_get_the_class_and_the_fields_of_an_error(self) -> None:
         def parent(task: mesh.Task) -> Any:

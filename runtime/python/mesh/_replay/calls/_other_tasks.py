@@ -17,6 +17,8 @@ from ._step_calls import _start_step, _StepOptions
 class _OtherTask:
     """One such step. Its work uses the worker's Client, and each of its tries gives the same result."""
 
+    RETRIES = 1000  # for a mesh that is unavailable; a refusal is permanent
+
     def __init__(self, own: _BaseTask, step: str, call_id: _CallId, task_id: str) -> None:
         self._own = own
         self._step = step
@@ -29,7 +31,7 @@ class _OtherTask:
             try:
                 self._client.signal(self._id, signal, value, id=self._own.idempotency_key(), headers=self._own.headers)
             except MeshError as error:
-                if error.status in (404, 410) or (error.status == 409 and self._has_ended()):
+                if error.status in (404, 410) or (error.status == 409 and not self._is_open()):
                     return False
                 raise
             return True
@@ -38,13 +40,18 @@ class _OtherTask:
 
     def cancel(self) -> Pending[bool]:
         def send() -> bool:
+            own = self._own
+            if not own.checkpoint(False):  # or else an earlier try may have ended the task
+                if not self._is_open():
+                    return False
+                own._checkpoints.save(True)
+                own._flow.run.block(own._flow.history.unsent.send_ahead())
             try:
                 self._client.cancel(self._id, if_open=True)
             except MeshError as error:
-                if error.status in (404, 409, 410):
-                    return False
-                raise
-            return self._status() not in ("completed", "failed", "expired")
+                if error.status not in (404, 409, 410):
+                    raise
+            return True
 
         return self._start(send)
 
@@ -61,18 +68,21 @@ class _OtherTask:
 
         return self._start(send)
 
-    def _status(self) -> str:
-        return str(self._client.request("GET", _path(self._id))["status"])
-
-    def _has_ended(self) -> bool:
-        return self._status() in ("completed", "failed", "cancelled", "expired")
+    def _is_open(self) -> bool:
+        try:
+            status = self._client.request("GET", _path(self._id))["status"]
+        except MeshError as error:
+            if error.status in (404, 410):
+                return False
+            raise
+        return status not in ("completed", "failed", "cancelled", "expired")
 
     def _start(self, send: Callable[[], bool]) -> Pending[bool]:
         def work(task_id: str) -> bool:
             try:
                 return send()
             except (MeshError, TypeError, ValueError) as error:
-                if isinstance(error, MeshError) and (error.is_passing or error.status == 409):  # as during a clean-up
+                if isinstance(error, MeshError) and error.is_passing:
                     raise
                 raise PermanentFailure(f"step '{self._step}' is refused for task '{task_id}': {error}") from error
 
@@ -80,4 +90,5 @@ class _OtherTask:
             if not (isinstance(self._id, str) and self._id):
                 raise flow.run.refuse(f"step {self._step!r:.120} is for the task {self._id!r:.120}; give the name of"
                                       " the step first, and then the id of the task")
-            return _start_step(flow, self._step, work, (self._id,), {"id": self._call_id}, _StepOptions(returns=bool))
+            return _start_step(flow, self._step, work, (self._id,), {"id": self._call_id},
+                               _StepOptions(returns=bool, retries=self.RETRIES))
