@@ -1,4 +1,4 @@
-"""Tests the spans with OpenTelemetry's SDK, which .ci/lint installs: in the kit, and at the peer of MESH_URL."""
+"""Tests spans and metrics with OpenTelemetry's SDK, which .ci/lint installs: in the kit and at the peer of MESH_URL."""
 
 from __future__ import annotations
 
@@ -15,11 +15,13 @@ from mesh.testing import WorkflowKit
 
 if HAS_SDK := importlib.util.find_spec("opentelemetry") and importlib.util.find_spec("opentelemetry.sdk"):
     from opentelemetry import trace
+    from opentelemetry.sdk.metrics import MeterProvider
+    from opentelemetry.sdk.metrics.export import InMemoryMetricReader
     from opentelemetry.sdk.trace import TracerProvider
     from opentelemetry.sdk.trace.export import SimpleSpanProcessor
     from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
-    from mesh.opentelemetry import Tracing
+    from mesh.opentelemetry import Metrics, Tracing
 
 PARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
@@ -66,6 +68,9 @@ class Spans(unittest.TestCase):
         ], [(names[it.context.span_id], names.get(it.parent.span_id), it.attributes.get("mesh.task.outcome"),
              None if it.status.is_ok else it.status.description.partition(":")[0]) for it in spans])
         self.assertEqual({(1, "vendor=1")}, {(it.context.trace_id, it.context.trace_state.to_header()) for it in spans})
+        self.assertCountEqual([("step pack", "ValueError", True), ("run ship", "ValueError", True)], [
+            (names[it.context.span_id], it.attributes["error.type"], "'x'" in event.attributes["exception.stacktrace"])
+            for it in spans for event in it.events])
         last = spans[-1]
         self.assertEqual((trace.SpanKind.CONSUMER, "dev.mesh", task_id, 2), (
             last.kind, last.instrumentation_scope.name, *map(last.attributes.get, ("mesh.task.id", "mesh.task.attempt"))
@@ -83,6 +88,31 @@ class Spans(unittest.TestCase):
             with worker:
                 client.result(task_id := self.submit_in_span(client, [("vendor", "1")]), 60)
         self.check_tree(task_id)
+
+    def test_an_exact_run_has_its_own_exception_after_its_undos(self) -> None:
+        self.order = mesh.Kind("order", retries=0, exact=True)
+
+        @self.kit.worker.handle(self.order)
+        def order(task: mesh.Task) -> None:
+            task.step("book", int, undo=lambda was: task.sleep(1))
+            raise KeyError("sold out")
+
+        self.assertRaises(mesh.NotCompleted, self.kit.client.result, self.submit_in_span(self.kit.client, []))
+        self.assertEqual({("suspended", None), ("permanent_failure", "KeyError")}, {
+            (it.attributes["mesh.task.outcome"], it.attributes.get("error.type"))
+            for it in self.exporter.get_finished_spans() if it.name == "run order"})
+
+    def test_metrics_count_runs_and_steps_but_no_waits_or_replayed_steps(self) -> None:
+        reader = InMemoryMetricReader()
+        kit = WorkflowKit(interceptors=[Metrics(MeterProvider([reader], shutdown_on_exit=False)), Metrics()])
+        self.register(kit.worker)
+        kit.client.run(self.order)
+        found = {it.name: {point.attributes["kind"].partition("-")[0]: point.value for point in it.data.data_points}
+                 for it in reader.get_metrics_data().resource_metrics[0].scope_metrics[0].metrics}
+        for name in "mesh.attempts", "mesh.steps":
+            self.assertEqual({"order": 1, "ship": 0}, found[f"{name}.succeeded"])
+            self.assertEqual({"order": 0, "ship": 1}, found[f"{name}.failed"])
+            self.assertGreater(found[name]["order"], 0)
 
     def test_a_task_without_a_trace_has_no_spans(self) -> None:
         self.register(self.kit.worker)

@@ -1,12 +1,13 @@
-/** The spans of tasks, with OpenTelemetry's own SDK. */
+/** The spans and metrics of tasks, with OpenTelemetry's own SDK. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { context, createTraceState, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
+import { context, createTraceState, metrics as globalMeters, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { AggregationTemporality, InMemoryMetricExporter, MeterProvider, PeriodicExportingMetricReader } from "@opentelemetry/sdk-metrics";
 import { BasicTracerProvider, InMemorySpanExporter, type ReadableSpan, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import { Client, kind, PermanentFailure, Worker, WrongVersion } from "../src/index.js";
-import { tracing } from "../src/opentelemetry.js";
+import { metrics, tracing } from "../src/opentelemetry.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { atPeer, unique, url } from "./peer.js";
 
@@ -77,6 +78,38 @@ test("a failed run has its outcome, and a step's span ends with its time-out", a
     "run job < request wrong_version WrongVersion: no",
     "step a < run job TimedOut: step 'a' has taken more than 1 ms",
   ]);
+});
+
+test("spans carry the class and the stack of an error, also after undos", async () => {
+  class Declined extends Error {}
+  const kit = new WorkflowKit({ interceptors: [tracing()] });
+  kit.worker.handle(kind("job", { retries: 0, exact: true }), async (_, task) => {
+    await task.step("book", () => 1, { undo: () => task.sleep(1) });
+    await task.step("pay", () => Promise.reject(new Declined("no")), { retries: 0 }).catch(() => undefined);
+    throw new RangeError("no");
+  });
+  const spans = await spansOf(() => assert.rejects(kit.client.run("job", 0)));
+  const events = spans.flatMap((it) => it.events.map(({ attributes }) => [it.name, it.attributes["mesh.task.outcome"], it.attributes["error.type"], String(attributes?.["exception.stacktrace"]).includes("opentelemetry.test")].join()));
+  assert.deepEqual([...new Set(events)], ["step pay,,Declined,true", "run job,failure,RangeError,true"]);
+});
+
+test("metrics count runs and tries, but no waits or replayed steps, with a provider that comes later", async () => {
+  const kit = new WorkflowKit({ interceptors: [metrics()] });
+  kit.worker.handle(kind("job", { retries: 0 }), async (hangs, task) => {
+    await task.step("a", () => 1);
+    await task.sleep(1);
+    if (hangs) await task.step("b", () => new Promise(() => undefined), { timeout: 1 });
+  });
+  await kit.client.run("job", false);
+  const exported = new InMemoryMetricExporter(AggregationTemporality.CUMULATIVE);
+  const provider = new MeterProvider({ readers: [new PeriodicExportingMetricReader({ exporter: exported })] });
+  globalMeters.setGlobalMeterProvider(provider);
+  await kit.client.run("job", false);
+  await assert.rejects(kit.client.run("job", true));
+  await provider.shutdown();
+  const lines = exported.getMetrics().at(-1)!.scopeMetrics[0]!.metrics.flatMap(({ descriptor: { name, unit }, dataPoints }) =>
+    dataPoints.map((it) => [name, it.attributes["kind"], unit === "s" ? Number(it.value) > 0 : Number(it.value)].join(" ")));
+  assert.deepEqual(lines.sort(), ["mesh.attempts job true", "mesh.attempts.failed job 1", "mesh.attempts.succeeded job 1", "mesh.steps job true", "mesh.steps.failed job 1", "mesh.steps.succeeded job 2"]);
 });
 
 test("a task keeps the trace that it names, and has no spans without a trace", async () => {

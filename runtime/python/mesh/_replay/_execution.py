@@ -30,12 +30,13 @@ class _AroundRun(_Around):
 
         super().__init__(flow.interceptors.runs, task, on_end=note_end)
         self._run = run = flow.run
+        self._steps = flow.steps
 
     def close(self, error: BaseException | None) -> None:
         end = {} if self._run.is_lost else self._run.end
         if end and "error" in end:
             kind = WrongVersion if end.get("wrongVersion") else PermanentFailure if end.get("permanent") else Exception
-            error = kind(end["error"])
+            error = self._steps.thrown if isinstance(self._steps.thrown, Exception) else kind(end["error"])
         elif end is not None:
             error = _Left()
         super().close(error)

@@ -1,11 +1,12 @@
-"""OpenTelemetry spans for tasks. This module needs the package opentelemetry-api, and only the public API of mesh.
+"""OpenTelemetry spans and metrics. This module needs the package opentelemetry-api, and only the public API of mesh.
 
-    client = mesh.Client(interceptors=[Tracing()])
+    client = mesh.Client(interceptors=[Tracing(), Metrics()])
     worker = mesh.Worker(client)
 """
 
 from __future__ import annotations
 
+import contextlib
 import weakref
 from typing import Iterator
 
@@ -14,7 +15,9 @@ from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapProp
 
 import mesh
 
-__all__ = ["Tracing"]
+from ._metrics import Metrics
+
+__all__ = ["Metrics", "Tracing"]
 
 _SCOPE = "dev.mesh"
 _MAX_TRACESTATE = 2048
@@ -53,6 +56,10 @@ class Tracing(mesh.Interceptor):
         with _Inside(span):
             try:
                 yield
+            except BaseException as error:
+                if task.error is not None:
+                    _record(span, error)
+                raise
             finally:
                 span.set_attribute("mesh.task.outcome", str(task.outcome))
                 if task.error is not None:
@@ -65,7 +72,8 @@ class Tracing(mesh.Interceptor):
         with _Inside(self._tracer.start_span(f"step {name}", trace.set_span_in_context(run))) as span:
             try:
                 yield
-            except Exception as error:
+            except BaseException as error:  # the time-out of an async step is a CancelledError
+                _record(span, error)
                 span.set_status(trace.StatusCode.ERROR, _describe(error))
                 raise
 
@@ -85,7 +93,13 @@ class _Inside:
         self._span.end()
 
 
-def _describe(error: Exception) -> str:
+def _record(span: trace.Span, error: BaseException) -> None:
+    span.set_attribute("error.type", f"{type(error).__module__}.{type(error).__qualname__}".removeprefix("builtins."))
+    with contextlib.suppress(Exception):  # of its __str__
+        span.record_exception(error)
+
+
+def _describe(error: BaseException) -> str:
     try:
         return f"{type(error).__name__}: {error}"
     except Exception:  # of its __str__, which must not replace the step's failure

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.util.List;
@@ -41,6 +42,41 @@ abstract class TaskToolCases extends McpFixture {
     assertEquals(
         List.of("permit", "build"),
         bob.call("task_ready", "kinds: [house]").findValuesAsText("id"));
+  }
+
+  @Test
+  void aTaskJoinsTheNearestValidTraceOfItsCall() {
+    String own = "00-" + "a".repeat(32) + "-" + "1".repeat(16) + "-01";
+    String meta = own.replace('a', 'b');
+    String header = own.replace('a', 'c');
+    assertEquals(own + " ", traceAfter("traceparent: \"" + own + '"', meta, header));
+    assertEquals(meta + " in=meta", traceAfter("", meta, header));
+    assertEquals(header + " in=header", traceAfter("", "broken", header));
+    assertEquals(" ", traceAfter("", "broken", "broken"));
+
+    ObjectNode modern = json("name: task_submit, arguments.kind: traced");
+    modern.putObject("_meta").put("traceparent", meta);
+    ann.request("tools/call", modern);
+    assertEquals(meta + " ", claimTrace());
+  }
+
+  private String traceAfter(String arguments, String meta, String header) {
+    ObjectNode params =
+        json("name: task_submit, arguments { kind: traced, %s }".formatted(arguments));
+    params.putObject("_meta").put("traceparent", meta).put("tracestate", "in=meta");
+    client.callMcp(
+        "swarm=" + swarm,
+        Map.of("traceparent", header, "tracestate", "in=header"),
+        json("jsonrpc: \"2.0\", id: 1, method: tools/call").set("params", params).toString());
+    return claimTrace();
+  }
+
+  private String claimTrace() {
+    JsonNode task = bob.call("task_claim", "kinds: [traced], wait: 30s").required("task");
+    bob.call(
+        "task_complete",
+        "id: %s, result: done, token: %s".formatted(task.path("id"), task.path("token")));
+    return task.path("traceparent").asText() + " " + task.path("tracestate").asText();
   }
 
   @Test

@@ -22,7 +22,7 @@ public record TestAgent(MeshClient client, String query, boolean hasTasksExtensi
   JsonNode request(String method, ObjectNode params) {
     ObjectNode extensions =
         params
-            .putObject("_meta")
+            .withObjectProperty("_meta")
             .put("io.modelcontextprotocol/protocolVersion", "2026-07-28")
             .putObject("io.modelcontextprotocol/clientCapabilities")
             .putObject("extensions");

@@ -3,6 +3,7 @@ package dev.mesh.workflow;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
+import dev.mesh.task.telemetry.TraceHeaders;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -89,7 +90,7 @@ public final class TaskOutbox implements AutoCloseable {
 
   /** Adds a task of any kind in the connection's transaction, and returns its id. */
   public String enqueue(Connection connection, Task given) throws SQLException {
-    Task task = door.named(given);
+    Task task = TraceHeaders.traced(door.named(given));
     if (task.payload().length() > LargeValue.MAX_BYTES) {
       throw new InvalidTaskException(
           "the payload of task '%s' has %d bytes, more than %d; store it elsewhere and submit its name"

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.json.CallerTrace;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import reactor.core.publisher.Mono;
@@ -66,7 +68,7 @@ final class Endpoint {
 
   private Mono<Response> answer(
       Agent agent, Exchange http, JSONRPCRequest request, JsonNode message) {
-    McpTransportContext sender = Sdk.contextOf(agent, message);
+    McpTransportContext sender = Sdk.contextOf(agent.inTrace(traceOf(message, http)), message);
     Map<String, String> expected = MirroredHeaders.of(message);
     if (expected.isEmpty()
         && legacy.protocolVersions().containsAll(headers(http, MirroredHeaders.VERSION))) {
@@ -84,6 +86,17 @@ final class Endpoint {
       }
     }
     return modern.answer(sender, request).map(Endpoint::write);
+  }
+
+  /** Reads the caller's span from {@code _meta} (SEP-414), or else from the HTTP headers. */
+  private static Optional<CallerTrace> traceOf(JsonNode message, Exchange http) {
+    JsonNode meta = message.path("params").path("_meta");
+    return CallerTrace.parse(meta.path("traceparent").asText(), meta.path("tracestate").asText())
+        .or(
+            () ->
+                CallerTrace.parse(
+                    String.join(",", http.headers("traceparent")),
+                    String.join(",", http.headers("tracestate"))));
   }
 
   /** Returns the decoded values of a header. A malformed value is returned as an empty string. */

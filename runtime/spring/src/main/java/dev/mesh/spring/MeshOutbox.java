@@ -2,7 +2,6 @@ package dev.mesh.spring;
 
 import dev.mesh.spring.LateTasks.AutoCommit;
 import dev.mesh.task.Task;
-import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.TaskOutbox;
 import dev.mesh.workflow.TypedTask;
@@ -69,14 +68,12 @@ public final class MeshOutbox implements AutoCloseable {
    *     {@code DataSource}, or if nothing would commit the task
    */
   public <R> TaskHandle<R> enqueue(TypedTask<R> task) {
-    TypedTask<R> traced = task.with(TraceHeaders::traced);
-    return insert(traced.untyped(), (outbox, connection) -> outbox.enqueue(connection, traced));
+    return insert(task.untyped(), (outbox, connection) -> outbox.enqueue(connection, task));
   }
 
   /** Adds a task of any kind, and returns its id. */
   public String enqueue(Task task) {
-    return insert(
-        task, (outbox, connection) -> outbox.enqueue(connection, TraceHeaders.traced(task)));
+    return insert(task, (outbox, connection) -> outbox.enqueue(connection, task));
   }
 
   private interface Insert<T> {

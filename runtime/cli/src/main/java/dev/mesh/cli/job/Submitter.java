@@ -6,6 +6,7 @@ import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
+import dev.mesh.http.json.CallerTrace;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.wire.Refusal;
@@ -58,6 +59,7 @@ final class Submitter {
    * @param waits whether the peer holds back its answer a little, for the results of quick tasks
    */
   void submit(List<ObjectNode> batch, boolean waits) {
+    CallerTrace.ofEnvironment(System.getenv()).ifPresent(trace -> batch.forEach(trace::addTo));
     batch.forEach(task -> open.begin(NewTask.idOf(task)));
 
     long start = System.nanoTime();

@@ -11,6 +11,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
 import dev.mesh.client.SignalCalls;
 import dev.mesh.client.TaskCalls;
+import dev.mesh.http.json.CallerTrace;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.DurationText;
 import dev.mesh.task.Agreement;
@@ -232,6 +233,7 @@ public final class SubmitCommand implements Callable<Integer> {
 
   private ObjectNode task() {
     ObjectNode task = taskAsGiven();
+    CallerTrace.ofEnvironment(System.getenv()).ifPresent(it -> it.addTo(task));
     if (retries != null && retries == 0) {
       if (id == null) {
         ZeroRetries.enforce(task);

@@ -1,11 +1,13 @@
 package dev.mesh.task.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.cli.node.TestNode;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
+import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.TraceFlags;
@@ -15,9 +17,11 @@ import io.opentelemetry.sdk.testing.junit5.OpenTelemetryExtension;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -67,6 +71,7 @@ class TaskSpansTest {
       assertTrue(
           tasks.enqueue(task).toCompletableFuture().join().existing(),
           "the trace does not make it another task");
+      assertSpansCarryErrors(tasks);
     }
 
     // The peers of other tests report to the same global instance.
@@ -93,5 +98,36 @@ class TaskSpansTest {
                             it.getStatus().getDescription())
                         .strip())
             .toList());
+  }
+
+  private static void assertSpansCarryErrors(Tasks tasks) {
+    String trace = "6c".repeat(16);
+    tasks.handle(
+        "refund",
+        steps -> {
+          steps.sleep(Duration.ofMillis(1));
+          return CompletableFuture.completedStage(
+              steps.step(
+                  "pay",
+                  () -> {
+                    throw new IOException("closed");
+                  }));
+        });
+    Task task = Task.of("refund").traceparent("00-%s-%s-01".formatted(trace, "2".repeat(16)));
+    assertThrows(CompletionException.class, tasks.submit(task).toCompletableFuture()::join);
+
+    List<SpanData> failed =
+        TELEMETRY.getSpans().stream()
+            .filter(it -> it.getTraceId().equals(trace) && !it.getEvents().isEmpty())
+            .toList();
+    assertEquals(
+        List.of("step pay", "run refund"), failed.stream().map(SpanData::getName).toList());
+    for (SpanData span : failed) {
+      assertEquals(
+          "java.io.IOException", span.getAttributes().get(AttributeKey.stringKey("error.type")));
+      assertEquals(
+          "closed",
+          span.getEvents().get(0).getAttributes().get(AttributeKey.stringKey("exception.message")));
+    }
   }
 }

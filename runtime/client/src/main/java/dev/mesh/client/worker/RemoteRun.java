@@ -252,7 +252,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     if (isEnded.getAndSet(true)) {
       return;
     }
-    spans.end(report.outcome(), report.output());
+    spans.end(report.outcome(), report.output(), turn.failure());
     instruments.counts().count(report.outcome(), ageNanos());
     if (!slots.release(this, carriable(report))) {
       deliver(report);
@@ -527,7 +527,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   public RunOutput inBatch(RunInput other, Supplier<RunOutput> work) {
     TaskSpans own = instruments.startSpans(other);
     RunOutput end = own.inAttempt(work);
-    own.end(end.outcome(), end.output());
+    own.end(end.outcome(), end.output(), Optional.empty());
     return end;
   }
 

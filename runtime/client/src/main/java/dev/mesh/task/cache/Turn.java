@@ -178,6 +178,11 @@ public final class Turn {
         .orElseGet(() -> new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of()));
   }
 
+  /** See {@link HandlerRun#failure}. */
+  public Optional<Throwable> failure() {
+    return present().flatMap(HandlerRun::failure);
+  }
+
   /** See {@link HandlerRun#lateResults}. */
   public List<StepRequest> lateResults() {
     return present().map(HandlerRun::lateResults).orElse(List.of());

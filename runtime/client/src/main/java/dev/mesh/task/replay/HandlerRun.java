@@ -208,6 +208,11 @@ public final class HandlerRun extends TypedContext {
     return thrown.filter(it -> !parts.failures.sourcesOf(it).isEmpty()).isPresent();
   }
 
+  /** Returns the exception for which the run has reported a failure. */
+  public Optional<Throwable> failure() {
+    return parts.report.reportedFailure;
+  }
+
   /** Returns the thread that runs the handler now. */
   public Optional<Thread> thread() {
     return parts.threads.own();

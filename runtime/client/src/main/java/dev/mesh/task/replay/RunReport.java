@@ -73,6 +73,7 @@ final class RunReport {
   private final RunEnd end;
   private final FailureLog log;
   private final RunWarnings warnings;
+  volatile Optional<Throwable> reportedFailure = Optional.empty();
   private Verdict verdict = Verdict.NONE;
 
   RunReport(
@@ -214,10 +215,11 @@ final class RunReport {
   private RunOutput logged(RunOutput report, Optional<Throwable> thrown) {
     if (isFailure(report.outcome())) {
       Optional<Throwable> own = thrown.filter(any -> end.decision().isEmpty());
+      reportedFailure = own.map(failures::originalOf);
       log.log(
           own.flatMap(it -> stepsBehind(it).findFirst()).map(StepWork::entry),
           "an attempt has failed: " + report.output().asUtf8(),
-          own.map(failures::originalOf));
+          reportedFailure);
     }
     return report;
   }

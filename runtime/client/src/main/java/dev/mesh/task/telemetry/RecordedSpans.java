@@ -80,8 +80,9 @@ record RecordedSpans(Tracer tracer, Span attempt) implements TaskSpans {
     Span step = child(tracer, "step " + name, attempt).startSpan();
     try {
       return Context.root().with(step).wrap(work).call();
-    } catch (Exception e) {
+    } catch (Throwable e) {
       step.setStatus(StatusCode.ERROR, describe.apply(e));
+      record(step, e);
       throw e;
     } finally {
       step.end();
@@ -89,10 +90,20 @@ record RecordedSpans(Tracer tracer, Span attempt) implements TaskSpans {
   }
 
   @Override
-  public void end(Outcome outcome, Bytes output) {
+  public void end(Outcome outcome, Bytes output, Optional<Throwable> thrown) {
     if (outcome.isFailure() || outcome == Outcome.WRONG_VERSION) {
       attempt.setStatus(StatusCode.ERROR, output.asUtf8());
+      thrown.ifPresent(it -> record(attempt, it));
     }
     attempt.setAttribute("mesh.task.outcome", outcome.name().toLowerCase(Locale.ROOT)).end();
+  }
+
+  private static void record(Span span, Throwable thrown) {
+    span.setAttribute("error.type", thrown.getClass().getName());
+    try {
+      span.recordException(thrown);
+    } catch (RuntimeException unprintable) {
+      // An exception out of getMessage must not replace the failure.
+    }
   }
 }

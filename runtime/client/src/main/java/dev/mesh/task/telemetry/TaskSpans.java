@@ -67,5 +67,6 @@ public interface TaskSpans {
     return work.call();
   }
 
-  default void end(Outcome outcome, Bytes output) {}
+  /** Ends the attempt's span. {@code thrown} is the exception behind a failure, if it has one. */
+  default void end(Outcome outcome, Bytes output, Optional<Throwable> thrown) {}
 }

@@ -138,7 +138,7 @@ final class Execution implements RunHost, Runnable {
     } finally {
       leave();
     }
-    spans.end(result.outcome(), result.output());
+    spans.end(result.outcome(), result.output(), turn.failure());
     if (hasStepThreads()) {
       slots.expectEnd(this);
     }
@@ -440,7 +440,7 @@ final class Execution implements RunHost, Runnable {
             task.metadata(),
             () -> Optional.of(executions.telemetry.get()));
     RunOutput end = own.inAttempt(work);
-    own.end(end.outcome(), end.output());
+    own.end(end.outcome(), end.output(), Optional.empty());
     return end;
   }
 

@@ -11,7 +11,6 @@ import dev.mesh.http.scope.Admission;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
@@ -28,8 +27,6 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A task that has arrived over HTTP or MCP.
@@ -38,11 +35,6 @@ import java.util.regex.Pattern;
  * @param warning names the fields that may have no effect, such as {@link ForeignFields}
  */
 public record Submission(Task task, boolean isPayloadJson, Optional<String> warning) {
-  /** No id may be zero. A later version begins like version 00, and may have more fields. */
-  private static final Pattern TRACEPARENT =
-      Pattern.compile(
-          "(?!ff|00.{54})[0-9a-f]{2}(-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2})(?:-.*)?");
-
   /** Reads numbers as release 0.2 did: each fraction becomes a {@code double}. */
   private static final ObjectMapper ROUNDING = new ObjectMapper();
 
@@ -86,13 +78,11 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
    * @param tracestate the values of all such headers, joined by commas
    */
   public Submission traced(String traceparent, String tracestate) {
-    Matcher parts = TRACEPARENT.matcher(traceparent);
-    return task.metadata().traceparent().isEmpty() && parts.matches()
-        ? new Submission(
-            task.traceparent("00" + parts.group(1), Trace.fitState(tracestate)),
-            isPayloadJson,
-            warning)
-        : this;
+    return CallerTrace.parse(traceparent, tracestate)
+        .filter(any -> task.metadata().traceparent().isEmpty())
+        .map(it -> task.traceparent(it.traceparent(), it.tracestate()))
+        .map(it -> new Submission(it, isPayloadJson, warning))
+        .orElse(this);
   }
 
   /** Does the same with the headers of a call. */

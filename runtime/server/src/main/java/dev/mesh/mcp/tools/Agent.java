@@ -6,6 +6,7 @@ import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Json;
+import dev.mesh.http.json.CallerTrace;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.protocols.swarm.SwarmKeys;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletionStage;
  * @param lease how long the agent keeps its tasks after its last call; fixed when the agent joins
  * @param sendsHeartbeats whether the request promises heartbeats, as those of {@code mesh mcp} do
  * @param gone completes if the agent leaves without waiting for the answer
+ * @param trace the span in which the agent has sent the request
  */
 public record Agent(
     Caller caller,
@@ -34,7 +36,8 @@ public record Agent(
     Duration lease,
     boolean seesAllTools,
     boolean sendsHeartbeats,
-    CompletionStage<?> gone) {
+    CompletionStage<?> gone,
+    Optional<CallerTrace> trace) {
   /**
    * Reads the query of a request.
    *
@@ -68,7 +71,8 @@ public record Agent(
         lease,
         query.containsKey("tools"),
         sendsHeartbeats,
-        gone);
+        gone,
+        Optional.empty());
   }
 
   /** Returns the beginning of the default swarm and the default kind. Each team has its own. */
@@ -96,6 +100,11 @@ public record Agent(
         lease,
         seesAllTools,
         sendsHeartbeats,
-        gone.runAfterEither(cancel, () -> {}));
+        gone.runAfterEither(cancel, () -> {}),
+        trace);
+  }
+
+  public Agent inTrace(Optional<CallerTrace> other) {
+    return new Agent(caller, audit, name, swarm, lease, seesAllTools, sendsHeartbeats, gone, other);
   }
 }

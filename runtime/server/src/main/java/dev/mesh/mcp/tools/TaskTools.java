@@ -44,6 +44,7 @@ final class TaskTools {
     ObjectNode task =
         call.arguments.deepCopy().put("kind", call.text("kind").orElse(call.defaultKind()));
     task.remove("wait");
+    call.agent.trace().ifPresent(it -> it.addTo(task));
     Duration wait = call.waitTime();
     return Submission.parse(
             Admission.withId(call.caller(), task), call.mesh.now(), call.mesh.tagUse())

@@ -8,7 +8,7 @@ import java.util.HashSet;
 import java.util.Set;
 
 /** A ledger whose worker can be killed: no report of its present runs arrives any more. */
-final class KillingLedger extends KitLedger {
+class KillingLedger extends KitLedger {
   private final Set<Long> deadTokens = new HashSet<>();
 
   KillingLedger() {
