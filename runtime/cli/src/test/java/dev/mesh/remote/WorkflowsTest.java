@@ -378,4 +378,20 @@ class WorkflowsTest {
       assertEquals(app.mesh(), app.mesh().ready().toCompletableFuture().join());
     }
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
+  void aHandlerReachesTasksThroughItsWorker(String door) throws Exception {
+    Kind<Void, String> echo = Kind.of("echo-" + door, Void.class, String.class).exact();
+    Signal<String> word = Signal.of("word", String.class);
+    Handler<Void, String> code =
+        (none, steps) -> {
+          steps.signalTask("tell", steps.id(), word, "found " + steps.cancelTask("stop", "none"));
+          return steps.signal(word) + " " + steps.headersOf(word);
+        };
+    doors.get(door).handle(echo, code);
+
+    TaskHandle<String> task = doors.get(door).start(echo.task(null).header("user", "ada"));
+    assertEquals("found false {user=ada}", task.result(TIMEOUT));
+  }
 }

@@ -4,141 +4,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Build;
-import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.TaskMetadata;
-import dev.mesh.task.replay.host.HistoryPage;
-import dev.mesh.task.replay.host.RunHost;
-import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunOutput;
-import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Undo;
-import dev.mesh.workflow.Handler;
-import dev.mesh.workflow.Kind;
-import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Steps;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The endings of exact runs whose steps work on real threads. */
-@Timeout(60)
-class SettlingTest {
-  private static final Kind<Void, String> ORDER =
-      Kind.of("order", Void.class, String.class).exact();
-
-  private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final List<HistoryEntry> history = new CopyOnWriteArrayList<>();
-  private final List<List<String>> reports = new CopyOnWriteArrayList<>();
-  private final List<String> effects = new CopyOnWriteArrayList<>();
-  private final Semaphore begun = new Semaphore(0);
-  private final Semaphore answers = new Semaphore(0);
-  private volatile Runnable duringReport = () -> {};
-  private final HandlerRun run =
-      new HandlerRun(
-          new RunInput(
-              "t",
-              "order",
-              Bytes.EMPTY,
-              1,
-              1,
-              Optional.empty(),
-              TaskMetadata.NONE,
-              HistoryPage.EMPTY,
-              1_000),
-          new Host());
-
-  /** Lets nothing leave by itself. */
-  private final class Host implements RunHost {
-    @Override
-    public void store(List<StepRequest> requests) {
-      reports.add(entriesOf(requests));
-      duringReport.run();
-    }
-
-    @Override
-    public HistoryPage read(int from) {
-      return new HistoryPage(history.stream().skip(from).toList(), false);
-    }
-
-    @Override
-    public void execute(Runnable work) {
-      threads.execute(work);
-    }
-
-    @Override
-    public void later(long millis, Runnable action) {}
-
-    @Override
-    public int level() {
-      return Build.LATEST_LEVEL;
-    }
-
-    @Override
-    public String describe(Throwable failure) {
-      return failure.toString();
-    }
-
-    @Override
-    public void warn(String message) {}
-
-    @Override
-    public void progress(String note) {}
-
-    @Override
-    public void print(String text) {}
-  }
-
-  @AfterEach
-  void stopThreads() {
-    answers.release(10);
-    threads.shutdownNow();
-  }
-
-  private static List<String> entriesOf(List<StepRequest> requests) {
-    return requests.stream().map(StepRequest::entry).toList();
-  }
-
-  private Future<RunOutput> start(Handler<Void, String> handler) {
-    return threads.submit(() -> run.run(new KindHandler<>(ORDER, handler)));
-  }
-
-  private void cancel() {
-    history.add(new HistoryEntry("cancel:", 0, Bytes.utf8("t")));
-    run.noticeCancel();
-  }
-
-  private String did(String effect) {
-    effects.add(effect);
-    return effect;
-  }
-
-  /** Returns a step that has its effect when it gets an answer. */
-  private Step<String> slow(String name) {
-    return Step.of(
-        name,
-        String.class,
-        () -> {
-          begun.release();
-          answers.acquire();
-          return did(name);
-        });
-  }
-
+class SettlingTest extends ThreadedRunFixture {
   private Undo<String> refund(Steps steps) {
     return was -> steps.step("refund", () -> did("refund " + was.result().orElse("nothing")));
   }
@@ -221,14 +102,17 @@ class SettlingTest {
 
   /** Returns a step that outlasts its time-out until it gets an answer. */
   private Step<String> deaf() {
+    Semaphore working = new Semaphore(0);
+    afterExecute = working::acquireUninterruptibly;
     return Step.of(
             "pay",
             String.class,
             () -> {
+              working.release();
               answers.acquireUninterruptibly();
               return did("pay");
             })
-        .timeout(Duration.ofMillis(300));
+        .timeout(Duration.ofMillis(1));
   }
 
   @Test
@@ -243,9 +127,7 @@ class SettlingTest {
               }
             });
     begun.acquire();
-    while (run.thread().filter(it -> it.getState() != Thread.State.TIMED_WAITING).isPresent()) {
-      Thread.sleep(1);
-    }
+    awaitTimedWait();
     answers.release();
     end.get();
 
@@ -260,20 +142,13 @@ class SettlingTest {
   }
 
   @Test
-  void aTryThatObeysItsTimeOutGetsNoTimer() throws Exception {
-    Step<String> pay =
-        Step.of(
-                "pay",
-                String.class,
-                () -> {
-                  try {
-                    return slow("pay").work().call();
-                  } finally {
-                    Thread.sleep(30);
-                  }
-                })
-            .timeout(Duration.ofMillis(100));
-    RunOutput end = start((it, steps) -> steps.step(pay.undo(refund(steps)))).get();
+  void aTryThatEndsWithinItsGraceGetsNoTimer() throws Exception {
+    grace = Duration.ofHours(1);
+    Future<RunOutput> ending = start((it, steps) -> steps.step(deaf().undo(refund(steps))));
+    retried.acquire();
+    awaitTimedWait();
+    answers.release();
+    RunOutput end = ending.get();
 
     assertFalse(entriesOf(end.requests()).contains("start:lost:pay:1"), end.toString());
   }

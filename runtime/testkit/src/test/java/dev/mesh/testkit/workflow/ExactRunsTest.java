@@ -259,14 +259,14 @@ class ExactRunsTest extends KitFixture {
     start(
         isExact ? EXACT : PLAIN,
         (it, steps) -> {
-          steps.step("stock", () -> Thread.sleep(5));
+          steps.step("stock", ExactRunsTest::workUntilTheClockMoves);
           try {
             return steps.step(
                 Step.of(
                         "pay",
                         String.class,
                         () -> {
-                          Thread.sleep(5);
+                          workUntilTheClockMoves();
                           return decline();
                         })
                     .finalFailure());
@@ -278,8 +278,15 @@ class ExactRunsTest extends KitFixture {
     assertEquals(
         isExact ? List.of("stock", "failed:pay") : List.of(),
         ledger.state().find("t").orElseThrow().record().history().entries().stream()
-            .filter(it -> it.tookMillis() >= 5)
+            .filter(it -> it.tookMillis() >= 1)
             .map(it -> it.name())
             .toList());
+  }
+
+  private static void workUntilTheClockMoves() {
+    long startNanos = System.nanoTime();
+    while (Duration.ofNanos(System.nanoTime() - startNanos).toMillis() == 0) {
+      Thread.onSpinWait();
+    }
   }
 }

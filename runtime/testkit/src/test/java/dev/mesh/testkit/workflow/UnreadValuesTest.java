@@ -116,4 +116,21 @@ class UnreadValuesTest {
     kit.stickyCancel().handle("order", int[].class, input -> fail());
     assertThrows(AssertionError.class, () -> kit.replay(file));
   }
+
+  @Test
+  void aSignalThatDoesNotFitStopsAnExactTaskUnlessItIsAside() throws IOException {
+    WorkflowKit kit = WorkflowKit.create();
+    kit.workflows()
+        .handle(
+            Kind.of("order", Integer.class, Integer.class).exact(),
+            (cents, steps) ->
+                steps.step("pay", Integer.class, () -> 1)
+                    + steps.signal(Signal.of("n", Integer.class)));
+    String entries = "mesh.exact=true;pay=1;signal:n=[];signal:n:2=1";
+
+    assertEquals(1, kit.replay(export(entries + ";aside:signal:n=no number")).passed());
+    Path file = export(entries);
+    String message = assertThrows(AssertionError.class, () -> kit.replay(file)).getMessage();
+    assertTrue(message.contains("cannot use 'signal:n'"), message);
+  }
 }

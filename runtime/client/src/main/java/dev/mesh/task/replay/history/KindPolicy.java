@@ -80,15 +80,12 @@ public record KindPolicy(Kind<?, ?> kind) {
    */
   public List<StepRequest> notesFor(RunInput task, Optional<Throwable> thrown, int level) {
     boolean isForAll = Behaviour.EXACT_KINDS.isAt(level); // from there on, a child may have any id
+    boolean mayHaveParent = task.id().contains(":") || task.metadata().turns().key().isPresent();
     Stream<StepRequest> failure =
         thrown.stream()
-            .filter(
-                it ->
-                    it instanceof Exception
-                        && (isForAll
-                            || task.id().contains(":")
-                            || task.metadata().turns().key().isPresent()))
-            .flatMap(it -> entriesOf(it, isForAll && kind.isExact()))
+            .filter(it -> it instanceof Exception && (isForAll || mayHaveParent))
+            .flatMap(
+                it -> entriesOf(it, isForAll && kind.isExact(), mayHaveParent && !kind.isExact()))
             .map(it -> Bytes.utf8(task.token() + " " + it))
             .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
             .limit(1)
@@ -99,11 +96,14 @@ public record KindPolicy(Kind<?, ?> kind) {
   }
 
   /** Returns the forms of an exception, the fullest one first. */
-  private Stream<String> entriesOf(Throwable thrown, boolean hasSummary) {
+  private Stream<String> entriesOf(Throwable thrown, boolean hasSummary, boolean warnsOfLosses) {
     if (thrown.getCause() instanceof RelayedFailure other) {
       return other.entry().stream();
     }
-    Bytes entry = write(thrown);
+    Bytes entry =
+        warnsOfLosses
+            ? FailureEntries.write(thrown, RunTexts::shortenError)
+            : FailureEntries.writeExact(thrown, RunTexts::shortenError);
     return (hasSummary ? ErrorSummary.formsOf(entry, thrown.getClass()) : Stream.of(entry))
         .map(Bytes::asUtf8);
   }
@@ -115,12 +115,6 @@ public record KindPolicy(Kind<?, ?> kind) {
         .find(EntryKind.CAUSE.entry(child))
         .filter(it -> it.position() == ended - 1)
         .map(RunHistory.Entry::value);
-  }
-
-  private Bytes write(Throwable thrown) {
-    return kind.isExact()
-        ? FailureEntries.writeExact(thrown, RunTexts::shortenError)
-        : FailureEntries.write(thrown, RunTexts::shortenError);
   }
 
   /** Returns the exception of a failed child, if the history has it and this code knows it. */
