@@ -53,6 +53,11 @@ public interface Door {
   /** Returns a task when it has ended, or when the wait is over. */
   CompletionStage<TaskView> await(String id, Duration wait);
 
+  /** Returns a task as it is now. The test kit runs nothing for this call. */
+  default CompletionStage<TaskView> glance(String id) {
+    return await(id, Duration.ZERO);
+  }
+
   /** Returns a task when it has ended. */
   default CompletionStage<TaskView> awaitEnd(String id) {
     return repeat(() -> await(id, longestWait()), it -> it.status().terminal());

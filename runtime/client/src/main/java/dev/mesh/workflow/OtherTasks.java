@@ -1,23 +1,25 @@
 package dev.mesh.workflow;
 
-import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.steps.Step;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.CompletionStage;
 
 /**
  * The steps with which a handler signals or cancels any task. The step's idempotency key is the id
  * of its signal, so each try has the same effect.
  */
 final class OtherTasks {
-  private static final Set<Code> MISSING = Set.of(Code.NOT_FOUND, Code.GONE, Code.CONFLICT);
+  private static final Set<Code> MISSING = Set.of(Code.NOT_FOUND, Code.GONE);
+
+  /** These steps outlast an unavailable mesh, even in a kind without retries. */
+  private static final int RETRIES = 1_000;
 
   private final KindHandler.Run run;
 
@@ -32,14 +34,20 @@ final class OtherTasks {
   <T> Step<Boolean> signal(String name, String taskId, Signal<T> signal, T value) {
     return step(
         name,
-        MISSING,
-        () -> {
-          run.door()
-              .workflows()
-              .task(run.typedKind(), taskId)
-              .withHeaders(run.headers())
-              .signal(signal, value, run.idempotencyKey());
-          return true;
+        saved -> {
+          try {
+            run.door()
+                .workflows()
+                .task(run.typedKind(), taskId)
+                .withHeaders(run.headers())
+                .signal(signal, value, run.idempotencyKey());
+            return true;
+          } catch (TasksException e) {
+            if (MISSING.contains(e.code()) || (e.code() == Code.CONFLICT && !isOpen(taskId))) {
+              return false;
+            }
+            throw e;
+          }
         });
   }
 
@@ -51,8 +59,7 @@ final class OtherTasks {
     }
     return step(
         name,
-        Set.of(),
-        () -> {
+        saved -> {
           run.door()
               .workflows()
               .signalOrStart(task.with(this::withOwnHeaders), signal, value, run.idempotencyKey());
@@ -68,42 +75,51 @@ final class OtherTasks {
     return task;
   }
 
+  /** The checkpoint tells a later try that the task was open, and may have ended by this cancel. */
   Step<Boolean> cancel(String name, String taskId) {
     return step(
         name,
-        MISSING,
-        () -> hasGotCancel(TaskHandle.join(run.door().blocking().cancelIfOpen(taskId))));
-  }
-
-  /**
-   * An earlier try may have cancelled the task, and an exact task may then have ended in any way.
-   */
-  private static boolean hasGotCancel(TaskView task) {
-    return !task.status().terminal()
-        || task.status() == TaskStatus.CANCELLED
-        || (task.status() != TaskStatus.EXPIRED
-            && task.output().steps().stream().anyMatch(it -> EntryKind.CANCEL.matches(it.name())));
-  }
-
-  /** Returns a step whose result is false after a refusal with one of these codes. */
-  private static Step<Boolean> step(String name, Set<Code> missing, BooleanSupplier call) {
-    return Step.of(
-        name,
-        Boolean.class,
-        () -> {
-          try {
-            return call.getAsBoolean();
-          } catch (TasksException e) {
-            if (missing.contains(e.code())) {
+        saved -> {
+          if (saved.load(Boolean.class).isEmpty()) {
+            if (!isOpen(taskId)) {
               return false;
             }
-            // The conflict of a start ends when the earlier task has cleaned up.
-            throw e.isTemporary() || e.code() == Code.CONFLICT
-                ? e
-                : new PermanentFailure(e.getMessage(), e);
+            saved.save(true);
+          }
+          unlessMissing(run.door().blocking().cancelIfOpen(taskId));
+          return true;
+        });
+  }
+
+  private boolean isOpen(String taskId) {
+    return unlessMissing(run.door().blocking().glance(taskId))
+        .filter(it -> !it.status().terminal())
+        .isPresent();
+  }
+
+  private static Optional<TaskView> unlessMissing(CompletionStage<TaskView> call) {
+    try {
+      return Optional.of(TaskHandle.join(call));
+    } catch (TasksException e) {
+      if (MISSING.contains(e.code())) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /** Returns a step that fails for good if the mesh refuses its call. */
+  private static Step<Boolean> step(String name, Step.Resumable<Boolean> call) {
+    Step.Resumable<Boolean> work =
+        saved -> {
+          try {
+            return call.run(saved);
+          } catch (TasksException e) {
+            throw e.isTemporary() ? e : new PermanentFailure(e.getMessage(), e);
           } catch (IllegalArgumentException e) {
             throw new PermanentFailure(e.getMessage(), e);
           }
-        });
+        };
+    return Step.resumable(name, Boolean.class, work).retries(RETRIES);
   }
 }

@@ -86,6 +86,16 @@ abstract class ForwardingHost implements RunHost {
   }
 
   @Override
+  public Duration graceOfTry() {
+    return host().graceOfTry();
+  }
+
+  @Override
+  public boolean isDry() {
+    return host().isDry();
+  }
+
+  @Override
   public Door door() {
     return host().door();
   }

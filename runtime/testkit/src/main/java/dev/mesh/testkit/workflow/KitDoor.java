@@ -71,6 +71,11 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   @Override
+  public CompletionStage<TaskView> glance(String id) {
+    return now(() -> kit.view(id));
+  }
+
+  @Override
   public CompletionStage<TaskView> awaitEnd(String id) {
     return now(() -> kit.viewAtEnd(id));
   }

@@ -144,12 +144,11 @@ class EverydayCallsTest extends KitFixture {
   @Test
   void anyTypedKindCancelsAnotherTask() {
     loseFirstAnswers();
-    kit.workflows().start(CART.task(null).id("c"));
+    kit.workflows().start(Kind.of("idle", Void.class, Void.class).task(null).id("c"));
     TaskHandle<String> main =
         start(
-            Kind.of("plain", Void.class, String.class),
-            (none, steps) ->
-                steps.cancelTask("stop", "c") + " " + steps.cancelTask("stop", "none"));
+            Kind.of("plain", Void.class, String.class).retries(0),
+            (none, steps) -> steps.cancelTask("stop", "c") + " " + steps.cancelTask("again", "c"));
 
     assertEquals("true false", main.result());
     assertEquals(TaskStatus.CANCELLED, kit.view("c").status());
