@@ -85,7 +85,11 @@ class _Condition:
         self._flow.mailbox.is_testing = True
         self.outcome = _outcome_of(self._context.run, self._holds)
         self._flow.mailbox.is_testing = False
-        return self.outcome.error is not None or bool(self.outcome.get())
+        if self.outcome.error is not None or self.outcome.get():
+            return True
+        for listener in self._flow.mailbox.listeners.values():
+            listener.next._ask()
+        return False
 
     def _holds(self) -> bool:
         if not callable(self._test) or inspect.isawaitable(value := self._test()):
@@ -103,8 +107,6 @@ async def _until(flow: _Flow, test: Callable[[], object], timeout: Seconds | Non
     if condition.ends_wait():
         return bool(condition.outcome.get())
     flow.cancels.check_may_start()
-    for listener in flow.mailbox.listeners.values():
-        listener.next._ask()
     is_late, sources = _is_late_timer(flow, timer), list[Pending[Any]]()
     if timeout is not None:
         await flow.settle_before(_EntryKind.START.entry(timer))

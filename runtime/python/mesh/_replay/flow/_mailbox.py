@@ -76,6 +76,9 @@ class _Mailbox:
             if signal._name in self.listeners:
                 raise self._run.refuse(f"the handler both listens to the signal '{signal._name}' and waits for it;"
                                        " close the listener first, or wait with until()")
+            if any(it._name == signal._name for other in self.paused if other is not wait for it in other.signals):
+                raise self._run.refuse(f"both the handler and a listener wait for the signal '{signal._name}';"
+                                       " give each of them a signal of its own")
 
     def refuse_inside_listener(self, what: str) -> None:
         if self.running and _being_heard.get() == self.running:

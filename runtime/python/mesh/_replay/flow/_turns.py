@@ -90,6 +90,8 @@ class _Turns:
             found = history.entries.get(name)
             if isinstance(pending, _Step):
                 found = found or pending.failure
+            elif not found and history.text(_EntryKind.SUPPLIED.entry(name)):
+                found = history.entries[_EntryKind.SUPPLIED.entry(name)]
             elif not found and history.text(_EntryKind.ENDED.entry(name)):
                 found = history.entries[_EntryKind.ENDED.entry(name)]
             if found and history.is_cleanup and self._cancels.is_due() and not self._beats_cancel(pending, found):

@@ -11,7 +11,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the Java blocks of the manual's pages on embedding, steps, signals, keys and testing. */
+/**
+ * Compiles the Java blocks of the manual's pages on embedding, steps, signals, keys and testing.
+ */
 class ManualExamplesTest {
   private static final List<String> PAGES =
       List.of("embedding.md", "steps.md", "signals.md", "keys.md", "testing.md");

@@ -32,7 +32,9 @@ final class Snippets {
       import java.nio.file.Path;
       import java.time.*;
       import java.util.List;
+      import java.util.Map;
       import java.util.concurrent.*;
+      import java.util.concurrent.atomic.AtomicInteger;
       import org.apache.pekko.actor.typed.ActorSystem;
       import org.apache.pekko.persistence.query.*;
       %s

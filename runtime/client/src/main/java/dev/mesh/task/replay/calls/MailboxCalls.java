@@ -93,12 +93,14 @@ public final class MailboxCalls {
     calls.gate().lend();
     boolean holds = condition.getAsBoolean();
     calls.gate().reclaim();
+    if (!holds) {
+      listeners.signals().forEach(it -> history.askFor(it.entry()));
+    }
     return holds;
   }
 
   private boolean await(String call, BooleanSupplier condition, Optional<Duration> timeout)
       throws InterruptedException {
-    listeners.signals().forEach(it -> history.askFor(it.entry()));
     if (timeout.isEmpty()) {
       return loop.until(call, Optional.empty(), condition);
     }

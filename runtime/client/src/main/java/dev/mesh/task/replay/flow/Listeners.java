@@ -85,8 +85,7 @@ public final class Listeners {
   // ---- opening and refusing
 
   public Listener.Handle add(String name, Supplier<Next> source) {
-    if (open.containsKey(name)
-        || paused.stream().flatMap(it -> namesIn(it.outcomes())).anyMatch(name::equals)) {
+    if (hasReader(name)) {
       throw end.refuseAndLeave(
           "the handler listens to '%s', which already has a listener or a wait; give each signal one reader at a time"
               .formatted(name));
@@ -106,6 +105,11 @@ public final class Listeners {
     return () -> gate.quietRun(() -> open.remove(name, listener));
   }
 
+  private boolean hasReader(String name) {
+    return open.containsKey(name)
+        || paused.stream().flatMap(it -> namesIn(it.outcomes())).anyMatch(name::equals);
+  }
+
   private static Stream<String> namesIn(List<Awaitable> awaited) {
     return awaited.stream()
         .flatMap(
@@ -115,13 +119,15 @@ public final class Listeners {
                     : Stream.empty());
   }
 
-  /** Refuses a wait for a signal that a listener gets. */
+  /** Refuses a wait for a signal that a listener or the paused wait gets. */
   void checkNoneListensTo(List<Awaitable> awaited) {
     Optional<String> name =
-        open.isEmpty() ? Optional.empty() : namesIn(awaited).filter(open::containsKey).findFirst();
+        open.isEmpty() && paused.isEmpty()
+            ? Optional.empty()
+            : namesIn(awaited).filter(this::hasReader).findFirst();
     if (name.isPresent()) {
       throw end.refuseAndLeave(
-          "the handler waits for '%s', which has a listener; close that listener first, or wait with until()"
+          "the handler waits for '%s', which has a listener or another wait; give each signal one reader at a time, or wait with until()"
               .formatted(name.get()));
     }
   }

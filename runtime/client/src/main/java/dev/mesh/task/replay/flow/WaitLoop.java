@@ -76,16 +76,12 @@ public record WaitLoop(
       history.askFor(signal.entry());
     }
     try {
-      do {
-        // The last one most likely ends last, so waiting for it first wakes the handler least
-        // often.
-        for (int i = all.size() - 1; i >= 0; i--) {
-          if (counts.test(i)) {
-            awaitAny(wait, List.of(all.get(i)), signals);
-          }
+      // The last one most likely ends last, so waiting for it first wakes the handler least often.
+      for (int i = all.size() - 1; i >= 0; i--) {
+        if (counts.test(i)) {
+          awaitAny(wait, List.of(all.get(i)), signals);
         }
-        // A listener may have taken one of the signals.
-      } while (signals.stream().anyMatch(it -> outcomes.positionOf(it).isEmpty()));
+      }
     } finally {
       signals.forEach(it -> it.ahead = 0);
     }
