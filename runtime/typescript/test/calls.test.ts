@@ -205,6 +205,7 @@ async function approvedLate(handler: (task: TaskContext, remind: () => Promise<u
 }
 
 test("a task does not wait for a signal that the loser of a race has taken", async () => {
+  assert.equal(await warningsOf((task) => void task.signal("address").then(String)), "");
   const losers = [(task: TaskContext) => task.signal("go"), (task: TaskContext) => task.signal("go").then(String), async (task: TaskContext) => await task.signal("go")];
   for (const loser of losers) {
     for (const race of [(it: Promise<unknown>[]) => Promise.race(it), (it: Promise<unknown>[]) => Promise.any(it.reverse())]) {

@@ -1,7 +1,7 @@
 import { execute } from "../src/replay/execution.js";
 import type { Execution, Report, StepRequest, WireEntry } from "../src/replay/host/run.js";
 import type { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
-import type { ContextHandler, Kind, TaskHeaders } from "../src/workflow/index.js";
+import type { ExactHandler, Kind, TaskHeaders } from "../src/workflow/index.js";
 import { type Interceptor, Interceptors } from "../src/workflow/interceptors.js";
 
 /** The history of one task, in which a test decides when each event happens. */
@@ -68,7 +68,7 @@ export class Ledger {
     return { steps: [head, ...notes.map(([, it]) => it), ...steps], moreSteps };
   }
 
-  start(kind: Kind, handler: ContextHandler, payload = ""): Execution {
+  start(kind: Kind, handler: ExactHandler, payload = ""): Execution {
     const token = ++this.token;
     const overWire = async <T>(request: () => T): Promise<T> => {
       await this.onWire();
@@ -99,7 +99,7 @@ export class Ledger {
   }
 
   /** Runs a handler once, and stores its report. */
-  async run(kind: Kind, handler: ContextHandler, payload = ""): Promise<Report | undefined> {
+  async run(kind: Kind, handler: ExactHandler, payload = ""): Promise<Report | undefined> {
     const execution = this.start(kind, handler, payload);
     const report = await execution.report;
     this.apply(report?.steps ?? []);
@@ -121,7 +121,7 @@ export class Ledger {
       if (task) this.children.set(name, task);
       if (check === "fail") this.coming.push({ name: `ended:${name}`, value: JSON.parse(task?.["payload"] as string) as string });
       else if (entry !== name) this.coming.push({ name, value: task?.["payload"] as string | undefined });
-      if (/^(start:(?!retry:|lost:)|(taken|first|version|reply|cancelled|stop|send|unwind):)/.test(entry)) {
+      if (/^(start:(?!retry:|lost:)|(taken|heard|first|version|reply|rejected|cancelled|stop|send|unwind):)/.test(entry)) {
         this.note = this.note.split(" ").filter((it) => it.startsWith("start:")).join(" ");
       }
     }

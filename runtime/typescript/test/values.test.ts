@@ -167,11 +167,11 @@ test("where a schema admits anything, a type travels only in a step's result, wi
   }
 });
 
-test("a published date is a warning, also in a strict kind", async () => {
-  const task = await kitWith(strict, (_, task) => task.publish({ at: new Date(0) })).client.start(strict, null);
+test("a published date is its text, and another lost type is only a warning in a strict kind", async () => {
+  const task = await kitWith(strict, (_, task) => task.publish({ at: new Date(0), seen: new Set([1]) })).client.start(strict, null);
   await task.result();
-  assert.deepEqual(await task.state(), { at: new Date(0).toJSON() });
-  assert.match(String((await task.describe()).warnings), /^the published state changes at 'at'/);
+  assert.deepEqual(await task.state(), { at: new Date(0).toJSON(), seen: [1] });
+  assert.match(String((await task.describe()).warnings), /^the published state changes at 'seen'/);
 });
 
 test("a client that signals without a kind is not strict", async () => {

@@ -37,15 +37,25 @@ describe("a worker", atPeer, () => {
   });
 
   it("shares requests between tasks, also for a kind that comes after its start", async (t) => {
-    let requests = 0;
-    const [client] = await through(t, () => void requests++);
+    let reports = 0;
+    const [client] = await through(t, (line) => void (/\/(reports|steps|result)$/.test(line) && reports++));
     const [[, worker], name] = [serve(t, () => 0, client), unique()];
     const tasks = await Promise.all(NUMBERS.map((n) => direct.start(name, n)));
-    // In an empty history, a first step that a busy machine holds up gets a request of its own.
+    // In an empty history, a first step would begin while its note is still under way.
     await Promise.all(tasks.map((it) => it.signal("unused", 0)));
-    worker.handle(name, threeSteps([]));
+    const [working, counts] = [[] as (() => void)[], [] as number[]];
+    // All steps of a name end in one round of the event loop, however slow the machine is.
+    const meet = (): Promise<void> => new Promise((resolve) => {
+      if (working.push(resolve) < NUMBERS.length) return;
+      counts.push(reports);
+      for (const end of working.splice(0)) end();
+    });
+    worker.handle(name, async (n, task) => {
+      for (const step of ["a", "b", "c"]) await task.step(step, meet);
+      return n;
+    });
     assert.deepEqual(await Promise.all(tasks.map((it) => it.result())), NUMBERS);
-    assert(requests < 1.5 * NUMBERS.length, `${requests} requests`);
+    assert.deepEqual([...counts, reports].map((it) => it - counts[0]!), [0, 1, 2, 3]);
   });
 
   it("keeps to its slots, and needs no route of 0.4", async (t) => {

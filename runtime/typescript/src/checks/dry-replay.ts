@@ -10,7 +10,7 @@ import { inputsOf } from "./inputs.js";
 import { type Call, findingOf, type Trace } from "./traces.js";
 
 /** A handler without such an entry may do its work without steps. */
-const OWN_CALL = /^((start|failed|taken):|(?!mesh\.)[^:]*$)/;
+const OWN_CALL = /^((start|failed|taken|heard):|(?!mesh\.)[^:]*$)/;
 /** A replay that waits for something outside its task is given up after this time. */
 const PATIENCE_MILLIS = 10_000;
 
@@ -57,7 +57,7 @@ export async function replay(claimed: Claimed, begin: Begin, load: (name: string
     if (!value) halt();
     return value ?? Promise.reject(new Error("the replay lacks this value"));
   };
-  const execution = begin({ ...dryRun(claimed, download, halt), noteCall: (entry, given) => calls.push(callOf(entry, given)) });
+  const execution = begin({ ...dryRun(claimed, download, halt), isDry: true, noteCall: (entry, given) => calls.push(callOf(entry, given)) });
   const timer = setTimeout(halt, PATIENCE_MILLIS);
   const end = await execution.report;
   clearTimeout(timer);

@@ -61,8 +61,9 @@ export class Suspicions implements CallObserver {
     }
   }
 
-  /** Warns if the handler has left waits behind, unless they may belong to the loser of a race. */
-  noteOpenWaits(waits: readonly { readonly sources: readonly Source[] }[]): void {
+  /** Warns if the handler has left waits behind, unless they may belong to the loser of a race, or only listen for signals that have not come. */
+  noteOpenWaits(open: readonly { readonly sources: readonly Source[] }[]): void {
+    const waits = open.filter(({ sources }) => sources.some((it) => !(it instanceof NextSignal) || this.history.has(it.entry)));
     if (waits.length === 0 || this.host.isAs04 || this.branches.mayHavePendingLoser()) return;
     const entries = [...new Set(waits.flatMap((it) => it.sources.map((source) => `'${source.entry}'`)))];
     this.warnings.add(

@@ -258,7 +258,7 @@ class HandlerRun implements Keepable {
       door.onPark();
     };
     running.then(leave, leave);
-    return this.turns.run(running).finally(() => flow.halted && leave());
+    return this.turns.run(running).finally(() => (flow.halted ?? this.turns.listeners.failure) && leave());
   }
 
   private async encoded(result: unknown): Promise<Data> {

@@ -1,15 +1,14 @@
-import { sizeOf } from "../values/data.js";
 import { messageOf } from "../values/errors.js";
 import { describe, isOutcomeUnknown, PermanentFailure, RetryAfter, withCauses, WrongVersion } from "../workflow/errors.js";
+import { isPermanent } from "../workflow/kinds.js";
 import { policyOf } from "../workflow/policies.js";
 import type { Flow } from "./flow/flow.js";
-import { freeze } from "./history/failures.js";
+import { failureNote } from "./history/failures.js";
 import { type Source, Step } from "./history/sources.js";
 import { stackOf } from "./history/stacks.js";
 import { BY_HANDLER, storing } from "./history/unsent-requests.js";
 import type { End } from "./host/run.js";
 
-const MAX_FAILURE_BYTES = 8 * 1024;
 const MAX_ERROR = 2000;
 
 /** Returns a text that the mesh takes as the error of a task. */
@@ -90,7 +89,9 @@ export class RunReport {
     const chain = withCauses(error);
     const again = this.storedAmong(chain);
     if (this.isMismatch(error, chain)) return false;
-    return error instanceof PermanentFailure || this.sourcesOf(chain).some((it) => this.endsTask(it)) || (again.length > 0 && !this.undoable(again));
+    const source = this.flow.failedSources.get(error);
+    if (source instanceof Step ? this.flow.steps.isPermanent(source, error) : isPermanent(error, this.flow.kind)) return true;
+    return chain.some((it) => this.endsTask(it)) || (again.length > 0 && !this.undoable(again));
   }
 
   private sourcesOf(chain: unknown[]): Source[] {
@@ -104,8 +105,9 @@ export class RunReport {
   }
 
   /** A step that `unwind` has stopped would fail in each attempt. */
-  private endsTask(failed: Source): boolean {
-    return failed instanceof Step && (failed.plan.isFinal || (failed.failure?.frozen === "" && !this.flow.cancels.isSeen));
+  private endsTask(error: unknown): boolean {
+    const failed = this.flow.failedSources.get(error);
+    return failed instanceof Step && (failed.isFinal(error) || (failed.failure?.frozen === "" && !this.flow.cancels.isSeen));
   }
 
   private isMismatch(error: unknown, chain: unknown[]): boolean {
@@ -141,7 +143,7 @@ export class RunReport {
     const since = [...history.entries.keys()].filter(
       (it) => history.position(it) >= positionOf(step) && BY_HANDLER.test(it) && !/^start:(sleep|timer):/.test(it),
     );
-    if (!this.flow.host.takesNotes || marks.size > 0 || !since.every((it) => /^failed:[^:]*$/.test(it))) return undefined;
+    if (!this.flow.host.takesNotes || [...marks.keys()].some((it) => !it.startsWith("aside:")) || !since.every((it) => /^failed:[^:]*$/.test(it))) return undefined;
     return { step, since };
   }
 
@@ -165,7 +167,7 @@ export class RunReport {
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
       isOwnEnd && !end.wrongVersion && !end.continueAsNew && host.takesNotes && lapsed[0] === history.lastCall && history.requests.withdraw(history.lastCall);
-    if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.signalsTaken.keys());
+    if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.mailbox.taken.keys());
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.shown) : "");
     if (end.permanent && history.isReplayed) this.flow.keyState.save();
     if (isError && this.settled === undefined) steps.leaveOverdue();
@@ -185,13 +187,13 @@ export class RunReport {
     if (this.settled !== undefined && isOwnEnd && !end.wrongVersion) history.requests.add(storing("note:settled", isError ? "" : this.settled));
   }
 
-  /** Adds the kind's retries, and for a task that may be a child its error. */
+  /** Adds the kind's retries, and the error of a task that may be a child. From level 4 on, a child may have any id. */
   private addFailureNotes(isThrown: boolean): void {
     const { requests } = this.flow.history;
-    const { id, serialKey, token } = this.flow.host.run.claimed;
+    const { id, level = 0, serialKey, token } = this.flow.host.run.claimed;
     requests.add(storing("note:policy", policyOf(this.flow.kind)));
-    if (!isThrown || !(id.includes(":") || serialKey)) return;
-    const note = `${token} ${freeze(this.thrown, this.flow.kind, this.flow.host.isAtLevel3, this.flow.host.rules.keepsResponses).entry}`;
-    if (sizeOf(note) <= MAX_FAILURE_BYTES) requests.add(storing("note:failure", note));
+    if (!isThrown || !(id.includes(":") || serialKey || level >= 4)) return;
+    const note = failureNote(token, this.thrown, this.flow.kind, this.flow.host.isAtLevel3, this.flow.host.rules);
+    if (note) requests.add(storing("note:failure", note));
   }
 }

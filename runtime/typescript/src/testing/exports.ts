@@ -116,6 +116,7 @@ async function check(
   if (begun || kind.payload) unread.read.add(PAYLOAD);
   let noted: readonly string[] = [];
   let hasFailedAtEnd = false;
+  let misfit: Finding | undefined;
   const stored = new Set<string>();
   const halt = (): void => execution.abort();
   const run: Run = {
@@ -123,6 +124,7 @@ async function check(
     ...settings,
     noteSchema: (entry, schema) => unread.schemas.set(entry, schema),
     noteRead: (entry) => unread.read.add(entry),
+    noteAside: (entry, reason) => (misfit ??= { stops: true, why: `the handler would set '${entry}' aside: ${reason}` }),
     noteFailureAtEnd: () => (hasFailedAtEnd = true),
     store: async (steps) => {
       for (const { name, value = "" } of steps) {
@@ -135,6 +137,7 @@ async function check(
   // The handler of a task that has not begun may work without steps, so only its payload is read.
   const execution = execute(run, kind, begun ? handler : halt);
   const end = await execution.report;
+  if (misfit) return misfit;
   for (const { name } of end?.steps ?? []) stored.add(name);
   const awaited = end ? (end.waitFor ?? []) : noted;
   const lost = signals.find((name) => !awaited.some((it) => `${it}:`.startsWith(`signal:${name}:`)));
@@ -159,14 +162,14 @@ function newFailure({ steps = [] }: Claimed, thrown: unknown, error: string): Fi
 /** Returns the values that a later run could still read. */
 function valuesLeft(claim: Claimed, end: End | undefined): Map<string, Data> {
   const entries = [{ name: PAYLOAD, data: dataOf(claim, "payload") }, ...(claim.steps ?? []).map((it) => ({ name: it.name, data: dataOf(it, "value") }))];
-  const left = entries.filter((it) => !end || end.waitFor !== undefined || (end.continueAsNew !== undefined && it.name.startsWith("signal:")));
+  const left = entries.filter((it) => !end || end.waitFor !== undefined || (end.continueAsNew !== undefined && /^(signal|aside):/.test(it.name)));
   return new Map(left.map((it) => [it.name, it.data]));
 }
 
 /** An export lacks the wait that a signal has just ended, and a version depends on that wait. */
 function openVersion(claim: Claimed, signals: readonly string[], stored: ReadonlySet<string>): Finding | undefined {
   const names = new Set(claim.steps?.map((it) => it.name));
-  const mayBeWoken = signals.length === 0 && [...names].some((it) => it.startsWith("signal:") && !names.has(`taken:${it}`));
+  const mayBeWoken = signals.length === 0 && [...names].some((it) => it.startsWith("signal:") && !["taken:", "heard:", "aside:"].some((mark) => names.has(mark + it)));
   if (!mayBeWoken || ![...stored].some((it) => it.startsWith("version:"))) return undefined;
   return { stops: false, why: "a signal may just have woken it, so its answer to a version is open" };
 }

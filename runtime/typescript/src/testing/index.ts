@@ -11,6 +11,7 @@ import { Client, type Interceptor, Worker } from "../index.js";
 import type { Run } from "../replay/host/run.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue, messageOf } from "../values/errors.js";
+import { otherTasksOf } from "../worker/other-tasks.js";
 import { chosenCompat } from "../workflow/compat.js";
 import { outsideCaller } from "../workflow/contexts.js";
 import { checkOptions } from "../workflow/kinds.js";
@@ -71,7 +72,7 @@ export class WorkflowKit {
     this.#checks = new Checks(options.checks, options.keepRuns ?? false);
     const handlerOf = (kind: string) => {
       const found = this.worker.handlers.get(kind);
-      return found && ((run: Run, onFinding: (finding: string) => void) => this.#checks.begin({ ...run, ...this.#settings }, found, onFinding));
+      return found && ((run: Run, onFinding: (finding: string) => void) => this.#checks.begin({ ...run, ...this.#settings, others: otherTasksOf(this.client) }, found, onFinding));
     };
     this.#scheduler = new Scheduler(this.#ledger, handlerOf, options.replayEveryStep ?? false);
     // A test of interceptors must not pass because the kit shows a handler its caller's context. Other tests may rely on that.

@@ -28,7 +28,7 @@ export class UnreadValues {
   async check(entries: ReadonlyMap<string, Data>): Promise<Finding | undefined> {
     let unknown: Finding | undefined;
     for (const [name, value] of entries) {
-      if (!FOR_HANDLER.test(name) || this.read.has(name) || name.startsWith("mesh.") || entries.has(`failed:${name}`)) continue;
+      if (!FOR_HANDLER.test(name) || this.read.has(name) || name.startsWith("mesh.") || entries.has(`failed:${name}`) || entries.has(`aside:${name}`)) continue;
       const isSignal = name.startsWith("signal:");
       const schema = this.schemas.get(isSignal ? name.split(":", 2).join(":") : name);
       try {

@@ -29,6 +29,8 @@ export interface Rules {
   readonly keepsTypes: boolean;
   /** Whether a value that its schema rejects is a mere loss. Its reader may have another schema. */
   readonly admitsMisfit?: boolean;
+  /** Whether a date that arrives as its ISO text is no loss. This holds only without a schema. */
+  readonly admitsTimesAsText?: boolean;
   /** Whether a type travels where the schema admits anything, as it does with `isStrict`. */
   readonly keepsUndeclared?: boolean;
   /** Whether MESH_COMPAT asks for the behaviour of release 0.4; see `hasValuesOf04`. */
@@ -108,7 +110,8 @@ function encodeClosest(what: string, value: unknown, schema: Schema<unknown> | u
   }
   if (value === undefined) return "";
   const { text, isPlain } = write(what, value, rules.keepsTypes);
-  return accept(what, { text, losses: isPlain ? [] : lossesOf(value, parse(text)) }, false, rules);
+  const counts = (it: Difference): boolean => !(rules.admitsTimesAsText && it.before instanceof Date && typeof it.after === "string");
+  return accept(what, { text, losses: isPlain ? [] : lossesOf(value, parse(text)).filter(counts) }, false, rules);
 }
 
 /** Yields plain JSON first, which all readers share; then JSON with tags; then both for the input of a codec. */

@@ -29,6 +29,7 @@ export interface Settings {
   readonly graceMillis: number;
   readonly cacheBytes: number;
   readonly checksRuns: boolean;
+  readonly others: Host["others"];
   readonly compat: Compat | undefined;
   readonly handlers: ReadonlyMap<string, Registered>;
 }
@@ -61,7 +62,7 @@ export class Claims {
     // Parked runs get no slot in a jam, so the mesh will soon give their tasks to other workers.
     this.#runs = new Runs(api, settings.concurrency, () => settings.handlers.forEach((_, kind) => waiting.evictKind(kind)));
     const block: Host["block"] = (run, kind) => (settings.handlers.has(kind) ? this.#runs.block(run, kind) : () => undefined);
-    this.#host = { api, signal, block, waiting, reports: new Reports(api, signal), isAs04: settings.compat === "0.4", checksRuns: settings.checksRuns };
+    this.#host = { api, signal, block, waiting, reports: new Reports(api, signal), isAs04: settings.compat === "0.4", checksRuns: settings.checksRuns, others: settings.others };
     this.#declarations = new Declarations(api, settings.handlers, settings.compat);
     this.ended = this.#claimAll().finally(() => this.#shutDown());
     void this.#supervise();

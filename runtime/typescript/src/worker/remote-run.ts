@@ -8,6 +8,7 @@ import { hasCode } from "../http/transport.js";
 import { execute } from "../replay/execution.js";
 import { CACHED } from "../replay/host/history-cache.js";
 import { Orders } from "../replay/host/orders.js";
+import type { OtherTasks } from "../replay/host/other-tasks.js";
 import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../replay/host/run.js";
 import type { WaitingTasks } from "../replay/host/waiting-tasks.js";
 import { BATCH, type Head, withBatch } from "../replay/key-batch.js";
@@ -35,6 +36,7 @@ export interface Registered {
 export interface Host {
   readonly api: Api;
   readonly reports: Reports;
+  readonly others: OtherTasks;
   readonly waiting: WaitingTasks;
   readonly isAs04: boolean;
   /** Whether MESH_CHECK asks for a dry replay of each run. */
@@ -90,6 +92,10 @@ export class RemoteRun implements Run, Head {
 
   get waiting(): WaitingTasks {
     return this.host.waiting;
+  }
+
+  get others(): OtherTasks {
+    return this.host.others;
   }
 
   get isAs04(): boolean {

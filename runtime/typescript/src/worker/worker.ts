@@ -7,6 +7,7 @@ import { checkName, checkOptions, checkRange, type Kind, kindOf } from "../workf
 import { noteHandler } from "../workflow/policies.js";
 import type { ContextHandler, ExactHandler, Handler } from "../workflow/task.js";
 import type { Settings } from "./claims.js";
+import { otherTasksOf } from "./other-tasks.js";
 import { Pools } from "./pools.js";
 import type { Registered } from "./remote-run.js";
 
@@ -55,6 +56,7 @@ export class Worker implements AsyncDisposable {
       cacheBytes: checkRange("historyCacheBytes", historyCacheBytes, 0, Number.MAX_SAFE_INTEGER),
       compat: chosenCompat(),
       checksRuns: isCheckChosen(),
+      others: otherTasksOf(client),
     };
   }
 

@@ -83,6 +83,11 @@ export class Cancelled extends Error {
   override name = "Cancelled";
 }
 
+/** The handler has cancelled this step, and the step has ended without a result. No retry runs it again. */
+export class StepStopped extends Error {
+  override name = "StepStopped";
+}
+
 /** A wait or the try of a step has taken too long. */
 export class TimedOut extends Error {
   override name = "TimedOut";

@@ -4,8 +4,9 @@ import { inspect } from "node:util";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Schema } from "../values/schema.js";
+import { PermanentFailure } from "./errors.js";
 
-const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict", "exact"];
+const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict", "exact", "doNotRetry"];
 
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
@@ -34,6 +35,8 @@ export interface KindOptions<P, R> {
   readonly onlyState?: boolean;
   /** Your classes of errors that steps and children throw, so that `instanceof` knows their stored copies. */
   readonly errors?: readonly ErrorClass[];
+  /** The classes of errors that count as a PermanentFailure, in the handler and in each step. Their copies keep their classes. */
+  readonly doNotRetry?: readonly ErrorClass[];
   /** Refuses a value that would not arrive as it was. By default, such a value travels with a warning. */
   readonly strict?: boolean;
   /** Knows each call by its name and its `id`, and guesses nothing. Implies `strict`. Choose this for each new kind. */
@@ -62,6 +65,7 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   const { retries = 10, backoff = { first: 200, longest: 30_000 }, timeout, errors = [] } = options;
   checkRange(`the retries of ${what}`, retries, 0, 100);
   checkBackoff(what, backoff);
+  checkClasses(what, options.doNotRetry);
   checkRange(`the first pause of ${what} in ms`, millis(backoff.first), 1, millis(backoff.longest));
   checkRange(`the longest pause of ${what} in ms`, millis(backoff.longest), 1, millis("30d"));
   if (timeout !== undefined) checkRange(`the time-out of ${what} in ms`, millis(timeout), 100, millis("30d"));
@@ -109,6 +113,15 @@ export function checkRange(what: string, value: number, least: number, most: num
 export function checkBackoff(what: string, backoff: Partial<Backoff> | null): void {
   if (backoff?.first !== undefined && backoff.longest !== undefined) return;
   throw new InvalidValue(`the 'backoff' of ${what} cannot be ${inspect(backoff)}; give two durations, as in { first: "1s", longest: "1m" }`);
+}
+
+export function checkClasses(what: string, doNotRetry: unknown): void {
+  if (doNotRetry === undefined || (Array.isArray(doNotRetry) && doNotRetry.every((it: ErrorClass) => typeof it === "function" && it.prototype))) return;
+  throw new InvalidValue(`'doNotRetry' of ${what} is ${inspect(doNotRetry).slice(0, 120)}; give an array of classes, like [RangeError]`);
+}
+
+export function isPermanent(error: unknown, { doNotRetry = [] }: Pick<Kind, "doNotRetry">): boolean {
+  return error instanceof PermanentFailure || doNotRetry.some((it) => error instanceof it);
 }
 
 export function checkOptions(what: string, options: unknown, known: readonly string[]): void {

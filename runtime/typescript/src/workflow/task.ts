@@ -3,7 +3,7 @@
 import type { Duration } from "../values/durations.js";
 import type { Schema } from "../values/schema.js";
 import type { TaskHeaders } from "./headers.js";
-import type { Backoff, Kind, Signal } from "./kinds.js";
+import type { Backoff, ErrorClass, Kind, Signal } from "./kinds.js";
 import type { TaskOptions } from "./options.js";
 
 export type Handler<P = unknown, R = unknown> = (payload: P, task: Task) => R | PromiseLike<R>;
@@ -20,7 +20,7 @@ export interface Pending<T> extends Promise<T> {
 }
 
 export interface Child<R> extends Pending<R> {
-  /** Returns PARENT:NAME, unless another task has that id. */
+  /** Returns PARENT:NAME, unless another task has that id, or the child has a `taskId`. */
   id(): Promise<string>;
 }
 
@@ -29,6 +29,12 @@ export interface ChildHandle<R> extends Child<R> {
   /** Sends a signal, which arrives once and in order. */
   signal<T>(signal: Signal<T> | string, value: NoInfer<T>): Promise<void>;
   /** Cancels the child, also a detached one. Await the child to learn whether it has completed all the same. */
+  cancel(): Promise<void>;
+}
+
+/** A step that its exact handler can stop. */
+export interface StepHandle<T> extends Pending<T> {
+  /** Aborts the working try, unless the step has `atMostOnce`, and allows no other. The step fails with StepStopped, unless that try returns all the same. */
   cancel(): Promise<void>;
 }
 
@@ -70,6 +76,8 @@ export interface RunningStep extends ResumableStep {
   readonly idempotencyKey: string;
   /** The number of this try, from 1. A try that a crash has cut off repeats its number. */
   readonly tryNumber: number;
+  /** Shows that the work goes on, for the option `heartbeatTimeout`. It sends nothing, so call it as often as you like. */
+  readonly heartbeat: () => void;
 }
 
 /** The work of a step: any function that takes a `RunningStep`. */
@@ -93,6 +101,10 @@ export interface StepOptions<T> extends CallOptions {
   readonly backoff?: Backoff;
   /** Of each try, which then fails with TimedOut, or with OutcomeUnknown if the step has `atMostOnce`. */
   readonly timeout?: Duration;
+  /** A try also times out if this time passes without a heartbeat, a checkpoint or a chunk. */
+  readonly heartbeatTimeout?: Duration;
+  /** The classes of errors that count as a PermanentFailure, besides those of the kind. */
+  readonly doNotRetry?: readonly ErrorClass[];
   readonly result?: Schema<T>;
   /** The inputs of the work, as plain data. In an exact kind, the test kit compares them. Other kinds match the calls of one name by them. */
   readonly args?: unknown;
@@ -112,6 +124,8 @@ export interface ChildOptions extends Omit<TaskOptions, "id"> {
 }
 
 export interface ExactChildOptions<R> extends ChildOptions, CallOptions {
+  /** The id of the child's task, in place of PARENT:NAME. If another task has this id, the child fails without running. */
+  readonly taskId?: string;
   /** Takes the child back if it has completed. Any other child undoes its own work. */
   undo?(this: void, was: Undone<R>): unknown;
 }
@@ -120,6 +134,26 @@ export interface ExactChildOptions<R> extends ChildOptions, CallOptions {
 export interface Request<T, R> {
   readonly value: T;
   readonly reply: (value: R) => Promise<void>;
+}
+
+/** A request with the headers of its sender. `Request` lacks these parts, so that a test's own one stays valid. */
+export interface ExactRequest<T, R> extends Request<T, R> {
+  readonly headers: TaskHeaders;
+  /** Refuses the request in place of a reply, so that its sender gets Rejected. Needs an exact kind. */
+  readonly reject: (reason: string) => Promise<void>;
+}
+
+/** Code of the handler that gets each signal of a name. Its result is only awaited; answer a sender through `request`. */
+export type SignalListener<T, R> = (value: T, request: ExactRequest<T, R>) => unknown;
+
+export interface Listening {
+  /** Leaves the later signals of this name for a wait, or for another listener. */
+  readonly close: () => void;
+}
+
+export interface SendOptions extends CallOptions {
+  /** Join the headers of the handler's own task, which the signal has by default. */
+  readonly headers?: TaskHeaders;
 }
 
 export interface Vote {
@@ -242,7 +276,7 @@ export interface TaskContext extends Task {
 }
 
 /**
- * A handler's task, with the calls that only exact kinds may make. `TaskContext` lacks these, so that a test's own one stays valid.
+ * A handler's task, with all calls, of which some need an exact kind. `TaskContext` lacks these, so that a test's own one stays valid.
  *
  * ```ts
  * await task.step("pay", (step) => bank.charge(step.idempotencyKey), {
@@ -252,6 +286,42 @@ export interface TaskContext extends Task {
  * ```
  */
 export interface ExactContext extends TaskContext {
+  /** Whether the handler repeats what an earlier run has done; false inside a step. Use it for logs and metrics, and never to choose a call. */
+  readonly isReplaying: boolean;
+  /** Wraps any logger, such as `console`, so that it is silent while `isReplaying`. */
+  logger<L extends object>(logger: L): L;
+  step<T>(name: string, work: (step: RunningStep) => T | PromiseLike<T>, options?: StepOptions<T>): StepHandle<T>;
+  request<T, R>(signal: Signal<T, R> | string): Pending<ExactRequest<T, R>>;
+  request<T, R>(signal: Signal<T, R> | string, options: { readonly timeout: Duration }): Promise<ExactRequest<T, R>>;
+  /**
+   * Gives each signal or request of a name to a listener while the handler waits. Needs an exact kind.
+   *
+   * One listener runs at a time, and all other waits are paused until it returns. It may make any call except `until`,
+   * `unwind` and `continueAsNew`. Its error is a failure of the handler that no `catch` sees.
+   */
+  listen<T, R>(signal: Signal<T, R> | string, listener: SignalListener<T, R>): Listening;
+  /** Returns true once a listener or another branch has made the condition hold, or false after the time-out. Needs an exact kind. */
+  until(condition: () => unknown, options?: { readonly timeout?: Duration }): Promise<boolean>;
+  /** Returns the sender's headers of the last signal of this name that the handler or a listener has got. */
+  headersOf(signal: Signal | string): TaskHeaders;
+  /** Starts a step that sends another task a signal, once. Its result is false if no such task is open. */
+  signalTask<T>(name: string, taskId: string, signal: Signal<T> | string, value: NoInfer<T>, options?: SendOptions): Pending<boolean>;
+  /** Starts a step that cancels another task. Its result is false if no such task is open. */
+  cancelTask(name: string, taskId: string, options?: CallOptions): Pending<boolean>;
+  /** Starts a step that acts as `Client.signalOrStart` does, once. A new task gets the headers and the trace of this one. */
+  signalOrStart<P, T>(
+    name: string,
+    kind: Kind<P> | string,
+    payload: NoInfer<P>,
+    taskOptions: TaskOptions & { readonly id: string },
+    signal: Signal<T> | string,
+    value: NoInfer<T>,
+    options?: SendOptions,
+  ): Pending<boolean>;
+  /** Replaces `version` once no open task takes the old way. Remove this call when the tasks from before it have ended. Needs an exact kind. */
+  retireVersion(name: string): void;
+  /** Removes a tag. Needs an exact kind. */
+  untag(name: string): void;
   child<P, R>(name: string, kind: Kind<P, R> | string, payload: NoInfer<P>, options?: ExactChildOptions<NoInfer<R>>): ChildHandle<R>;
   vote(name: string, vote: Vote, options?: CallOptions): ChildHandle<Verdict>;
   winner<P, R>(kind: Kind<P, R> | string, id: string): ChildHandle<R>;

@@ -2,14 +2,20 @@ import { randomUUID } from "node:crypto";
 import type { Duration } from "../../values/durations.js";
 import type { Schema } from "../../values/schema.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
-import { checkSchemas, type Kind, type Signal } from "../../workflow/kinds.js";
-import type { CallOptions, ChildHandle, ExactChildOptions, ExactContext, Pending, Request, RunningStep, StepOptions, Verdict, Vote } from "../../workflow/task.js";
+import { checkSchemas, type Kind, type Signal, signalOf } from "../../workflow/kinds.js";
+import type { TaskOptions } from "../../workflow/options.js";
+import type {
+  CallOptions, ChildHandle, ExactChildOptions, ExactContext, ExactRequest, Listening, Pending, RunningStep, SendOptions, SignalListener, StepHandle, StepOptions, Verdict, Vote,
+} from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { scopes } from "../host/scope.js";
 import { followerKind, resultOf, startChild, VOTE, votePayload, WINNER } from "./children.js";
-import { continueAsNew, uncancellable, version } from "./course.js";
-import { emit, publish, tag } from "./output.js";
+import { continueAsNew, retireVersion, uncancellable, version } from "./course.js";
+import { listen, until } from "./listeners.js";
+import { silenced } from "./logging.js";
+import { cancelling, signalling, signallingOrStarting } from "./other-tasks.js";
+import { emit, publish, tag, untag } from "./output.js";
 import { takeRequest, takeSignal, type Within } from "./signals.js";
 import { giveUp, now, startStep, startUnnamedStep } from "./steps.js";
 import { sleep, timer } from "./timers.js";
@@ -61,11 +67,20 @@ export class Calls implements ExactContext {
     return !this.#flow.host.rules.guesses;
   }
 
+  get isReplaying(): boolean {
+    const { history, host } = this.#flow;
+    return !host.scope?.step && (host.run.isDry === true || !history.isAtEnd);
+  }
+
+  logger<L extends object>(logger: L): L {
+    return silenced(logger, () => this.isReplaying);
+  }
+
   get abortSignal(): AbortSignal {
     return this.#loss.signal;
   }
 
-  step<T>(name: string, work: (step: RunningStep) => T | PromiseLike<T>, options: StepOptions<T> = {}): Pending<T> {
+  step<T>(name: string, work: (step: RunningStep) => T | PromiseLike<T>, options: StepOptions<T> = {}): StepHandle<T> {
     const { interception } = this.#flow;
     return startStep(this.#door, name, interception && typeof work === "function" ? interception.step(work) : work, options);
   }
@@ -109,10 +124,50 @@ export class Calls implements ExactContext {
     return takeSignal(this.#door, signal, options);
   }
 
-  request<T, R>(signal: Signal<T, R> | string): Pending<Request<T, R>>;
-  request<T, R>(signal: Signal<T, R> | string, options: Within): Promise<Request<T, R>>;
-  request<T, R>(signal: Signal<T, R> | string, options?: Within): Promise<Request<T, R>> {
+  request<T, R>(signal: Signal<T, R> | string): Pending<ExactRequest<T, R>>;
+  request<T, R>(signal: Signal<T, R> | string, options: Within): Promise<ExactRequest<T, R>>;
+  request<T, R>(signal: Signal<T, R> | string, options?: Within): Promise<ExactRequest<T, R>> {
     return takeRequest(this.#door, signal, options);
+  }
+
+  /** No type offers this call of the other libraries. A program in plain JavaScript learns the right one. */
+  nextSignal(): Pending<never> {
+    return this.#door.start(() => {
+      throw this.#flow.host.refuse("a task has no nextSignal; task.signal(name) returns the next signal, also for task.first and task.all");
+    });
+  }
+
+  listen<T, R>(signal: Signal<T, R> | string, listener: SignalListener<T, R>): Listening {
+    return listen(this.#door, signal, listener);
+  }
+
+  until(condition: () => unknown, options?: Partial<Within>): Promise<boolean> {
+    return until(this.#door, condition, options);
+  }
+
+  headersOf(signal: Signal | string): TaskHeaders {
+    return this.#door.call(() => this.#flow.mailbox.headersOf(signalOf(signal).name)) ?? {};
+  }
+
+  signalTask<T>(name: string, taskId: string, signal: Signal<T> | string, value: T, options: SendOptions = {}): Pending<boolean> {
+    return this.step(name, signalling(this.#door, taskId, signal, value, options), { id: options.id, args: { taskId, value } });
+  }
+
+  cancelTask(name: string, taskId: string, options: CallOptions = {}): Pending<boolean> {
+    return this.step(name, cancelling(this.#door, taskId, options), { id: options.id, args: { taskId } });
+  }
+
+  signalOrStart<P, T>(
+    name: string,
+    kind: Kind<P> | string,
+    payload: P,
+    taskOptions: TaskOptions & { readonly id: string },
+    signal: Signal<T> | string,
+    value: T,
+    options: SendOptions = {},
+  ): Pending<boolean> {
+    const work = signallingOrStarting(this.#door, kind, payload, taskOptions, signal, value, options);
+    return this.step(name, work, { id: options.id, args: { taskId: taskOptions?.id, value } });
   }
 
   resultOf<T>(id: string, schema?: Schema<T>): Pending<T> {
@@ -145,6 +200,10 @@ export class Calls implements ExactContext {
     return version(this.#door, name);
   }
 
+  retireVersion(name: string): void {
+    retireVersion(this.#door, name);
+  }
+
   continueAsNew(payload?: unknown): Promise<never> {
     return continueAsNew(this.#door, payload);
   }
@@ -155,6 +214,10 @@ export class Calls implements ExactContext {
 
   tag(name: string, value: string): void {
     tag(this.#door, name, value);
+  }
+
+  untag(name: string): void {
+    untag(this.#door, name);
   }
 
   keyState<T>(schema?: Schema<T>): Promise<T | undefined> {

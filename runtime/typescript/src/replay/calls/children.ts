@@ -1,5 +1,6 @@
 /** The calls for other tasks: children, votes, winners and predecessors. */
 
+import { inspect } from "node:util";
 import { type Data, field, sizeOf } from "../../values/data.js";
 import { millis } from "../../values/durations.js";
 import type { Soon } from "../../values/encoding.js";
@@ -17,7 +18,8 @@ import { ChildTask, Source } from "../history/sources.js";
 import { unsent } from "../history/unsent-requests.js";
 import type { StepRequest } from "../host/run.js";
 import { scopes } from "../host/scope.js";
-import { cancelChild, signalChild } from "./handles.js";
+import { cancelCall, childIdIn, signalChild } from "./handles.js";
+import { requireExact } from "./refusals.js";
 import { checkUndo, idOf } from "./undos.js";
 
 export const VOTE = "mesh.vote";
@@ -26,8 +28,9 @@ export const WINNER = "mesh.winner";
 
 export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | string, payload: P, options: ExactChildOptions<R>): ChildHandle<R> {
   const child = door.start<R>(() => {
+    if (typeof name !== "string") throw new InvalidValue('a child needs a name before its kind; write task.child("ship", kind, payload)');
     const its = kindOf(kind);
-    const { detached = false, id: ownId, undo, ...fields } = options;
+    const { detached = false, id: ownId, taskId, undo, ...fields } = options;
     const id = name === WINNER ? ownId : idOf(door.flow, ownId);
     const { history, host, names, values } = door.flow;
     const entry = names.named("child:", name, id, [its.name, payload], values.rules.isStrict);
@@ -38,20 +41,29 @@ export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | st
     checkUndo(door.flow, entry, undo);
     if (undo && detached) throw new InvalidValue(`'${entry}' has an undo, but its parent does not wait for a detached child; remove one of these options`);
     const isNew = !history.has(`start:${entry}`);
-    requestChild(door.flow, entry, its.name, fields, data, detached);
+    const source = new ChildTask(entry, its.result, !detached, wholeId(door.flow, entry, taskId, fields.key));
+    requestChild(door.flow, source, its.name, fields, data, taskId);
     if (undo && isNew && host.rules.settles) history.store(`announced:${entry}`, "- undo");
-    const source = new ChildTask(entry, its.result, !detached);
     if (source.isOwned) door.flow.addStarted(source);
     if (undo) door.flow.undos.push({ source, id, run: undo });
     return source;
   });
-  const id = (): Promise<string> => door.promise(() => door.turns.chore(() => childId(door.flow, door.sourceOf(child).entry)));
+  const id = (): Promise<string> => door.promise(() => door.turns.chore(() => childId(door.flow, door.sourceOf(child))));
   const signal = (it: Signal | string, value: unknown): Promise<void> => door.promise(() => Promise.resolve(signalChild(door.flow, door.sourceOf(child), it, value)));
-  const cancel = (): Promise<void> => door.promise(() => Promise.resolve(cancelChild(door.flow, door.sourceOf(child))));
+  const cancel = (): Promise<void> => door.promise(() => Promise.resolve(cancelCall(door.flow, door.sourceOf(child))));
   return Object.assign(child, { id, signal, cancel });
 }
 
-function requestChild(flow: Flow, name: string, kind: string, options: TaskOptions, payload: () => Soon<Data>, isDetached: boolean): void {
+/** Checks the option `taskId`, and returns the id that the child's task gets from it. */
+function wholeId(flow: Flow, entry: string, taskId: string | undefined, key: string | undefined): string | undefined {
+  if (taskId === undefined) return undefined;
+  requireExact(flow, `'${entry}' has a taskId`);
+  if (typeof taskId !== "string" || !taskId) throw new InvalidValue(`the taskId of '${entry}' is ${inspect(taskId).slice(0, 120)}; give a text like "invoice-7"`);
+  return key === undefined || taskId.startsWith(`${key}~`) ? taskId : `${key}~${taskId}`;
+}
+
+function requestChild(flow: Flow, child: ChildTask, kind: string, options: TaskOptions, payload: () => Soon<Data>, taskId: string | undefined): void {
+  const name = child.entry;
   const fields = taskFields(options);
   if (!flow.isNew(name)) {
     const [id, check] = flow.history.text(`start:${name}`).split(" ");
@@ -63,13 +75,13 @@ function requestChild(flow: Flow, name: string, kind: string, options: TaskOptio
   }
   if (Object.keys(fields["tags"] ?? {}).length > 0) flow.host.requireNotes(`'${name}' has tags`);
   checkHeaders(flow, name, fields);
-  const detached = isDetached || flow.cancels.isShielded;
-  const request = (it: Data, all = fields): StepRequest => ({ name, task: { kind, ...all, ...field("payload", it) }, check: kind, detached });
+  const detached = !child.isOwned || flow.cancels.isShielded;
+  const request = (it: Data, all = fields): StepRequest => ({ name, task: { kind, ...all, ...field("payload", it) }, check: kind, detached, ...(taskId && { taskId }) });
   const data = flow.host.upload(`the payload of '${name}'`, payload());
   const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
   if (flow.cancels.isShielded) flow.history.markUncancellable(name);
   const interception = kind === VOTE || kind === WINNER ? undefined : flow.interception;
-  const changed = interception?.child(name, kind, options, (it) => checkHeaders(flow, name, { ...fields, tracestate: undefined, ...taskFields(it) }));
+  const changed = interception?.child(child, kind, options, (it) => checkHeaders(flow, name, { ...fields, tracestate: undefined, ...taskFields(it) }));
   if (!changed) return flow.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
   // The request keeps its place while the interceptors work.
   flow.history.add(scopes.run(undefined, () => unsent(`start:${name}`, Promise.all([data, changed]).then((it) => request(...it)), size)));
@@ -81,12 +93,12 @@ function checkHeaders(flow: Flow, name: string, fields: Record<string, unknown>)
   throw new PermanentFailure(`'${name}' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task`);
 }
 
-async function childId(flow: Flow, name: string): Promise<string> {
-  if (!flow.history.text(`start:${name}`)) {
+async function childId(flow: Flow, child: Source): Promise<string> {
+  if (!childIdIn(flow, child)) {
     await flow.history.flush();
     await flow.history.refresh();
   }
-  return flow.history.text(`start:${name}`).replace(/ .*/, "");
+  return childIdIn(flow, child);
 }
 
 /** Checks a vote, and returns the payload of its child. */

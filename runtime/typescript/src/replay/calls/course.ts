@@ -9,11 +9,11 @@ import { STOPPED } from "../flow/cancellation.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { untilRejectionsAreKnown } from "../flow/turns.js";
-import { signalEntry } from "../history/sources.js";
+import { RETIRED } from "../history/history.js";
 import { ignore } from "../host/host.js";
 import type { End } from "../host/run.js";
 import { scopes } from "../host/scope.js";
-import { refuseInUndo } from "./undos.js";
+import { refuseInListener, refuseInUndo, requireExact } from "./refusals.js";
 
 export function uncancellable<T>(door: Door, block: () => T | PromiseLike<T>): Promise<T> {
   return door.promise(() => {
@@ -23,7 +23,7 @@ export function uncancellable<T>(door: Door, block: () => T | PromiseLike<T>): P
     if (typeof block !== "function") throw new InvalidValue("uncancellable has no function; pass () => task.step(...)");
     // The task of an exact clean-up has ended before any such block could begin.
     const isTooLate = host.rules.settles && cancels.isPending && host.run.claimed.id.startsWith(`${history.text("cancel:")}:cleanup`);
-    return scopes.run({ owner: host, isShielded: !isTooLate, undo: host.scope?.undo }, async () => await block());
+    return scopes.run({ owner: host, isShielded: !isTooLate, undo: host.scope?.undo, hearing: host.scope?.hearing }, async () => await block());
   });
 }
 
@@ -31,14 +31,22 @@ export function version(door: Door, name: string): boolean {
   return door.call(() => decideVersion(door.flow, `version:${checkName(name)}`)) ?? false;
 }
 
-function decideVersion(flow: Flow, mark: string): boolean {
+export function retireVersion(door: Door, name: string): void {
+  const { flow } = door;
+  door.call(() => {
+    if (!flow.kind.exact) requireExact(flow, `the handler retires the version '${name}'`);
+    decideVersion(flow, `version:${checkName(name)}`, flow.host.rules.settles ? RETIRED : "");
+  });
+}
+
+function decideVersion(flow: Flow, mark: string, value = ""): boolean {
   const { history } = flow;
   if (!flow.versions.has(mark)) {
     flow.cancels.replay(mark);
     history.meetCall(mark);
     if (!history.has(mark) && history.isAtEnd) {
       flow.cross(mark);
-      history.store(mark);
+      history.store(mark, value);
     }
     flow.versions.set(mark, history.has(mark));
   }
@@ -47,7 +55,8 @@ function decideVersion(flow: Flow, mark: string): boolean {
 
 export async function continueAsNew(door: Door, payload?: unknown): Promise<never> {
   const { cancels, host, kind, values } = door.flow;
-  return await door.promise(() => {
+  return await door.promiseAfterListener(() => {
+    refuseInListener(door, "the handler continues as new");
     refuseInUndo(door.flow, "the handler continues as new");
     const encoded = values.write("the new payload", payload, kind.payload, { admitsMisfit: true });
     if (encoded instanceof Promise) encoded.catch(ignore); // the refusal has ended the run
@@ -62,11 +71,11 @@ export async function continueAsNew(door: Door, payload?: unknown): Promise<neve
 }
 
 async function leave(door: Door, data: Soon<Data>, isShielded: boolean): Promise<never> {
-  const { cancels, host, keyState, kind, signalsTaken } = door.flow;
+  const { cancels, host, keyState, kind, mailbox } = door.flow;
   await door.turns.awaitStarted(isShielded);
   const sequel = async (): Promise<End> => {
     await keyState.finish(cancels);
-    const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
+    const taken = [...mailbox.taken].map(([name, count]) => mailbox.entryOf(name, count));
     return { continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } };
   };
   return door.promise(() => {

@@ -1,15 +1,21 @@
-/** The calls of a child's handle. */
+/** The calls of the handle of a child or a step. */
 
 import { MAX_VALUE_BYTES } from "../../values/data.js";
-import { InvalidValue } from "../../values/errors.js";
 import { checkName, type Signal, signalOf } from "../../workflow/kinds.js";
 import type { Flow } from "../flow/flow.js";
-import type { Source } from "../history/sources.js";
+import { ChildTask, type Source, Step } from "../history/sources.js";
+import { requireExact } from "./refusals.js";
 
-export function cancelChild(flow: Flow, child: Source): void {
-  const entry = `stop:${child.entry}`;
-  if (isNew(flow, entry, `cancels '${child.entry}'`)) flow.history.store(entry);
-  child.isWanted = false;
+export function cancelCall(flow: Flow, source: Source): void {
+  const entry = `stop:${source.entry}`;
+  if (isNew(flow, entry, `cancels '${source.entry}'`)) flow.history.store(entry);
+  if (source instanceof Step) flow.steps.stop(source);
+  else source.isWanted = false;
+}
+
+/** Returns the id of a child's task; empty while the run has yet to read it. */
+export function childIdIn(flow: Flow, child: Source): string {
+  return (child instanceof ChildTask && child.ownId) || flow.history.text(`start:${child.entry}`).replace(/ .*/, "");
 }
 
 export function signalChild(flow: Flow, child: Source, signal: Signal | string, value: unknown): void {
@@ -22,9 +28,7 @@ export function signalChild(flow: Flow, child: Source, signal: Signal | string, 
 
 /** Returns whether no earlier run has made this call, so that the caller has to store it. */
 function isNew(flow: Flow, entry: string, what: string): boolean {
-  if (!flow.host.rules.settles) {
-    throw new InvalidValue(`the handler ${what}, but its task is not exact; declare the kind with { exact: true }, and ask task.isExact in older tasks`);
-  }
+  requireExact(flow, `the handler ${what}`);
   flow.cancels.checkMayStart();
   flow.cancels.replay(entry);
   flow.history.meetCall(entry);

@@ -7,6 +7,7 @@ import { checkName } from "../../workflow/kinds.js";
 import type { Door } from "../flow/pending.js";
 import { RunEnded } from "../host/host.js";
 import { scopes } from "../host/scope.js";
+import { requireExact } from "./refusals.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
 
@@ -14,7 +15,7 @@ export function publish(door: Door, state: unknown): void {
   door.call(() => {
     if (state === undefined) throw new InvalidValue("the published state is undefined; publish null for none");
     // The peers show this state as JSON of their own, without tags. No handler reads it, so a lost type fails no task.
-    const rules = { ...door.flow.values.rules, isStrict: false, keepsTypes: false, maxBytes: MAX_STATE_BYTES };
+    const rules = { ...door.flow.values.rules, isStrict: false, keepsTypes: false, admitsTimesAsText: true, maxBytes: MAX_STATE_BYTES };
     door.flow.history.state = encode("the published state", state, undefined, rules);
   });
 }
@@ -26,6 +27,13 @@ export function tag(door: Door, name: string, value: string): void {
       throw new InvalidValue(`the tag '${name}' has the value '${String(value).slice(0, 220)}'; give it a text of 1 to 200 characters`);
     }
     door.flow.history.tags.set(name, value);
+  });
+}
+
+export function untag(door: Door, name: string): void {
+  door.call(() => {
+    requireExact(door.flow, `the handler removes the tag '${checkName(name)}'`);
+    door.flow.history.tags.set(name, "");
   });
 }
 

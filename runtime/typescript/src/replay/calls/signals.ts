@@ -1,15 +1,18 @@
-/** The calls that take a signal or a request, and the reply to a request. */
+/** The calls that take a signal or a request, and the answers to a request. */
 
-import { MAX_VALUE_BYTES } from "../../values/data.js";
+import { inspect } from "node:util";
+import { type Data, MAX_VALUE_BYTES } from "../../values/data.js";
 import { type Duration, millis } from "../../values/durations.js";
-import type { Schema } from "../../values/schema.js";
+import type { Soon } from "../../values/encoding.js";
+import { InvalidValue } from "../../values/errors.js";
 import { TimedOut } from "../../workflow/errors.js";
 import { checkName, checkOptions, type Signal, signalOf } from "../../workflow/kinds.js";
-import type { Request } from "../../workflow/task.js";
+import type { ExactRequest } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { FirstWait } from "../flow/waits.js";
 import { NextSignal } from "../history/sources.js";
+import { requireExact } from "./refusals.js";
 import { startUnnamedTimer } from "./timers.js";
 
 export interface Within {
@@ -20,32 +23,43 @@ export function takeSignal<T>(door: Door, signal: Signal<T> | string, options?: 
   return take(door, () => nextSignal(door, signalOf(signal)), options);
 }
 
-export function takeRequest<T, R>(door: Door, signal: Signal<T, R> | string, options?: Within): Promise<Request<T, R>> {
-  return take(door, () => {
-    const declared = signalOf(signal);
-    const next = nextSignal(door, declared);
-    next.wrap = (value) => ({ value, reply: (it: R) => reply(door, next.entry, it, declared.reply) });
-    return next;
-  }, options);
+export function takeRequest<T, R>(door: Door, signal: Signal<T, R> | string, options?: Within): Promise<ExactRequest<T, R>> {
+  return take(door, () => nextRequest(door, signalOf(signal)), options);
+}
+
+export function nextRequest(door: Door, signal: Signal): NextSignal {
+  const { mailbox, values } = door.flow;
+  const next = nextSignal(door, signal);
+  const encoded = (reply: unknown): Soon<Data> => values.write(`the reply to '${next.entry}'`, reply, signal.reply, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
+  next.wrap = (value): ExactRequest<unknown, unknown> => ({
+    value,
+    headers: mailbox.headersOf(next.signal, next.number),
+    reply: (it) => door.promise(() => answer(door, "reply:", next.entry, () => encoded(it))),
+    reject: (reason) => door.promise(() => reject(door, next.entry, reason)),
+  });
+  return next;
 }
 
 function nextSignal(door: Door, signal: Signal): NextSignal {
-  door.flow.names.countWait();
-  const next = new NextSignal(checkName(signal.name), signal.value, door.flow.signalsTaken);
-  door.flow.history.noteAsked(next.entry);
-  return next;
+  return new NextSignal(checkName(signal.name), signal.value, door.flow.mailbox);
 }
 
 function take<T>(door: Door, create: () => NextSignal, options: Within | undefined): Promise<T> {
   const { flow } = door;
-  if (options === undefined) return door.start(create);
+  const ask = (): NextSignal => {
+    const next = create();
+    flow.names.countWait();
+    flow.history.noteAsked(next.entry);
+    return next;
+  };
+  if (options === undefined) return door.start(ask);
   return door.promise(() => {
     flow.host.branches.noteStart();
-    const next = create();
+    const next = ask();
     if (next.schema) flow.host.run.noteSchema?.(next.name, next.schema);
     checkOptions(`the wait for '${next.signal}'`, options, ["timeout"]);
     const call = flow.nextName(`first:${next.signal}:`);
-    const timer = startUnnamedTimer(flow, `timer:${next.signal}:`, millis(options.timeout));
+    const timer = startUnnamedTimer(flow, flow.unnamed(`timer:${next.signal}:`), millis(options.timeout));
     return door.turns.wait(new FirstWait(flow, call, [next, timer])).then((winner) => {
       if (winner === 1) throw new TimedOut(`the signal '${next.signal}' has not come in time`);
       return door.promise(() => door.get<T>(next));
@@ -53,22 +67,22 @@ function take<T>(door: Door, create: () => NextSignal, options: Within | undefin
   });
 }
 
-function reply(door: Door, signal: string, value: unknown, schema: Schema<unknown> | undefined): Promise<void> {
-  return door.promise(() => {
-    const { history, values } = door.flow;
-    const { turns } = door;
-    if (!beginReply(door.flow, signal)) return turns.chore(() => undefined);
-    const data = values.write(`the reply to '${signal}'`, value, schema, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
-    history.store(`reply:${signal}`, data);
-    return turns.chore(() => history.flush());
-  });
+function reject(door: Door, signal: string, reason: string): Promise<void> {
+  requireExact(door.flow, `the handler rejects '${signal}'`);
+  if (typeof reason !== "string" || !reason) throw new InvalidValue(`the handler rejects '${signal}' with ${inspect(reason).slice(0, 120)}; give the reason as a text`);
+  return answer(door, "rejected:", signal, () => reason.replace(/\p{Surrogate}/gu, "?"));
 }
 
-/** Returns whether a reply is new, so that the caller has to store it. */
-function beginReply(flow: Flow, signal: string): boolean {
-  const entry = `reply:${signal}`;
+function answer({ flow, turns }: Door, prefix: "reply:" | "rejected:", signal: string, data: () => Soon<Data>): Promise<void> {
+  if (!beginAnswer(flow, prefix + signal, signal)) return turns.chore(() => undefined);
+  flow.history.store(prefix + signal, data());
+  return turns.chore(() => flow.history.flush());
+}
+
+/** Returns whether an answer is new, so that the caller has to store it. */
+function beginAnswer(flow: Flow, entry: string, signal: string): boolean {
   flow.host.requireNotes(`the handler replies to '${signal}'`);
-  if (flow.replies.has(entry)) throw flow.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
+  if (flow.replies.has(signal)) throw flow.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
   if (flow.host.rules.settles) flow.cancels.checkMayStart();
   flow.cancels.replay(entry);
   flow.history.meet(entry);
@@ -77,6 +91,6 @@ function beginReply(flow: Flow, signal: string): boolean {
     flow.beginNew(entry);
     flow.history.addState(); // the caller may read it right after the reply
   }
-  flow.replies.add(entry);
+  flow.replies.add(signal);
   return isNew;
 }

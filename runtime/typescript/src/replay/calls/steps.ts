@@ -1,16 +1,16 @@
-/** The calls that start a step, or give one up. */
+/** The calls that start a step, cancel one, or give one up. */
 
 import { AsyncResource } from "node:async_hooks";
-import { millis } from "../../values/durations.js";
+import { type Duration, millis } from "../../values/durations.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
 import { Cancelled } from "../../workflow/errors.js";
-import { checkBackoff, checkName, checkOptions, checkRange, checkSchemas } from "../../workflow/kinds.js";
-import type { Pending, RunningStep, StepOptions } from "../../workflow/task.js";
+import { checkBackoff, checkClasses, checkName, checkOptions, checkRange, checkSchemas } from "../../workflow/kinds.js";
+import type { Pending, RunningStep, StepHandle, StepOptions } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
 import { ChildTask, Step, type StepPlan } from "../history/sources.js";
-import { cancelChild } from "./handles.js";
+import { cancelCall } from "./handles.js";
 import { checkUndo, idOf } from "./undos.js";
 
 const MAX_NODE_TIMER_MILLIS = 2 ** 31 - 1;
@@ -21,8 +21,8 @@ const INSTANT: Schema<Date> = {
 };
 
 /** Starts a step that no interceptor sees. */
-export function startStep<T>(door: Door, name: string, work: (step: RunningStep) => unknown, options: StepOptions<T> = {}, isUnnamed = false): Pending<T> {
-  return door.start(() => {
+export function startStep<T>(door: Door, name: string, work: (step: RunningStep) => unknown, options: StepOptions<T> = {}, isUnnamed = false): StepHandle<T> {
+  const started = door.start<T>(() => {
     const { cancels, names, steps } = door.flow;
     const plan = planOf(door.flow, `step '${checkName(name)}'`, work, options, isUnnamed);
     if (!plan.isDraw) cancels.checkMayStart();
@@ -35,6 +35,7 @@ export function startStep<T>(door: Door, name: string, work: (step: RunningStep)
     if (options.undo) door.flow.undos.push({ source: step, id, run: options.undo });
     return step;
   });
+  return Object.assign(started, { cancel: () => door.promise(() => Promise.resolve(cancelCall(door.flow, door.sourceOf(started)))) });
 }
 
 /** Starts a step of the library, whose name is a prefix and a number. */
@@ -58,7 +59,7 @@ export function giveUp(door: Door, step: Pending<unknown>): void {
 /** This call cannot wait for a settling, so it leaves a cancel to the next one. */
 function giveUpChild(flow: Flow, child: ChildTask): void {
   try {
-    cancelChild(flow, child);
+    cancelCall(flow, child);
   } catch (error) {
     if (!(error instanceof Cancelled && flow.cancels.refused)) throw error;
   }
@@ -67,7 +68,8 @@ function giveUpChild(flow: Flow, child: ChildTask): void {
 /** Checks the options of a step, and fills in those of its kind. Throws InvalidValue. */
 function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], options: StepOptions<unknown>, isUnnamed: boolean): StepPlan {
   if (typeof work !== "function") throw new InvalidValue(`${what} has no function; pass () => work(), not its promise`);
-  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall", "id", "undo"]);
+  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall", "id", "undo", "heartbeatTimeout", "doNotRetry"]);
+  checkClasses(what, options.doNotRetry);
   checkSchemas(what, options.result);
   const isAtMostOnce = Boolean(options.atMostOnce);
   const isFinal = isAtMostOnce || Boolean(options.finalFailure);
@@ -80,7 +82,9 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
     retries: checkRange(`the retries of ${what}`, retries, 0, 1000),
     firstPauseMillis: checkRange(`the first pause of ${what} in ms`, millis(backoff.first), 0, longestPauseMillis),
     longestPauseMillis,
-    timeoutMillis: timeout === undefined ? undefined : checkRange(`the time-out of ${what} in ms`, millis(timeout), 1, MAX_NODE_TIMER_MILLIS),
+    timeoutMillis: timerMillis(`the time-out of ${what}`, timeout),
+    heartbeatMillis: timerMillis(`the heartbeat time-out of ${what}`, options.heartbeatTimeout),
+    doNotRetry: options.doNotRetry,
     isDraw: isUnnamed && host.rules.settles,
     hasUndo: options.undo !== undefined,
     isFinal,
@@ -90,4 +94,8 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
     // A shared queue may make this call in the context of another task.
     context: host.scope && new AsyncResource("mesh.step"),
   };
+}
+
+function timerMillis(what: string, span: Duration | undefined): number | undefined {
+  return span === undefined ? undefined : checkRange(`${what} in ms`, millis(span), 1, MAX_NODE_TIMER_MILLIS);
 }

@@ -10,7 +10,7 @@ import { unsent } from "../history/unsent-requests.js";
 import { idOf } from "./undos.js";
 
 export function sleep(door: Door, span: Duration): Pending<void> {
-  return door.start(() => startUnnamedTimer(door.flow, "sleep:", millis(span)));
+  return door.start(() => startUnnamedTimer(door.flow, door.flow.unnamed("sleep:"), millis(span)));
 }
 
 export function timer(door: Door, name: string, span: Duration, options?: CallOptions): Pending<void> {
@@ -22,9 +22,8 @@ export function timer(door: Door, name: string, span: Duration, options?: CallOp
   });
 }
 
-export function startUnnamedTimer(flow: Flow, prefix: string, timerMillis: number): Source {
+export function startUnnamedTimer(flow: Flow, name: string, timerMillis: number): Source {
   flow.names.countWait();
-  const name = flow.unnamed(prefix);
   const isAfterNewSignal = [...flow.marks.keys()].some((it) => it.startsWith("taken:"));
   const isLate = flow.history.isLateTimer(name, isAfterNewSignal);
   return Object.assign(startTimer(flow, name, timerMillis), { isLate });

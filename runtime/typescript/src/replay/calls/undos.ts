@@ -8,14 +8,12 @@ import type { Door } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
 import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
 import { scopes } from "../host/scope.js";
+import { childIdIn } from "./handles.js";
+import { refuseInListener, refuseInUndo } from "./refusals.js";
 
 /** Returns the id of a call. Inside an undo, that of the undone call is the default. */
 export function idOf({ host }: Flow, id: CallId | undefined): CallId | undefined {
   return id === undefined ? host.scope?.undo?.id : id;
-}
-
-export function refuseInUndo({ host }: Flow, what: string): void {
-  if (host.scope?.undo) throw new InvalidValue(`${what} inside an undo, which cannot be undone; move that call into the handler`);
 }
 
 function checkMayUndo(flow: Flow, what: string): void {
@@ -72,7 +70,7 @@ async function undoneOf(flow: Flow, source: Source): Promise<Undone<unknown>> {
     hasResult,
     result: hasResult ? await flow.resultOf(source) : undefined,
     get key() {
-      return source instanceof Step ? flow.steps.tries.keyOf(source.name) : flow.history.text(`start:${source.entry}`).replace(/ .*/, "");
+      return source instanceof Step ? flow.steps.tries.keyOf(source.name) : childIdIn(flow, source);
     },
   };
 }
@@ -92,9 +90,10 @@ export class Unwinds {
 
   unwind(): Promise<void> {
     const { door } = this;
-    return door.promise(() => {
+    return door.promiseAfterListener(() => {
       const { history, host, mismatch } = door.flow;
       checkMayUndo(door.flow, "the handler calls unwind");
+      refuseInListener(door, "the handler calls unwind");
       if (mismatch && history.isReplayed) throw host.wrongVersion(mismatch.message);
       return (this.current ??= this.lead());
     });

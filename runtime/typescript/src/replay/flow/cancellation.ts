@@ -37,6 +37,10 @@ export class Cancellation {
     return this.isSeen && (this.host.rules.settles || this.history.has("cancelled:sticky"));
   }
 
+  get barsNewCalls(): boolean {
+    return !this.isShielded && (this.isSticking || this.stops > 0);
+  }
+
   /** Returns the cancel for a call of an exact run that cannot wait. `Turns` settles before the handler's next turn. */
   refuse(call: string): Cancelled {
     if (!this.isSeen) this.refused = call;
@@ -86,7 +90,7 @@ export class Cancellation {
   }
 
   checkMayStart(): void {
-    if (this.isShielded || !(this.isSticking || this.stops > 0)) return void (this.hasStartedSince = this.isSeen);
+    if (!this.barsNewCalls) return void (this.hasStartedSince = this.isSeen);
     if (++this.repeats <= MAX_REPEATS) throw new Cancelled(this.isSeen ? MESSAGE : STOPPED);
     throw this.host.refuse(`the handler has caught its cancel ${MAX_REPEATS} times, and goes on; let Cancelled leave the loop`);
   }

@@ -1,10 +1,11 @@
 import { soon, type Soon } from "../../values/encoding.js";
 import { isOutcomeUnknown, NotCompleted, OutcomeUnknown, PermanentFailure, type WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
-import { thaw } from "../history/failures.js";
+import { summaryIn, thaw } from "../history/failures.js";
 import { HandlerValues } from "../history/handler-values.js";
 import type { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
+import { Mailbox } from "../history/mailbox.js";
 import { ChildTask, type Failure, NextSignal, type Source, Step, type Undo } from "../history/sources.js";
 import { EXACT, type Host } from "../host/host.js";
 import type { End } from "../host/run.js";
@@ -32,14 +33,14 @@ export class Flow {
   readonly steps: Steps;
   readonly cancels: Cancellation;
   readonly interception: Interception | undefined;
-  readonly signalsTaken = new Map<string, number>();
-  /** The entries of taken signals and of turns, which are stored as soon as the handler goes on. */
+  readonly mailbox: Mailbox;
+  /** The entries of turns and of signals that are taken or set aside, which are stored as soon as the handler goes on. */
   readonly marks = new Map<string, string>();
   /** The failures that every later run gets, too. */
   readonly stored = new Map<string, Error>();
   /** The source of each failure that the handler has got. */
   readonly failedSources = new Map<unknown, Source>();
-  /** The entries of the replies that this run has given. */
+  /** The signals that this run has replied to or rejected. */
   readonly replies = new Set<string>();
   /** The answers of `version` in this run, by their entries. */
   readonly versions = new Map<string, boolean>();
@@ -63,6 +64,7 @@ export class Flow {
   private readonly counts = new Map<string, number>();
 
   constructor(readonly host: Host, readonly history: History, readonly kind: Kind, plugins: Plugins) {
+    this.mailbox = new Mailbox(history);
     this.values = new HandlerValues(host, this.history, kind);
     this.keyState = new KeyState(host, this.history, this.values, plugins.matchParts);
     this.names = plugins.createNaming(host, this.history, kind);
@@ -187,8 +189,7 @@ export class Flow {
   /** Gives a signal its number. The history gets the mark when the handler goes on. */
   take(source: Source): void {
     if (!(source instanceof NextSignal) || source.number > 0) return;
-    source.number = (this.signalsTaken.get(source.signal) ?? 0) + 1;
-    this.signalsTaken.set(source.signal, source.number);
+    source.number = this.mailbox.take(source.signal);
     const mark = `taken:${source.entry}`;
     this.names.noteSignal(source.signal, this.history.has(mark));
     this.history.meetMark(source.signal, mark);
@@ -273,23 +274,22 @@ export class Flow {
   private failureOfTask(name: string): Failure {
     const position = this.history.position(`ended:${name}`);
     if (this.history.has(`unknown:${name}`)) return this.steps.failure(name, position, new OutcomeUnknown(this.history.text(`ended:${name}`)));
-    const frozen = this.history.text(`cause:${name}`);
+    const frozen = this.history.position(`cause:${name}`) === position - 1 ? this.history.text(`cause:${name}`) : "";
+    const summary = summaryIn(frozen);
     try {
-      if (frozen && this.history.position(`cause:${name}`) === position - 1) {
-        return this.steps.failure(name, position, thaw(frozen, this.kind));
-      }
+      if (frozen) return this.steps.failure(name, position, Object.assign(thaw(frozen, this.kind, this.host.rules), summary));
     } catch {
       // The child's error has a class that only its own program knows.
     }
     const supersededBy = this.history.text(`winner:${name}`);
-    return this.steps.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), supersededBy && { supersededBy }));
+    return this.steps.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), summary, supersededBy && { supersededBy }));
   }
 
   resultOf(source: Source): Soon<unknown> {
     const what = `the value of '${source.entry}'`;
     source.hasGivenResult = true;
     this.host.run.noteRead?.(source.entry);
-    const fresh = source instanceof Step ? source.fresh : undefined;
+    const fresh = source instanceof Step ? source.fresh : source instanceof NextSignal && source.checked?.entry === source.entry ? source.checked.data : undefined;
     if (source instanceof Step) source.fresh = undefined;
     const data = fresh ?? this.host.download(what, this.history.value(source.entry));
     const value = soon(data, (it) => this.values.read(what, source.entry, it, source.schema));

@@ -2,7 +2,7 @@ import { messageOf } from "../../values/errors.js";
 import { Cancelled, describe, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
 import type { Interceptors, RunningTask, RunOutcome, StartChanges } from "../../workflow/interceptors.js";
 import type { History } from "../history/history.js";
-import type { StepPlan } from "../history/sources.js";
+import type { ChildTask, StepPlan } from "../history/sources.js";
 import { type Host, ignore, LEFT } from "../host/host.js";
 import type { End } from "../host/run.js";
 import { scopes } from "../host/scope.js";
@@ -88,9 +88,9 @@ export class Interception {
    * Returns the fields of a new child after the parts `start`, or undefined if there are none.
    * A refusal ends the run: a handler that caught it could not be replayed, because the history lacks that child.
    */
-  child<T>(entry: string, kind: string, own: StartChanges, fieldsOf: (changes: StartChanges) => T): Promise<T> | undefined {
+  child<T>({ entry, ownId }: ChildTask, kind: string, own: StartChanges, fieldsOf: (changes: StartChanges) => T): Promise<T> | undefined {
     if (!this.interceptors.has("start")) return undefined;
-    const id = `${this.host.run.claimed.id}:${entry.slice("child:".length)}`;
+    const id = ownId ?? `${this.host.run.claimed.id}:${entry.slice("child:".length)}`;
     return scopes.run(undefined, () => {
       const fields: Promise<T> = this.interceptors
         .start(id, kind, own, async (changes) => fieldsOf(changes))

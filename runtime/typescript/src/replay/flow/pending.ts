@@ -59,6 +59,13 @@ export class Door {
     }
   }
 
+  /** Makes a call that stops the other branches. While a listener runs, that call waits for its return. */
+  promiseAfterListener<T>(body: () => Promise<T>): Promise<T> {
+    const { hearing, isInside } = this.turns.listeners;
+    if (!hearing || isInside || this.flow.host.scope?.step) return this.promise(body);
+    return new Promise<void>((resolve) => hearing.deferred.push(resolve)).then(() => this.promise(body));
+  }
+
   park(): Promise<never> {
     if (this.flow.host.scope?.onTaskCall) return new Promise(ignore);
     this.onPark();
@@ -90,7 +97,7 @@ export class Door {
   }
 
   get<T>(source: Source): Promise<T> {
-    return this.turns.wait(new AllWait(this.flow, source.entry, [source], () => this.flow.resultOf(source) as Soon<T>));
+    return this.turns.wait(new AllWait(this.flow, source.call, [source], () => this.flow.resultOf(source) as Soon<T>));
   }
 }
 
@@ -99,6 +106,7 @@ export class Started<T> implements Pending<T> {
   readonly [Symbol.toStringTag] = "Pending";
   #outcome: Promise<T> | undefined;
   #isShielded = false;
+  #hearing: object | undefined;
   #hasResult = false;
 
   constructor(readonly door: Door, readonly source: Source | Error) {}
@@ -117,11 +125,11 @@ export class Started<T> implements Pending<T> {
     return this.#await().finally(onEnd);
   }
 
-  /** Shares one wait among those who await. After a cancel, `uncancellable` may wait again. */
+  /** Shares one wait among those who await. After a cancel, `uncancellable` may wait again, and a listener cannot share a paused wait. */
   #await(): Promise<T> {
     const { door } = this;
-    const { isShielded = false, step } = door.flow.host.scope ?? {};
-    if (this.#outcome && (this.#hasResult || (!step && isShielded === this.#isShielded))) return this.#outcome;
+    const { isShielded = false, hearing, step } = door.flow.host.scope ?? {};
+    if (this.#outcome && (this.#hasResult || (!step && isShielded === this.#isShielded && hearing === this.#hearing))) return this.#outcome;
     const outcome = door.promise(() => door.get<T>(door.sourceOf(this)));
     outcome.then(
       () => ([this.#outcome, this.#hasResult] = [outcome, true]),
@@ -129,6 +137,7 @@ export class Started<T> implements Pending<T> {
     );
     door.flow.host.branches.skipWatcher(outcome);
     this.#isShielded = isShielded;
+    this.#hearing = hearing;
     return (this.#outcome = outcome);
   }
 }

@@ -1,7 +1,7 @@
 import { textOf } from "../../values/data.js";
 import { messageOf } from "../../values/errors.js";
-import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
-import type { Kind } from "../../workflow/kinds.js";
+import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, RetryAfter, StepStopped, TimedOut, WrongVersion } from "../../workflow/errors.js";
+import { isPermanent, type Kind } from "../../workflow/kinds.js";
 import { freeze, freezeUnknown, thaw, unknownOutcome } from "../history/failures.js";
 import type { HandlerValues } from "../history/handler-values.js";
 import type { Entry, History } from "../history/history.js";
@@ -33,6 +33,8 @@ export class Steps implements TryListener {
   private readonly done: [Step, Outcome][] = [];
   /** The steps that have begun, until their outcomes are recorded. */
   private readonly begun = new Set<Step>();
+  /** The kind with the further classes of errors that a step lists, by that step. */
+  private readonly listings = new Map<string, Kind>();
 
   constructor(
     private readonly host: Host,
@@ -49,6 +51,7 @@ export class Steps implements TryListener {
   add(step: Step): void {
     const { history } = this;
     this.all.add(step);
+    if (step.plan.doNotRetry) this.listings.set(step.name, { ...this.kind, doNotRetry: [...(this.kind.doNotRetry ?? []), ...step.plan.doNotRetry] });
     history.meet(step.name);
     while (history.has(`start:${step.retryTimer(1)}`)) {
       step.retried++;
@@ -79,9 +82,18 @@ export class Steps implements TryListener {
     return entry?.value ? this.failure(name, entry.position, new PermanentFailure(textOf(entry.value))) : undefined;
   }
 
+  private listingOf(name: string): Kind {
+    return this.listings.get(name) ?? this.kind;
+  }
+
+  /** Returns whether the error of a step, or its copy, is one that no retry can help. */
+  isPermanent(step: Step, error: unknown): boolean {
+    return isPermanent(error, this.listingOf(step.name));
+  }
+
   thaw(name: string, frozen: string): Error {
     try {
-      return thaw(frozen, this.kind);
+      return thaw(frozen, this.listingOf(name), this.host.rules);
     } catch (error) {
       throw this.host.wrongVersion(`this code cannot create the failure of '${name}' again: ${messageOf(error)}`);
     }
@@ -93,7 +105,7 @@ export class Steps implements TryListener {
       const frozen = freezeUnknown(messageOf(thrown));
       return { position, error: this.thaw(name, frozen), frozen };
     }
-    const { entry, losses, hasNamelessClass } = freeze(thrown, this.kind, this.host.isAtLevel3, this.host.rules.keepsResponses);
+    const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.rules);
     const { add: warn } = this.values.warnings;
     if (losses.length > 0 && this.host.rules.warnsOfCopies) {
       warn(
@@ -147,8 +159,8 @@ export class Steps implements TryListener {
   }
 
   private hasFinalFailure(step: Step): boolean {
-    const { failure, plan } = step;
-    return Boolean(failure?.frozen) && (plan.isFinal || failure?.error instanceof PermanentFailure) && !this.isSettled(step);
+    const { failure } = step;
+    return Boolean(failure?.frozen) && (step.isFinal(failure?.error) || this.isPermanent(step, failure?.error)) && !this.isSettled(step);
   }
 
   /** The running steps, without those that a failed report has kept from beginning. Their calls may follow a child that the history lacks. */
@@ -174,6 +186,20 @@ export class Steps implements TryListener {
     step.isGivenUp = true;
     this.queued.delete(step);
     this.paused.delete(step);
+  }
+
+  /** Stops a step for good. See "Stopped steps" in docs/histories.md. */
+  stop(step: Step): void {
+    if (step.isStopped) return;
+    step.isStopped = true;
+    this.giveUp(step);
+    if (this.running.has(step)) this.tries.interrupt((it) => it === step && !it.plan.isAtMostOnce, () => stopped(step));
+    else if (!step.failure && !this.isSettled(step)) this.failAsStopped(step);
+  }
+
+  private failAsStopped(step: Step): void {
+    step.failure = { ...this.failure(step.name, this.history.nextPosition(), stopped(step)), tookMillis: step.tookMillis };
+    this.failed.push(step);
   }
 
   /** Fails the steps that a settling has left without an outcome. This failure is never stored. */
@@ -280,16 +306,17 @@ export class Steps implements TryListener {
     this.begun.delete(step);
     const { isInterrupted } = step;
     step.isInterrupted = false;
+    if (step.isStopped && !step.plan.isAtMostOnce && "error" in outcome) return this.failAsStopped(step);
     if (isInterrupted && "error" in outcome) return;
     if ("result" in outcome) {
       if (!history.has(step.name)) history.append(step.name, outcome.result);
-    } else if (used < step.plan.retries && !(outcome.error instanceof PermanentFailure || outcome.error instanceof WrongVersion)) {
+    } else if (used < step.plan.retries && !(this.isPermanent(step, outcome.error) || outcome.error instanceof WrongVersion)) {
       const backoffMillis = Math.min(step.plan.firstPauseMillis * 2 ** Math.min(used, 31), step.plan.longestPauseMillis);
       const timerMillis = outcome.error instanceof RetryAfter ? outcome.error.afterMillis : backoffMillis;
       const note = `${step.name}: ${describe(outcome.error)}`.slice(0, 200).replace(/[^ -~]/g, "?");
       step.retried++;
       history.noteStack(stackOf(outcome.error));
-      this.host.run.logRetry?.(step.name, outcome.error);
+      if (!step.isGivenUp) this.host.run.logRetry?.(step.name, outcome.error);
       history.add(unsent(`start:${step.retryTimer()}`, { name: step.retryTimer(), timerMillis, note }));
       this.enqueue(step);
     } else if (step.plan.isAtMostOnce && outcome.error instanceof TimedOut) {
@@ -302,4 +329,8 @@ export class Steps implements TryListener {
       else this.failed.push(step);
     }
   }
+}
+
+function stopped(step: Step): StepStopped {
+  return new StepStopped(`the handler has cancelled step '${step.name}'`);
 }

@@ -2,7 +2,7 @@ import type { Data } from "../../values/data.js";
 import { soon, type Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { hasTags } from "../../values/tags.js";
-import { Cancelled, PermanentFailure, TimedOut } from "../../workflow/errors.js";
+import { Cancelled, PermanentFailure, type TimedOut } from "../../workflow/errors.js";
 import type { Checkpoint, RunningStep, StepContext } from "../../workflow/task.js";
 import { Checkpoints } from "../history/checkpoints.js";
 import type { HandlerValues } from "../history/handler-values.js";
@@ -13,6 +13,7 @@ import { ADDITIONS, storing } from "../history/unsent-requests.js";
 import { type Host, LEFT } from "../host/host.js";
 import { scopes } from "../host/scope.js";
 import { type Chunks, Halves } from "./chunks.js";
+import { Deadlines } from "./deadlines.js";
 import { LOST_MILLIS } from "./lost-tries.js";
 import type { CallObserver } from "./plugins.js";
 
@@ -38,7 +39,7 @@ class Try implements RunningStep {
   readonly #number: number;
 
   /** @param isSpared whether the work goes on when the mesh stops the run */
-  constructor(step: Step, readonly isSpared: boolean, private readonly tries: Tries) {
+  constructor(step: Step, readonly isSpared: boolean, private readonly tries: Tries, readonly heartbeat: () => void) {
     this.name = step.name;
     this.#step = step;
     this.#number = 1 + step.retried + step.dropped;
@@ -59,12 +60,15 @@ class Try implements RunningStep {
 
   get checkpoint(): Checkpoint {
     return this.tries.checkpoints.of(this.name, this.isSpared, () => {
+      this.heartbeat();
       if (this.isOver) throw this.whyOver("save");
     });
   }
 
-  readonly emit = (chunk: Data): Promise<void> =>
-    this.isOver ? this.tries.rejection(this, this.whyOver("emit")) : this.tries.chunks.emit(this.name, chunk, this.halves);
+  readonly emit = (chunk: Data): Promise<void> => {
+    this.heartbeat();
+    return this.isOver ? this.tries.rejection(this, this.whyOver("emit")) : this.tries.chunks.emit(this.name, chunk, this.halves);
+  };
 
   private whyOver(action: string): Error {
     return (this.signal.reason as Error | undefined) ?? new Error(`step '${this.name}' has ended; ${action} before its work returns`);
@@ -119,24 +123,23 @@ export class Tries {
   }
 
   private work(source: Step): Promise<void> {
-    const { name, plan: { work, timeoutMillis, context, isAtMostOnce, onTaskCall } } = source;
+    const { name, plan: { work, context, isAtMostOnce, onTaskCall } } = source;
     const { rules, run } = this.host;
-    const step = new Try(source, isAtMostOnce && this.mayEndLate(source), this);
+    const step = new Try(source, isAtMostOnce && this.mayEndLate(source), this, () => deadlines.beat());
     const beganAt = rules.timesSteps ? performance.now() : 0;
     const noteLength = (): void => {
       if (rules.timesSteps) source.tookMillis = Math.floor(performance.now() - beganAt);
     };
     const working: Working = { source };
-    const expire = (): void => {
-      const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
+    const expire = (error: TimedOut): void => {
       working.timedOutAt = performance.now();
       noteLength();
       this.listener.finish(source, { error });
       step.abort(error);
     };
-    const timer = timeoutMillis === undefined ? undefined : setTimeout(expire, timeoutMillis);
+    const deadlines: Deadlines = new Deadlines(source, expire);
     const leavesInTime = (): boolean => {
-      clearTimeout(timer);
+      deadlines.stop();
       step.isOver = true;
       this.working.delete(step);
       this.observer.endTry(name);
@@ -207,11 +210,11 @@ export class Tries {
   }
 
   /** Aborts the working tries of some steps. A result that one of them still returns is stored. */
-  interrupt(applies: (step: Step) => boolean): void {
+  interrupt(applies: (step: Step) => boolean, reason = (): Error => new Cancelled("the task stops its work")): void {
     for (const [step, { source }] of this.working) {
       if (step.isOver || !applies(source)) continue;
       source.isInterrupted = true;
-      scopes.run({ owner: this.host, step }, () => step.abort(new Cancelled("the task stops its work")));
+      scopes.run({ owner: this.host, step }, () => step.abort(reason()));
     }
   }
 

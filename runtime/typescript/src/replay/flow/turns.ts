@@ -1,18 +1,17 @@
-import { dataOf, referenceIn, sizeOf } from "../../values/data.js";
-import type { Soon } from "../../values/encoding.js";
+import { soon, type Soon } from "../../values/encoding.js";
 import { Cancelled } from "../../workflow/errors.js";
-import { OLD_WAY } from "../history/history.js";
-import { NextSignal, type Source, Step } from "../history/sources.js";
-import { storing } from "../history/unsent-requests.js";
-import { type Host, ignore, LEFT, RunEnded } from "../host/host.js";
+import { isStep, NextSignal, type Source, type Step } from "../history/sources.js";
+import { type Host, ignore, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
 import { STOPPED } from "./cancellation.js";
+import { Choice } from "./choice.js";
 import type { Flow } from "./flow.js";
-import { Settling } from "./settling.js";
-import { AllWait, bounded, EndWait, FirstWait, MAX_AWAITED, type Wait } from "./waits.js";
+import { type Listener, Listeners } from "./listeners.js";
+import { check, isUnchecked } from "./misfits.js";
+import type { Settling } from "./settling.js";
+import { Waiting } from "./waiting.js";
+import { AllWait, EndWait, enter, type Open, type Settler, UntilWait, type Wait } from "./waits.js";
 
-/** A cancelled task keeps no larger payload for a late report of its first step. */
-const MAX_KEPT_PAYLOAD = 1024;
 /** A long replay lets the event loop run after so many turns. */
 const TURNS_IN_A_ROW = 256;
 /** An unwound handler that catches so many rejections does so in a loop without end. */
@@ -29,30 +28,21 @@ export function untilRejectionsAreKnown({ unhandled }: Host): Promise<void> {
   return new Promise((resolve) => nextLoop(() => (unhandled.size > 0 ? nextLoop(resolve) : resolve())));
 }
 
-interface Settler {
-  resolve(value: unknown): void;
-  reject(error: unknown): void;
-}
-
-interface Open extends Settler {
-  readonly wait: Wait;
-  readonly isShielded: boolean;
-  /** The wait's position, which holds while the history has the length `knownAt`. This keeps a fan-out cheap. */
-  position: number;
-  knownAt: number;
-}
-
 /**
  * Makes concurrent code repeat itself. See "Concurrent waits" in docs/histories.md.
  *
  * In a turn, one wait ends, and the handler runs until all its microtasks are done. The wait with the lowest position
  * has the turn. Where a later run could see other positions, the choice is stored. So every run settles the handler's
  * promises in the same order. When the run is over, no promise is settled any more, so no `finally` sees that;
- * `unwind` is the one exception.
+ * `unwind` is the one exception. `Choice` picks the wait, `Listeners` has the rules for the signals between turns, and `Waiting` acts while no wait can end.
  */
 export class Turns {
   readonly settling: Settling;
-  private open: Open[] = [];
+  readonly listeners: Listeners;
+  private readonly choice: Choice;
+  private readonly waiting: Waiting;
+  /** While a listener runs, only its own waits. */
+  private readonly open: Open[] = [];
   /** Calls that wait for no outcome. They have their turns first. */
   private readonly chores: (Settler & { readonly work: () => unknown; readonly isLast?: boolean })[] = [];
   /** The promises that get no turn, because the run has ended. */
@@ -67,13 +57,14 @@ export class Turns {
   isUnwound = false;
   private isBetweenTurns = false;
   private turns = 0;
-  /** The number of turns at which several waits were open. */
-  private contested = 0;
-  private noted = "";
+  private hasHandlerEnded = false;
 
   /** @param leave ends the run for a wait. It throws, unless the run is kept and a claim resumes it. */
-  constructor(private readonly flow: Flow, private readonly leave: (end: End) => Promise<void>) {
-    this.settling = new Settling(flow, (entries) => this.suspend(entries));
+  constructor(private readonly flow: Flow, leave: (end: End) => Promise<void>) {
+    this.listeners = new Listeners(flow);
+    this.choice = new Choice(flow, this.open);
+    this.waiting = new Waiting(flow, this.open, leave);
+    this.settling = this.waiting.settling;
   }
 
   /** Whether something that the history does not know has woken the present code. */
@@ -90,7 +81,8 @@ export class Turns {
     for (const source of wait.sources) this.checkNoRival(source);
     host.wake();
     const isShielded = cancels.isShielded || (wait.sources.length > 0 && wait.sources.every((it) => isStep(it) && it.plan.isDraw));
-    return new Promise((resolve, reject) => this.open.push({ wait, isShielded, resolve, reject, position: Infinity, knownAt: -1 }));
+    const list = this.listeners.hearing && !this.listeners.isInside ? this.listeners.hearing.paused : this.open;
+    return new Promise((resolve, reject) => list.push({ wait, isShielded, resolve, reject, position: Infinity, knownAt: -1 }));
   }
 
   /** @param isLast whether the turn comes only when no other call waits */
@@ -121,12 +113,15 @@ export class Turns {
 
   /** Refuses a second wait for the same signal, because a forgotten first one would swallow that signal. */
   checkNoRival(source: Source): void {
-    if (!(source instanceof NextSignal)) return;
-    if (!this.open.some(({ wait }) => wait.sources.some((it) => it !== source && it.entry === source.entry))) return;
-    throw this.flow.host.refuse(
-      `the handler waits for the signal '${source.signal}' twice at the same time;` +
-        " use task.all for several, and the option 'timeout' or task.first in place of a race",
-    );
+    if (!(source instanceof NextSignal) || source.number > 0) return;
+    const refuse = (how: string): Error => this.flow.host.refuse(`the handler waits for the signal '${source.signal}' ${how}`);
+    if (this.listeners.open.has(source.signal)) throw refuse("while its listener is open; close the listener first, or wait with task.until");
+    if (this.hasRival(source)) throw refuse("twice at the same time; use task.all for several, and the option 'timeout' or task.first in place of a race");
+  }
+
+  hasRival(next: NextSignal): boolean {
+    const isRival = (it: Source): boolean => it !== next && it instanceof NextSignal && it.number === 0 && it.signal === next.signal;
+    return [this.open, this.listeners.hearing?.paused].some((list) => list?.some(({ wait }) => wait.sources.some(isRival)));
   }
 
   /** Gets each started call that has not lost and that the handler has not got. After a cancel, only those inside `uncancellable` are left. */
@@ -163,7 +158,8 @@ export class Turns {
   /** Gives no more turns to the code that waits now. */
   abandonAll(): void {
     this.abandoned.push(...this.open.splice(0));
-    this.parked.push(...this.chores.splice(0));
+    this.parked.push(...this.chores.splice(0), ...(this.listeners.hearing?.paused ?? []));
+    this.listeners.hearing = undefined;
     this.isBetweenTurns = false;
   }
 
@@ -194,12 +190,10 @@ export class Turns {
   /** Cuts off the waits of an ended handler that do not go on. After a return, their children are losers. */
   private abandonLeftovers(hasReturned: boolean): void {
     const goesOn = (it: Open): boolean => it.isShielded || (hasReturned && it.wait.sources.some(isStep));
-    for (const it of this.open) {
-      if (goesOn(it)) continue;
-      this.abandoned.push(it);
-      if (hasReturned && this.flow.host.rules.settles) for (const source of it.wait.sources) source.isWanted = false;
+    for (const it of this.open.splice(0)) {
+      (goesOn(it) ? this.open : this.abandoned).push(it);
+      if (!goesOn(it) && hasReturned && this.flow.host.rules.settles) for (const source of it.wait.sources) source.isWanted = false;
     }
-    this.open = this.open.filter(goesOn);
   }
 
   private checkGoesOn(): void {
@@ -212,10 +206,11 @@ export class Turns {
    * `uncancellable` and to get their cancel. After a success, they also go on while they wait for steps.
    */
   async run<T>(code: Promise<T>): Promise<T> {
-    const { host, cancels } = this.flow;
+    const { listeners, flow: { host, cancels } } = this;
+    let failure: Listeners["failure"];
     let end: "returned" | "thrown" | undefined;
     const ending = (how: typeof end) => (): void => {
-      end = how;
+      end ??= how;
       host.wake();
     };
     code.then(ending("returned"), ending("thrown"));
@@ -224,14 +219,29 @@ export class Turns {
       await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW ? nextTick(resolve) : nextLoop(resolve)));
       this.checkGoesOn();
       if (cancels.refused) await this.settling.settleRefused(cancels.refused);
-      const leaver = this.chores.findIndex((it) => it === this.mayLeave);
-      if (leaver >= 0 && end === "thrown") this.parked.push(...this.chores.splice(leaver, 1));
-      if ((end || leaver >= 0) && !cancels.isSticking && cancels.stops === 0) this.abandonLeftovers(end !== "thrown");
+      const paused = listeners.takeEnd();
+      if (paused) {
+        ({ failure } = listeners);
+        if (failure) end = "thrown";
+        (failure ? this.parked : this.open).unshift(...paused);
+        continue;
+      }
+      if (!listeners.hearing) this.followEnd(end);
       this.isBetweenTurns = this.isAwaited;
-      if (end && !this.isAwaited) return code;
+      if (failure && !this.isAwaited) throw failure.error;
+      if (end && !this.isAwaited && !listeners.hearing) return code;
       const turn = this.isAwaited ? this.giveTurn() : this.flow.observer.watchPause(host.pause());
       if (turn) await turn;
     }
+  }
+
+  /** Cuts off the other branches if the code has ended, or continues as new. */
+  private followEnd(end: "returned" | "thrown" | undefined): void {
+    const { cancels } = this.flow;
+    const leaver = this.chores.findIndex((it) => it === this.mayLeave);
+    this.hasHandlerEnded ||= end !== undefined;
+    if (leaver >= 0 && end === "thrown") this.parked.push(...this.chores.splice(leaver, 1));
+    if ((end || leaver >= 0) && !cancels.isSticking && cancels.stops === 0) this.abandonLeftovers(end !== "thrown");
   }
 
   /** The waits that have not ended, also those that the end of the handler has cut off. */
@@ -243,17 +253,50 @@ export class Turns {
   private giveTurn(): Soon<void> {
     const chore = this.chores.find((it) => !it.isLast) ?? (this.open.length === 0 && this.chores[0]);
     if (chore) return this.settle(chore, chore.work, this.chores);
-    const next = this.choose();
-    return next ? this.endWait(next) : this.awaitTurn();
+    const met = this.open.find(({ wait }) => wait instanceof UntilWait && wait.test());
+    if (met) return this.settle(met, () => met.wait.finish(), this.open);
+    const move = this.nextMove(false);
+    return move ? move() : this.awaitTurn();
   }
 
   private async awaitTurn(): Promise<void> {
     for (let pollMillis = 20; ; pollMillis = Math.min(2 * pollMillis, 500)) {
-      const isSettled = await this.advance(pollMillis);
+      const isSettled = await this.waiting.advance(this.choice.turn, this.place ? this.listeners.nextEntries : [], pollMillis);
       this.checkGoesOn();
-      const next = this.choose(isSettled);
-      if (next) return this.endWait(next);
+      const move = this.nextMove(isSettled);
+      if (move) return move();
     }
+  }
+
+  private get place(): string | undefined {
+    return this.hasHandlerEnded || this.leaving ? undefined : this.listeners.placeOf(this.open, this.choice.turn);
+  }
+
+  /** Returns the next thing to do without waiting: call a listener, check a signal, or end a wait. */
+  private nextMove(isSettled: boolean): (() => Soon<void>) | undefined {
+    const { choice, listeners, place } = this;
+    const stored = place && listeners.storedAt(place);
+    if (stored) return () => this.hear(stored, place);
+    const early = choice.uncheckedInLists();
+    if (early) return () => this.check(early);
+    const due = place && listeners.dueBefore(choice.earliest(), this.open);
+    if (due) return () => (isUnchecked(this.flow, due.next) ? this.check(due.next) : this.hear(due, place));
+    const next = choice.choose(isSettled);
+    const unchecked = next && choice.uncheckedIn(next);
+    return next && (() => (unchecked ? this.check(unchecked) : this.endWait(next)));
+  }
+
+  private async check(signal: NextSignal): Promise<void> {
+    if (!(await check(this.flow, signal))) this.waiting.noted = "";
+  }
+
+  private hear(listener: Listener, place: string): Soon<void> {
+    this.waiting.noted = "";
+    return soon(this.flow.resultOf(this.listeners.take(listener, place)), (request) => {
+      this.checkGoesOn();
+      this.isBetweenTurns = false;
+      this.listeners.begin(listener, request, this.open.splice(0));
+    });
   }
 
   private endWait(open: Open): Soon<void> {
@@ -280,177 +323,19 @@ export class Turns {
     wakeHandler();
   }
 
-  /** Makes a wait the call at hand. */
-  private enter(open: Open): Wait {
-    this.flow.cancels.isShielded = open.isShielded;
-    return open.wait;
-  }
-
-  /** Peers of 0.3 refuse a name with "~", so a turn that was stored at feature level 1 has another one. */
-  private get turnEntry(): string {
-    const { history, host } = this.flow;
-    const usual = `first:~turn:${this.contested + 1}`;
-    const atLevel1 = `first::turn:${this.contested + 1}`;
-    return history.has(atLevel1) || !(host.takesNotes || history.has(usual)) ? atLevel1 : usual;
-  }
-
-  /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does, and an exact run has settled. */
-  private choose(isSettled = false): Open | undefined {
-    const { cancels, history, host } = this.flow;
-    const stopped = cancels.stops > 0 && this.open.find((it) => !it.isShielded);
-    if (stopped) return stopped;
-    if (!isSettled && this.isRaceUnderCancel) return undefined;
-    const candidates = this.candidates();
-    let best: Open | undefined;
-    let lowest = Infinity;
-    for (const it of candidates) {
-      const position = it.knownAt === history.length ? it.position : this.position(it);
-      if (position < lowest) [best, lowest] = [it, position];
-    }
-    const mayCancel = cancels.isPending && (isSettled || !host.rules.settles || history.has("cancelled:"));
-    return best ?? (mayCancel ? candidates.find((it) => !it.isShielded) : undefined);
-  }
-
-  private position(open: Open): number {
-    const { cancels, history } = this.flow;
-    const wait = this.enter(open);
-    if (cancels.isSticking && wait.isBarred()) return -1;
-    open.position = wait.position();
-    if (!history.has("cancel:")) open.knownAt = history.length; // a cancel hides outcomes until the handler has got it
-    return open.position;
-  }
-
-  /** Whether the only wait is a `first` that must settle before it stores its winner. Among several waits, the positions decide. */
-  private get isRaceUnderCancel(): boolean {
-    const { cancels, history, host } = this.flow;
-    if (this.open.length !== 1 || !host.rules.settles || !cancels.isPending || history.has("cancelled:")) return false;
-    return this.open.every(({ isShielded, wait }) => !isShielded && wait instanceof FirstWait && !history.has(wait.call));
-  }
-
-  private candidates(): Open[] {
-    const call = this.open.length > 1 && this.flow.history.text(this.turnEntry);
-    if (!call) return this.open;
-    const stored = this.open.filter((it) => it.wait.call === call);
-    if (stored.length > 0) return stored;
-    throw this.flow.host.wrongVersion(`in an earlier run, '${call}' came first where the handler no longer waits for it; ${OLD_WAY}`);
-  }
-
   private finish(open: Open): unknown {
-    const { cancels, history, marks } = this.flow;
-    const wait = this.enter(open);
-    if (this.open.length > 1) {
-      history.meet(this.turnEntry);
-      if (!history.has(this.turnEntry) && !wait.isBarred() && !this.keepsItsPlace(wait)) marks.set(this.turnEntry, wait.call);
-      this.contested++;
-      if (history.waitAhead.size >= MAX_AWAITED) history.waitAhead.clear(); // a full note may lack this wait
-    }
+    const { cancels } = this.flow;
+    const wait = enter(this.flow, open);
+    this.choice.record(wait);
     if (wait.isBarred()) cancels.checkMayStart();
     if (this.flow.host.rules.settles && (cancels.hasHit(wait.call) || wait.position() === Infinity)) throw this.settling.storeCancel(wait.call);
     cancels.replay(wait.call);
     if (wait.position() === Infinity) {
-      this.missing();
-      this.flow.beginNew(this.enter(open).call); // throws the cancel
+      this.waiting.missing();
+      this.flow.beginNew(enter(this.flow, open).call); // throws the cancel
     }
     return wait.finish();
   }
-
-  /**
-   * Returns whether a later run picks this wait by the positions alone. A failure is stored later than it happens,
-   * and an event may reach the mesh while the result of a step is on its way.
-   */
-  private keepsItsPlace(wait: Wait): boolean {
-    const { flow } = this;
-    const position = wait.position();
-    const ended = wait.sources.filter((it) => flow.position(it) <= position);
-    if (position === Infinity || !ended.every((it) => flow.hasResult(it))) return false;
-    const isFresh = ended.some((it) => isStep(it) && flow.position(it) >= flow.history.firstFresh);
-    return !isFresh || this.open.every((it) => it.wait.sources.every(isStep));
-  }
-
-  private missing(): Source[] {
-    const sources: Source[] = []; // flatMap is many times slower
-    for (const it of this.open) sources.push(...this.enter(it).missing());
-    return sources;
-  }
-
-  /** Returns when something may have changed, or ends the run for a wait. Returns true if the run has settled for its cancel. */
-  private async advance(pollMillis: number): Promise<boolean> {
-    const { cancels, history, host } = this.flow;
-    const awaited = this.missing();
-    const cancelled = host.rules.settles && cancels.isPending && this.open.find((it) => !it.isShielded);
-    if (cancelled) return this.settleFor(cancelled);
-    await (history.lacksCancel ? history.refresh() : this.work(awaited, pollMillis));
-    return false;
-  }
-
-  /** The branches inside `uncancellable` get their turns during the settling, because that may depend on them. */
-  private async settleFor(cancelled: Open): Promise<boolean> {
-    const stand = { awaited: this.open.flatMap((it) => it.wait.sources), spared: this.spared() };
-    this.settling.crossForCancel(cancelled.wait.call);
-    for (const step of stand.spared.filter(isStep)) this.flow.steps.want(step);
-    if (stand.spared.length > 0) return this.settling.advance(stand);
-    await this.settling.settle(stand);
-    return true;
-  }
-
-  private spared(): Source[] {
-    return this.open.flatMap((it) => (it.isShielded ? this.enter(it).missing() : []));
-  }
-
-  private async work(awaited: Source[], pollMillis: number): Promise<void> {
-    const { cancels, history, steps } = this.flow;
-    const { call } = this.enter(this.open[0] as Open);
-    this.flow.beginNew(call);
-    const own = awaited.filter(isStep);
-    const events = awaited.filter((it) => !isStep(it)).map((it) => it.entry);
-    for (const step of own) steps.want(step);
-    const due = steps.takeDue((it) => !cancels.isPending || it.isShielded || own.includes(it));
-    if (steps.running.size === 0) {
-      this.flow.observer.checkWait(this.open.flatMap((it) => (it.wait instanceof AllWait ? this.enter(it).missing() : [])));
-      if (steps.isHeldBack) history.awaited = bounded(awaited.map((it) => it.entry));
-      return this.suspend([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())]);
-    }
-    steps.announce(due);
-    const stand = `${call} ${this.contested}`;
-    if (due.length > 0 || stand !== this.noted) {
-      this.noted = stand;
-      history.awaited = bounded(awaited.map((it) => it.entry));
-      this.note();
-    }
-    if (due.length > 0) await steps.start(due, (it) => it.isShielded || this.spared().includes(it));
-    await steps.awaitWork(events.length + steps.paused.size > 0 ? pollMillis : undefined);
-  }
-
-  /** Ends the run for a wait, or gives the task back if only the stop of the worker keeps a step from starting. */
-  private async suspend(entries: string[]): Promise<void> {
-    const { history, host, steps } = this.flow;
-    if (host.rules.settles && !steps.tries.isIdle) await steps.tries.awaitStops();
-    steps.leaveOverdue();
-    if (!steps.isHeldBack) return this.leave({ waitFor: bounded([...new Set(entries)]) });
-    history.note([]);
-    await history.flush();
-    host.lose(new Error("the worker stops"));
-    throw LEFT;
-  }
-
-  /** Notes where the handler stands. The very first steps do not wait for that, which saves a commit. */
-  private note(): void {
-    const { history, host, steps } = this.flow;
-    const payload = host.hasRunStep ? "" : dataOf(host.run.claimed, "payload");
-    const mustWait = host.hasRunStep || (host.rules.settles && [...steps.running].some((it) => it.isShielded));
-    if (mustWait || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
-      if (!host.hasRunStep && !host.isBegunStored && !host.rules.marksHistory) history.store("begun:");
-      history.note(steps.running);
-    } else if (host.rules.marksHistory) {
-      history.requests.addStart([history.noteOf(steps.running)]);
-    } else {
-      history.requests.addStart([storing("begun:"), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);
-    }
-  }
-}
-
-function isStep(source: Source): source is Step {
-  return source instanceof Step;
 }
 
 function isTakenSignal(source: Source): source is NextSignal {

@@ -1,4 +1,4 @@
-/** The two ways to wait: for all of some outcomes, and for the first. `Turns` decides when a wait ends. */
+/** The ways to wait: for all of some outcomes, for the first, and for a condition. `Turns` decides when a wait ends. */
 
 import { WrongVersion } from "../../workflow/errors.js";
 import { OLD_WAY, TIMER } from "../history/history.js";
@@ -10,6 +10,10 @@ export const MAX_AWAITED = 100;
 export interface Wait<T = unknown> {
   readonly call: string;
   readonly sources: readonly Source[];
+  /** Whether this is an `all` with signals that it has yet to take. */
+  readonly listsSignals?: boolean;
+  /** Returns whether listeners may get signals during this wait. */
+  hasPlace(): boolean;
   /** Returns whether a cancel that the handler has got, or the stop of its branches, forbids this wait. */
   isBarred(): boolean;
   /** Returns the position at which the wait is over; Infinity if it is not. */
@@ -20,14 +24,52 @@ export interface Wait<T = unknown> {
   finish(): T | Promise<T>;
 }
 
+export interface Settler {
+  resolve(value: unknown): void;
+  reject(error: unknown): void;
+}
+
+export interface Open extends Settler {
+  readonly wait: Wait;
+  readonly isShielded: boolean;
+  /** The wait's position, which holds while the history has the length `knownAt`. This keeps a fan-out cheap. */
+  position: number;
+  knownAt: number;
+}
+
+/** Makes a wait the call at hand. */
+export function enter(flow: Flow, open: Open): Wait {
+  flow.cancels.isShielded = open.isShielded;
+  return open.wait;
+}
+
+function isUntaken(source: Source): source is NextSignal {
+  return source instanceof NextSignal && source.number === 0;
+}
+
 export class AllWait<T> implements Wait<T> {
+  readonly listsSignals: boolean;
+
   /** @param result called if no source has failed */
   constructor(
     private readonly flow: Flow,
     readonly call: string,
     readonly sources: readonly Source[],
     private readonly result: () => T | Promise<T>,
-  ) {}
+  ) {
+    const signals = sources.filter(isUntaken);
+    this.listsSignals = signals.length > 0 && sources.length > 1;
+    if (signals.length === 0) return;
+    const counts = new Map<string, number>();
+    for (const it of new Set(signals)) {
+      it.behind = counts.get(it.signal) ?? 0;
+      counts.set(it.signal, it.behind + 1);
+    }
+  }
+
+  hasPlace(): boolean {
+    return this.sources.some((it) => !it.isKnown && !(it instanceof Step && it.plan.isDraw));
+  }
 
   isBarred(): boolean {
     return !this.sources.every((it) => this.flow.cancels.mayAwait(it));
@@ -98,17 +140,22 @@ export class EndWait extends AllWait<void> {
 export class FirstWait implements Wait<number> {
   private hasWaited = false;
 
-  constructor(private readonly flow: Flow, readonly call: string, readonly sources: readonly Source[]) {}
+  constructor(private readonly flow: Flow, readonly call: string, readonly sources: readonly Source[]) {
+    for (const it of sources) if (isUntaken(it)) it.behind = 0;
+  }
+
+  hasPlace(): boolean {
+    return true;
+  }
 
   isBarred(): boolean {
-    const { cancels } = this.flow;
-    return (cancels.isSticking || cancels.stops > 0) && !cancels.isShielded;
+    return this.flow.cancels.barsNewCalls;
   }
 
   position(): number {
     const { flow } = this;
     if (!flow.history.has(this.call)) return Math.min(...this.sources.map((it) => flow.position(it)));
-    return Math.min(flow.position(this.storedWinner()), flow.history.position(this.call));
+    return Math.min(flow.position(this.winner()), flow.history.position(this.call));
   }
 
   missing(): readonly Source[] {
@@ -121,7 +168,7 @@ export class FirstWait implements Wait<number> {
     const { flow } = this;
     flow.history.meetCall(this.call);
     if (!flow.history.has(this.call)) this.decide();
-    const winner = this.storedWinner();
+    const winner = this.winner();
     flow.take(winner);
     flow.checkPlace(winner);
     for (const it of this.sources) {
@@ -132,8 +179,11 @@ export class FirstWait implements Wait<number> {
     return this.sources.indexOf(winner);
   }
 
-  private storedWinner(): Source {
-    const stored = this.flow.history.text(this.call);
+  /** Returns the stored winner, or else the source with the lowest position. The mesh may have stored a signal that does not fit. */
+  winner(): Source {
+    const { flow } = this;
+    const stored = flow.history.text(this.call);
+    if (!flow.history.has(this.call) || flow.mailbox.isAside(stored)) return this.sources.reduce((best, it) => (flow.position(it) < flow.position(best) ? it : best));
     const winner = this.sources.find((it) => it.entry === stored);
     if (winner) return winner;
     throw this.flow.host.wrongVersion(
@@ -148,11 +198,57 @@ export class FirstWait implements Wait<number> {
     for (const it of sources) if (flow.history.has(it.entry)) flow.checkPlace(it);
     flow.cross(this.call, !(this.hasWaited && flow.host.rules.settles)); // a failure during the wait is left to the next border
     flow.mismatch = undefined;
-    const winner = sources.reduce((best, it) => (flow.position(it) < flow.position(best) ? it : best));
+    const winner = this.winner();
     flow.history.reach(flow.position(winner));
     flow.history.store(this.call, winner.entry);
     const signals = sources.filter((it) => it instanceof NextSignal).map((it) => it.entry);
     if (TIMER.test(winner.entry) && signals.length > 0) flow.lapsed = [this.call, winner.entry, ...signals];
+  }
+}
+
+/** Its result is true if the condition holds, and false if the timer comes first. */
+export class UntilWait implements Wait<boolean> {
+  private holds = false;
+  private failure: { readonly error: unknown } | undefined;
+
+  /** @param sources the timer, if there is one */
+  constructor(private readonly flow: Flow, readonly call: string, readonly sources: readonly Source[], private readonly condition: () => boolean) {}
+
+  /** Returns whether the condition ends this wait, as it also does by an error. */
+  test(): boolean {
+    try {
+      return (this.holds = this.condition());
+    } catch (error) {
+      this.failure = { error };
+      return true;
+    }
+  }
+
+  hasPlace(): boolean {
+    return true;
+  }
+
+  isBarred(): boolean {
+    return this.flow.cancels.barsNewCalls;
+  }
+
+  position(): number {
+    return Math.min(...this.sources.map((it) => this.flow.position(it)));
+  }
+
+  missing(): readonly Source[] {
+    this.flow.history.meetWait(this.sources);
+    return this.sources;
+  }
+
+  finish(): boolean {
+    const { flow } = this;
+    flow.mismatch = undefined;
+    if (this.failure) throw this.failure.error;
+    if (this.holds) return true;
+    for (const timer of this.missing()) flow.checkPlace(timer);
+    flow.history.reach(this.position());
+    return false;
   }
 }
 

@@ -1,16 +1,18 @@
 import { InvalidValue } from "../../values/errors.js";
-import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, Rejected, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
+import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, Rejected, RetryAfter, StepStopped, TimedOut, WrongVersion } from "../../workflow/errors.js";
 import type { ErrorClass, Kind } from "../../workflow/kinds.js";
 
 /** By fixed names, which a minifier leaves alone. */
 const BUILT_IN = Object.entries<ErrorClass>({
   ...{ Error, AggregateError, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError, DOMException },
-  ...{ Cancelled, InvalidValue, MeshError, NoReply, NotCompleted, PermanentFailure, Rejected, RetryAfter, TimedOut, WrongVersion },
+  ...{ Cancelled, InvalidValue, MeshError, NoReply, NotCompleted, PermanentFailure, Rejected, RetryAfter, StepStopped, TimedOut, WrongVersion },
 });
 const MAX_MINIFIED_NAME = 3;
 const MINIFIED_CLASS = /^class( [\w$]+)? extends[ (][^{]*\S\{/;
 /** Matches `name = "X"` and `this.name = "X"`, also after a compiler has turned the field into a call. */
 const SETS_NAME = /(?:(?:[{};\s]|this\.)name\s*=|this,\s*["']name["'],(?:\s*\{[^}]*value:)?)\s*["'`]([^"'`]+)["'`]/;
+
+export type Listing = Pick<Kind, "name" | "errors" | "doNotRetry">;
 
 /** How a stored error names its class. */
 export interface ClassLabel {
@@ -24,22 +26,25 @@ export interface ClassLabel {
 /**
  * The classes of errors that a kind knows.
  *
- * A class is known by its name. But a minifier gives out short names again in each build. So a short name counts
+ * A class is known by its name. But a minifier gives out short names again in each build. So in a run that guesses, a short name counts
  * less than the `name` that a class gives to its errors, and less than the class's place in the kind's list.
  */
 export class ErrorClasses {
   private readonly own: readonly ErrorClass[];
+  private readonly known: readonly ErrorClass[];
   private readonly byName: Map<string, ErrorClass>;
 
-  constructor(private readonly kind: Pick<Kind, "name" | "errors">) {
+  /** @param guesses whether the source of a class may be read */
+  constructor(private readonly kind: Listing, private readonly guesses: boolean) {
     this.own = kind.errors ?? [];
-    this.byName = new Map([...BUILT_IN, ...this.own.map((it) => [it.name, it] as const)]);
+    this.known = [...(kind.doNotRetry ?? []).filter((type) => !BUILT_IN.some(([, it]) => it === type)), ...this.own];
+    this.byName = new Map([...BUILT_IN, ...this.known.map((it) => [it.name, it] as const)]);
   }
 
   /** Returns the nearest known class of a thrown value, and whether that is its own class. */
   classOf(thrown: unknown): { className: string; type: ErrorClass; isExact: boolean } {
     // Zod's errors do not have the prototype of their class.
-    const claimed = this.own.find((it) => Object.hasOwn(it, Symbol.hasInstance) && thrown instanceof it && it.name === thrown.name);
+    const claimed = this.known.find((it) => Object.hasOwn(it, Symbol.hasInstance) && thrown instanceof it && it.name === thrown.name);
     if (claimed) return { className: claimed.name, type: claimed, isExact: true };
     const own: unknown = Object.getPrototypeOf(thrown ?? {});
     for (let prototype = own; prototype; prototype = Object.getPrototypeOf(prototype)) {
@@ -51,7 +56,7 @@ export class ErrorClasses {
 
   /** Returns the place of a class in the list, if nothing else would tell the class in the next build. */
   placeOf(type: ErrorClass, name: string | undefined): string | undefined {
-    const isMinified = this.own.includes(type) && type.name.length <= MAX_MINIFIED_NAME && MINIFIED_CLASS.test(String(type));
+    const isMinified = this.guesses && this.own.includes(type) && type.name.length <= MAX_MINIFIED_NAME && MINIFIED_CLASS.test(String(type));
     return isMinified && this.namedAs(name) !== type ? `${this.kind.name} ${this.own.indexOf(type)}/${this.own.length}` : undefined;
   }
 
@@ -63,7 +68,7 @@ export class ErrorClasses {
       if (type && Number(count) === this.own.length) return type;
       throw new WrongVersion(`its minified class is known only by its place among ${count} errors; keep the 'errors' of the kind as they were`);
     }
-    const type = (className.length <= MAX_MINIFIED_NAME && !listed && this.renamed(className, name)) || this.byName.get(className);
+    const type = (this.guesses && className.length <= MAX_MINIFIED_NAME && !listed && this.renamed(className, name)) || this.byName.get(className);
     if (type) return type;
     if (className === "OutcomeUnknown") return OutcomeUnknown; // not in BUILT_IN, because release 0.4 reads a client's one only as a MeshError
     throw new WrongVersion(`the class ${className} is unknown; keep it in the 'errors' of the kind`);
@@ -79,6 +84,12 @@ export class ErrorClasses {
     const found = this.own.filter((it) => name !== undefined && declaredName(it) === name);
     return found.length === 1 ? found[0] : undefined;
   }
+}
+
+/** Returns the simple name of an error's class. A `name` that the class gives its errors comes first, because a minifier leaves it alone. */
+export function simpleNameOf(error: Error): string {
+  const builtIn = BUILT_IN.find(([name]) => name === error.name)?.[1];
+  return String((builtIn && builtIn !== error.constructor && error.constructor.name) || error.name).slice(0, 100);
 }
 
 /** Reads the `name` of a class's errors from its source, because a constructor of the user must not be called. */

@@ -3,17 +3,18 @@
 import { types } from "node:util";
 import { isObject } from "../../values/builtins.js";
 import { sizeOf } from "../../values/data.js";
-import { encode } from "../../values/encoding.js";
+import { encode, parse } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { parseTagged } from "../../values/tags.js";
 import { write } from "../../values/writer.js";
-import { NotCompleted, OutcomeUnknown, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
-import type { Kind } from "../../workflow/kinds.js";
-import { ErrorClasses } from "./error-classes.js";
+import { NotCompleted, OutcomeUnknown, PermanentFailure, StepStopped, WrongVersion } from "../../workflow/errors.js";
+import { RULES_OF_05, type RunRules } from "../host/rules.js";
+import { ErrorClasses, type Listing, simpleNameOf } from "./error-classes.js";
 import { freezeHeaders, type StoredHeaders, thawHeaders } from "./http-headers.js";
 
 const LANGUAGE = "typescript:";
 const MAX_ERRORS = 20;
+const MAX_NOTE_BYTES = 8 * 1024;
 const MAX_STACK = 1000;
 /** For the messages and fields of an error and all its causes. */
 const MAX_BYTES = 64 * 1024;
@@ -23,7 +24,14 @@ const HIDDEN_FIELDS = ["code", "cause", "errors", "issues", "response"];
 const OF_A_RESPONSE = ["status", "statusCode", "statusText", "data"];
 const OF_A_WHOLE_RESPONSE = [...OF_A_RESPONSE, "statusMessage", "ok", "body", "text"];
 
-type Listing = Pick<Kind, "name" | "errors">;
+/** The class that was thrown, by each copy that has another one. */
+const thrownAs = new WeakMap<Error, string>();
+
+/** The part of a task's failure that all languages read. */
+interface Summary {
+  readonly type: unknown;
+  readonly fields: unknown;
+}
 
 /** A failure from another language has only `message` and `type` in this form. */
 interface Stored {
@@ -31,6 +39,8 @@ interface Stored {
   type?: string;
   name?: string;
   listed?: string;
+  /** The class that was thrown, if `type` names only its base. */
+  thrownAs?: string;
   stack?: string;
   fields?: Record<string, unknown>;
   /** The fields `headers` and `response.headers`, where `fields` cannot hold them. */
@@ -62,7 +72,7 @@ class Writer {
   private errors = 0;
   private room = MAX_BYTES;
 
-  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean, private readonly keepsResponses: boolean) {}
+  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean, private readonly rules: RunRules) {}
 
   write(thrown: unknown): Stored {
     const whole = messageOf(thrown);
@@ -83,10 +93,12 @@ class Writer {
     if (!("headers" in stored.fields)) Object.assign(stored, this.headers("headers", source));
     if (!("response" in stored.fields) && isObject(source["response"])) {
       Object.assign(stored, this.headers("responseHeaders", source["response"]));
-      stored.fields["response"] = this.fields(source["response"], this.keepsResponses ? OF_A_WHOLE_RESPONSE : OF_A_RESPONSE, "response.");
+      stored.fields["response"] = this.fields(source["response"], this.rules.keepsResponses ? OF_A_WHOLE_RESPONSE : OF_A_RESPONSE, "response.");
       this.losses.delete("the field 'response'");
       this.losses.add("the rest of the field 'response' besides its status and data");
     }
+    const original = this.rules.namesErrors && isError(thrown) && (thrownAs.get(thrown) ?? simpleNameOf(thrown));
+    if (original && original !== className) stored.thrownAs = original;
     const listed = this.classes.placeOf(type, stored.name);
     this.hasNamelessClass ||= listed !== undefined;
     return this.isAtLevel3 ? { ...stored, listed } : stored;
@@ -98,7 +110,7 @@ class Writer {
   }
 
   private headers(key: "headers" | "responseHeaders", source: Record<string, unknown>): Partial<Stored> {
-    const headers = this.keepsResponses && freezeHeaders(source["headers"]);
+    const headers = this.rules.keepsResponses && freezeHeaders(source["headers"]);
     return headers && this.fits("its headers", () => headers) ? { [key]: headers } : {};
   }
 
@@ -118,14 +130,39 @@ class Writer {
   }
 }
 
-export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, keepsResponses = false): Frozen {
+export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, rules = RULES_OF_05): Frozen {
   try {
-    const writer = new Writer(new ErrorClasses(kind), isAtLevel3, keepsResponses);
+    const writer = new Writer(new ErrorClasses(kind, rules.guesses), isAtLevel3, rules);
     const entry = write("the error", writer.write(thrown), isAtLevel3).text;
     return { entry, losses: [...writer.losses], hasNamelessClass: writer.hasNamelessClass };
   } catch {
     return { ...freeze(messageOf(thrown), kind), losses: ["everything but its message"] };
   }
+}
+
+/** Returns the value of `note:failure`, if it fits. An exact run leaves parts out until it does. */
+export function failureNote(token: number, thrown: unknown, kind: Listing, isAtLevel3: boolean, rules: RunRules): string | undefined {
+  const { entry } = freeze(thrown, kind, isAtLevel3, rules);
+  const forms = rules.namesErrors ? formsWithSummary(parseTagged(entry) as Stored) : [entry];
+  return forms.map((it) => `${token} ${it}`).find((it) => sizeOf(it) <= MAX_NOTE_BYTES);
+}
+
+/** Returns the forms of a failure with its summary, the fullest first. The failure of a child keeps the summary that it has come with. */
+function formsWithSummary(stored: Stored): string[] {
+  const { errorType, errorFields } = stored.fields ?? {};
+  const isOfChild = typeof errorType === "string" && isObject(errorFields);
+  const type = isOfChild ? errorType : (stored.thrownAs ?? stored.type?.slice(LANGUAGE.length));
+  const fields = parseTagged(write("the error", isOfChild ? errorFields : (stored.fields ?? {}), false).text);
+  const bare = { message: stored.message.slice(0, 500), type: `${LANGUAGE}NotCompleted`, name: "NotCompleted" };
+  const summaries: Summary[] = [{ type, fields }, { type, fields: {} }];
+  return [stored, bare].flatMap((it) => summaries.map((error) => write("the error", { ...it, error }, true).text));
+}
+
+/** Returns the class and the fields in the failure of a child in any language, if it has them. */
+export function summaryIn(entry: string): { errorType: string; errorFields: unknown } | undefined {
+  const stored = parse(entry);
+  const { type, fields = {} } = isObject(stored) && isObject(stored["error"]) ? stored["error"] : {};
+  return typeof type === "string" ? { errorType: type, errorFields: fields } : undefined;
 }
 
 /** Returns the failure that stands for a step with `atMostOnce` until its outcome is stored, or with another reason for good. */
@@ -139,8 +176,8 @@ export function freezeUnknown(message: string): string {
 }
 
 /** Creates a stored failure again. Throws if its class is unknown. */
-export function thaw(entry: string, kind: Listing): Error {
-  return build(parseTagged(entry) as Stored, new ErrorClasses(kind));
+export function thaw(entry: string, kind: Listing, rules = RULES_OF_05): Error {
+  return build(parseTagged(entry) as Stored, new ErrorClasses(kind, rules.guesses));
 }
 
 function build(stored: Stored, classes: ErrorClasses): Error {
@@ -154,6 +191,7 @@ function build(stored: Stored, classes: ErrorClasses): Error {
   const define = (key: string, value: unknown, enumerable = false): void => {
     if (value !== undefined) Reflect.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
   };
+  if (stored.thrownAs) thrownAs.set(error, stored.thrownAs);
   define("message", stored.message);
   define("name", stored.name);
   define("stack", stored.stack ?? `${className}: ${stored.message}`);
@@ -170,6 +208,7 @@ function buildForeign({ type = "Error", message }: Stored): Error {
   const name = type.replace(/.*[:.$]/, "");
   if (name === "PermanentFailure") return new PermanentFailure(message);
   if (name === "OutcomeUnknown") return new OutcomeUnknown(message);
+  if (name === "StepStopped") return new StepStopped(message);
   if (name === "NotCompleted") return new NotCompleted(message);
   throw new WrongVersion(`another language has stored this ${name}; give the task to a worker of that language`);
 }

@@ -8,7 +8,9 @@ import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, Unsent
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry|lost):/;
-const OF_A_CALL = /^((taken|first|version|reply|cancelled|stop|send|unwind):|start:(?!retry:|lost:))/;
+/** The value of a version that no run has to meet. */
+export const RETIRED = "retired";
+const OF_A_CALL = /^((taken|heard|first|version|reply|rejected|cancelled|stop|send|unwind):|start:(?!retry:|lost:))/;
 const OF_A_BEGUN_TASK = ["begun:", "cancel:", "upgraded:"];
 
 export interface Entry {
@@ -27,7 +29,9 @@ export class History {
   readonly waitAhead = new Set<string>();
   /** Whether the run has started or asked for an entry of the wait ahead. */
   hasAskedAhead = false;
-  /** Set by the handler, and not yet requested. */
+  /** The entries `heard:` of earlier runs, oldest first. */
+  readonly heard: string[] = [];
+  /** Set by the handler, and not yet requested. An empty value removes its tag. */
   readonly tags = new Map<string, string>();
   state: Data | undefined;
   /** By the latest wait, unless the history shows a later call. */
@@ -44,6 +48,9 @@ export class History {
   private readonly moved = new Map<string, number>();
   /** The reached position at the last late timer, by the timer's prefix. */
   private readonly late = new Map<string, number>();
+  /** The values of the entries `sent:`, by their signals. */
+  private readonly senders = new Map<string, Data>();
+  private lastRead: WireEntry | undefined;
   private positions = 0;
   private reached = -1;
   /** The entry ADDITIONS is not in the copy, so it has no position, and every run has met it. */
@@ -73,6 +80,11 @@ export class History {
     return textOf(this.value(name));
   }
 
+  /** Returns the value of the entry `sent:` right in front of a signal; empty without one. */
+  senderOf(signal: string): string {
+    return textOf(this.senders.get(signal) ?? "");
+  }
+
   get length(): number {
     return this.positions;
   }
@@ -99,6 +111,8 @@ export class History {
     if (isBaseMissing || this.addPage(delta ?? claimed)) await this.refresh();
     this.firstFresh = this.positions;
     for (const name of this.entries.keys()) {
+      if (name.startsWith("version:") && this.text(name) === RETIRED) continue;
+      if (name.startsWith("heard:")) this.heard.push(name);
       if (BY_HANDLER.test(name) || TIMER.test(name) || /^(run|child):/.test(name)) this.unmet.add(name);
     }
     for (const word of this.text("note:").split(" ")) {
@@ -134,6 +148,8 @@ export class History {
     for (const step of steps) {
       const { name } = step;
       const value = step.valueBase64 ? dataOf(step, "value") : (step.value ?? "");
+      if (name.startsWith("signal:") && this.lastRead?.name.startsWith(`sent:${name.split(":")[1]}:`)) this.senders.set(name, dataOf(this.lastRead, "value"));
+      this.lastRead = step;
       if (name === ADDITIONS) this.hasAdditions = true;
       else if (!this.has(name) || /^(ended|cause|retried):/.test(name)) this.append(name, value);
       else if (/^(start|note):/.test(name)) this.entries.set(name, { position: this.position(name), value });
@@ -146,8 +162,12 @@ export class History {
     return this.unmet.size > 0 || this.text("note:") !== "" || OF_A_BEGUN_TASK.some((it) => this.has(it));
   }
 
+  get hasUnmet(): boolean {
+    return this.unmet.size + this.openSteps.size > 0;
+  }
+
   get isReplayed(): boolean {
-    return this.unmet.size + this.openSteps.size + this.moved.size === 0;
+    return !this.hasUnmet && this.moved.size === 0;
   }
 
   /** Returns whether this entry is the oldest one that the run has yet to meet. */
@@ -301,7 +321,10 @@ export class History {
   /** Adds the latest value of each tag, but none that a replay has only passed through. */
   addTags(): void {
     if (this.tags.size === 0 || !this.isReplayed) return;
-    for (const name of [...this.tags.keys()].sort()) this.requests.add(storing(`note:tag:${name}`, this.tags.get(name)));
+    for (const name of [...this.tags.keys()].sort()) {
+      const value = this.tags.get(name);
+      this.requests.add(storing(`note:${value ? "tag" : "untag"}:${name}`, value));
+    }
     this.tags.clear();
   }
 

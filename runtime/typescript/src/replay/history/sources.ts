@@ -3,7 +3,10 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { Data } from "../../values/data.js";
 import type { Schema } from "../../values/schema.js";
+import { StepStopped } from "../../workflow/errors.js";
+import type { ErrorClass } from "../../workflow/kinds.js";
 import type { CallId, RunningStep, Undone } from "../../workflow/task.js";
+import { type Mailbox, signalEntry } from "./mailbox.js";
 
 /** A timer or a predecessor, and the base of steps, children and signals. */
 export class Source {
@@ -29,11 +32,19 @@ export class Source {
   get entry(): string {
     return this.name;
   }
+
+  /** The name of the call that waits for this source alone. */
+  get call(): string {
+    return this.name;
+  }
 }
 
 export class ChildTask extends Source {
-  /** @param isOwned whether the handler has not asked to detach the child */
-  constructor(entry: string, schema: Schema<unknown> | undefined, readonly isOwned: boolean) {
+  /**
+   * @param isOwned whether the handler has not asked to detach the child
+   * @param ownId the whole id of the task, if the handler has chosen it
+   */
+  constructor(entry: string, schema: Schema<unknown> | undefined, readonly isOwned: boolean, readonly ownId?: string) {
     super(entry, schema);
   }
 }
@@ -45,22 +56,31 @@ export interface Undo {
   run(was: Undone<unknown>): unknown;
 }
 
-export function signalEntry(name: string, number: number): string {
-  return number === 1 ? `signal:${name}` : `signal:${name}:${number}`;
-}
-
 /** The next signal of a name. It gets its number when the handler takes it. */
 export class NextSignal extends Source {
+  /** Its ordinal in the mailbox; 0 until it is taken. */
   number = 0;
+  /** How many signals of this name come before it in the list of its `all`. */
+  behind = 0;
+  /** The signal that was found to fit, with its value, which saves a download. */
+  checked: { readonly entry: string; readonly data: Data } | undefined;
   /** Turns the value into what the handler gets. */
   wrap = (value: unknown): unknown => value;
 
-  constructor(readonly signal: string, schema: Schema<unknown> | undefined, private readonly taken: ReadonlyMap<string, number>) {
+  constructor(readonly signal: string, schema: Schema<unknown> | undefined, private readonly mailbox: Mailbox) {
     super(signalEntry(signal, 1), schema);
   }
 
   override get entry(): string {
-    return signalEntry(this.signal, this.number || (this.taken.get(this.signal) ?? 0) + 1);
+    return this.mailbox.entryOf(this.signal, this.ordinal);
+  }
+
+  override get call(): string {
+    return signalEntry(this.signal, this.number || this.mailbox.count(this.signal) + 1);
+  }
+
+  get ordinal(): number {
+    return this.number || this.mailbox.count(this.signal) + 1 + this.behind;
   }
 }
 
@@ -81,6 +101,9 @@ export interface StepPlan {
   readonly firstPauseMillis: number;
   readonly longestPauseMillis: number;
   readonly timeoutMillis: number | undefined;
+  readonly heartbeatMillis: number | undefined;
+  /** Besides those of the kind. */
+  readonly doNotRetry: readonly ErrorClass[] | undefined;
   /** Whether this is `now`, `uuid` or `random` in an exact run, which no cancel stops. */
   readonly isDraw: boolean;
   readonly hasUndo: boolean;
@@ -96,6 +119,8 @@ export interface StepPlan {
 export class Step extends Source {
   /** Whether the step may neither start nor be retried, until the handler waits for it. */
   isGivenUp = false;
+  /** Whether the handler has cancelled the step. */
+  isStopped = false;
   /** Whether a settling has aborted the working try. */
   isInterrupted = false;
   /** The number of its timers `lost:`. */
@@ -118,6 +143,11 @@ export class Step extends Source {
     super(name, schema);
   }
 
+  /** Whether no retry of the task may run the step again after this failure. */
+  isFinal(error: unknown): boolean {
+    return this.plan.isFinal || error instanceof StepStopped;
+  }
+
   retryTimer(later = 0): string {
     return `retry:${this.name}:${this.retried + later}`;
   }
@@ -129,4 +159,8 @@ export class Step extends Source {
   unseenEntry(later = 0): string {
     return `unseen:${this.name}:${this.unseen + later}`;
   }
+}
+
+export function isStep(source: Source): source is Step {
+  return source instanceof Step;
 }

@@ -12,7 +12,7 @@ const CHUNK_LINGER_MILLIS = 20;
 
 /** The step in front of the first result with tags. A worker of release 0.4 would skip the tags, but cannot meet this step. */
 export const ADDITIONS = "mesh.additions";
-export const BY_HANDLER = /^([^:]+$|(failed|unseen|taken|first|version|reply|cancelled|start|announced|unwind|undone|stop|send):)/;
+export const BY_HANDLER = /^([^:]+$|(failed|unseen|taken|heard|first|version|reply|rejected|cancelled|start|announced|unwind|undone|stop|send):)/;
 /** The body of a promised request that has turned out to be needless. */
 export const NEEDLESS: StepRequest = { name: "" };
 

@@ -4,6 +4,10 @@ export interface RunRules {
   readonly guesses: boolean;
   /** Whether the task stays open after a cancel, and ends only when its work has stopped. */
   readonly settles: boolean;
+  /** Whether a signal that does not fit is set aside, so that a wait takes its signals only when it ends. */
+  readonly setsAside: boolean;
+  /** Whether the stored copy of an error names the class that was thrown, for callers in any language. */
+  readonly namesErrors: boolean;
   /** Whether nothing beyond its schema is stored of a value. */
   readonly projectsValues: boolean;
   /** Whether the history begins with `mesh.exact`, which stands for `begun:` and `mesh.additions`. */
@@ -21,6 +25,8 @@ export interface RunRules {
 export const EXACT_RULES: RunRules = {
   guesses: false,
   settles: true,
+  setsAside: true,
+  namesErrors: true,
   projectsValues: true,
   marksHistory: true,
   timesSteps: true,
@@ -32,6 +38,8 @@ export const EXACT_RULES: RunRules = {
 export const RULES_OF_05: RunRules = {
   guesses: true,
   settles: false,
+  setsAside: false,
+  namesErrors: false,
   projectsValues: false,
   marksHistory: false,
   timesSteps: false,

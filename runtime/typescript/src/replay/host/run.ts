@@ -5,6 +5,7 @@ import type { Schema } from "../../values/schema.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import type { Interceptors } from "../../workflow/interceptors.js";
 import type { Orders } from "./orders.js";
+import type { OtherTasks } from "./other-tasks.js";
 import type { WaitingTasks } from "./waiting-tasks.js";
 
 /** An entry of a history. */
@@ -89,6 +90,10 @@ export interface Run {
   readonly claimed: Claimed;
   readonly interceptors?: Interceptors;
   readonly orders?: Orders;
+  /** A run in which no step works needs none. */
+  readonly others?: OtherTasks;
+  /** Whether the run only repeats another one, to check it. It hears no signal that the other run has left. */
+  readonly isDry?: boolean;
   /** Whether MESH_COMPAT asks for the behaviour of release 0.4. */
   readonly isAs04?: boolean;
   /** Without this, each wait leads to a replay of a history that comes from the mesh. */
@@ -122,6 +127,8 @@ export interface Run {
   noteCall?(entry: string, given: unknown): void;
   /** Learns that the handler gets the value of an entry. */
   noteRead?(entry: string): void;
+  /** Learns that the run sets a signal aside. */
+  noteAside?(entry: string, reason: string): void;
   /** Learns that the handler has thrown after it has met its whole history. */
   noteFailureAtEnd?(): void;
   /** Whether each step ends before the next one begins. */

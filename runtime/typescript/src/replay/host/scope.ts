@@ -19,6 +19,8 @@ export interface Scope {
   readonly isShielded?: boolean;
   /** The undo that runs, with the id of its call. */
   readonly undo?: { readonly id: CallId | undefined };
+  /** The call of a listener. */
+  readonly hearing?: object;
   readonly step?: StepContext;
   readonly onTaskCall?: () => void;
 }
