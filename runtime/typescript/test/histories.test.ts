@@ -8,8 +8,8 @@ import { execute } from "../src/replay/execution.js";
 import { Started } from "../src/replay/flow/pending.js";
 import { freeze, thaw, unknownOutcome } from "../src/replay/history/failures.js";
 import type { End, Run, StepRequest, WireEntry } from "../src/replay/host/run.js";
-import { Cancelled, kind, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, TimedOut } from "../src/workflow/index.js";
-import type { ChildHandle, ExactContext, Pending, Request, RunningStep } from "../src/workflow/index.js";
+import { Cancelled, kind, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, signal, StepStopped, TimedOut } from "../src/workflow/index.js";
+import type { ChildHandle, ExactContext, ExactRequest, Pending, RunningStep, Schema, Signal } from "../src/workflow/index.js";
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);
@@ -57,12 +57,18 @@ class Declined extends Error {
 const program = kind<string, string>("program", { errors: [Declined] });
 const exactProgram = kind<string, string>("program", { errors: [Declined], retries: 2, backoff: { first: "1m", longest: "1m" }, exact: true });
 
+const TEXT: Schema<string> = {
+  "~standard": { version: 1, vendor: "suite", validate: (value) => (typeof value === "string" ? { value } : { issues: [{ message: "is no text" }] }) },
+};
+const OPTIONS_OF_FLAGS: Record<string, object> = { NOT_RETRIED: { doNotRetry: [Declined] }, BEATS: { heartbeatTimeout: "1h" }, OWN_ID: { taskId: "own" } };
+
 /** Returns the text of a failure that a program may catch; empty for any other error. */
 function textOfFailure(error: unknown): string {
   if (error instanceof Declined) return `declined ${error.code}`;
   if (error instanceof PermanentFailure && error.message.startsWith("declined")) return error.message;
   if (error instanceof OutcomeUnknown) return `declined or done ${error.message.split("'")[1]}`;
   if (error instanceof NotCompleted && error.supersededBy) return `superseded ${error.supersededBy}`;
+  if (error instanceof StepStopped) return "stopped";
   return error instanceof Cancelled ? "cancelled" : error instanceof NotCompleted ? "not completed" : "";
 }
 
@@ -88,7 +94,8 @@ class Interpreter {
   private winner = "";
   private was = "";
   private readonly started = new Map<string, Pending<unknown>>();
-  private readonly requests = new Map<string, Request<unknown, unknown>>();
+  private readonly requests = new Map<string, ExactRequest<unknown, unknown>>();
+  private readonly listeners = new Map<string, { close(): void }>();
 
   constructor(private readonly task: ExactContext, private readonly given: Given, private readonly trace: string[]) {}
 
@@ -99,8 +106,17 @@ class Interpreter {
   private readonly get = (op: Op): Promise<string> => this.see(() => this.item(op));
 
   private readonly actions: Record<string, (op: Op) => unknown> = {
-    SIGNAL: (op) => this.see(async () => this.requests.set(op.id, (await this.item(op)) as Request<unknown, unknown>).get(op.id)),
+    SIGNAL: (op) => this.see(async () => this.requests.set(op.id, (await this.item(op)) as ExactRequest<unknown, unknown>).get(op.id)),
     REPLY: (op) => this.see(() => this.requests.get(op.name)!.reply(op.id).then(() => "replied")),
+    REJECT: (op) => this.see(() => this.requests.get(op.name)!.reject(op.id).then(() => "rejected")),
+    SENDER: (op) => this.see(() => this.requests.get(op.name)!.headers["user"] ?? "nobody"),
+    LAST_SENDER: (op) => this.see(() => this.task.headersOf(op.name)["user"] ?? "nobody"),
+    LISTEN: (op) => this.listeners.set(op.id, this.task.listen(this.signalOf(op), (_, request) => this.hear(op, request))),
+    CLOSE: (op) => this.listeners.get(op.name)!.close(),
+    UNTIL: (op) => this.see(() => this.task.until(() => this.seen.includes(op.name), op.minutes ? { timeout: spanOf(op) } : {})),
+    REPLAYING: () => this.see(() => this.task.isReplaying),
+    RETIRE: (op) => this.task.retireVersion(op.name),
+    UNTAG: (op) => this.task.untag(op.name),
     EMIT: (op) => this.task.emit(op.id),
     TAG: (op) => this.task.tag(op.name, op.id),
     START: (op) => this.items(op),
@@ -169,9 +185,19 @@ class Interpreter {
     return call === "uuid" ? this.task.uuid() : (await this.task.random()).toFixed(17);
   }
 
+  private signalOf(op: Op): Signal {
+    return signal<unknown>(op.name, this.given.exact ? { value: TEXT } : {});
+  }
+
+  private async hear(op: Op, request: ExactRequest<unknown, unknown>): Promise<void> {
+    this.requests.set(op.id, request);
+    await this.see(() => request);
+    await this.block(op.body);
+  }
+
   private within(op: Op): Promise<string> {
     const orTimedOut = (error: Error): unknown => (error instanceof TimedOut ? "timed out" : Promise.reject(error));
-    return this.see(() => this.task.signal(op.name, { timeout: spanOf(op) }).catch(orTimedOut));
+    return this.see(() => this.task.signal(this.signalOf(op), { timeout: spanOf(op) }).catch(orTimedOut));
   }
 
   private items(op: Op): Promise<Pending<unknown>[]> {
@@ -201,20 +227,22 @@ class Interpreter {
     const span = spanOf(op);
     const [name, id] = nameAndId(op);
     const undo = op.other ? { undo: this.undo.bind(this, op) } : {};
+    const options = { ...id, ...undo, ...OPTIONS_OF_FLAGS[op.flag ?? ""] };
     if (op.op === "STEP") {
       const retries = op.retries === -1 ? {} : { retries: op.retries ?? 0, backoff: { first: span, longest: span } };
-      return task.step(name, (step) => this.step(op, step), { ...id, ...undo, ...retries, finalFailure: op.flag === "FINAL", atMostOnce: op.flag === "ONCE" });
+      return task.step(name, (step) => this.step(op, step), { ...options, ...retries, finalFailure: op.flag === "FINAL", atMostOnce: op.flag === "ONCE" });
     }
-    if (op.op === "CHILD") return task.child(name, program, paddedId(op), { ...id, ...undo, detached: op.flag === "DETACHED" });
+    if (op.op === "CHILD") return task.child(name, program, paddedId(op), { ...options, detached: op.flag === "DETACHED" });
     if (op.op === "VOTE") return task.vote(name, { question: op.id, voters: ["ada", "bob", "eve"], needed: 2, within: span }, id);
     if (op.op === "TIMER") return task.timer(name, span, id);
     assert.equal(op.op, "SIGNAL");
-    return task.request(op.name);
+    return task.request(this.signalOf(op));
   }
 
   private async step(op: Op, step: RunningStep): Promise<unknown> {
     this.trace.push(`work ${op.id}`);
     for (let number = 1; number <= (op.emits ?? 0); number++) await this.task.emit(`${op.id}.${number}`);
+    if (op.flag === "BEATS") step.heartbeat();
     if (op.flag === "ASKS") this.trace.push(`key ${step.idempotencyKey} try ${step.tryNumber}`);
     if (op.flag === "RESUMABLE") await step.checkpoint.save(((await step.checkpoint.load<number>()) ?? 0) + 1);
     const code = this.given.fails?.[op.id];
@@ -231,6 +259,7 @@ function storedFailure(text: string): string {
   const stored = (error: Error): string => freeze(error, program).entry;
   if (type === "declined") return stored(new Declined(Number(last)));
   if (type === "permanent") return stored(new PermanentFailure(`declined ${last}`));
+  if (type === "stopped") return stored(new StepStopped(text));
   if (type === "declined or done") return unknownOutcome(last);
   return stored(Object.assign(new NotCompleted(text), type === "superseded" ? { supersededBy: last } : {}));
 }
@@ -240,10 +269,10 @@ function entryOf(line: string): WireEntry {
   return { name, value: isFailure(name, value) ? storedFailure(value) : value };
 }
 
-function lineOf({ name, value = "", timerMillis, task, detached }: StepRequest): string {
+function lineOf({ name, value = "", timerMillis, task, detached, taskId }: StepRequest): string {
   if (timerMillis !== undefined) return `timer ${name} ${timerMillis}`;
-  if (task) return ["child", name, task["kind"], task["payload"], detached ? "detached" : "attached"].map(String).join(" ");
-  if (/^mesh\.(now|uuid|random)/.test(name)) return `${name}=?`;
+  if (task) return ["child", name, task["kind"], task["payload"], detached ? "detached" : "attached", ...(taskId ? [taskId] : [])].map(String).join(" ");
+  if (/^mesh\.(now|uuid|random)|^aside:/.test(name)) return `${name}=?`;
   if (name === "unwind:") return `${name}=${value.split(" ")[0]}`;
   if (!isFailure(name, value)) return `${name}=${value}`;
   const error = thaw(value, program);
