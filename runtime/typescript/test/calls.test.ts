@@ -205,7 +205,6 @@ async function approvedLate(handler: (task: TaskContext, remind: () => Promise<u
 }
 
 test("a task does not wait for a signal that the loser of a race has taken", async () => {
-  assert.equal(await warningsOf((task) => void task.signal("address").then(String)), "");
   const losers = [(task: TaskContext) => task.signal("go"), (task: TaskContext) => task.signal("go").then(String), async (task: TaskContext) => await task.signal("go")];
   for (const loser of losers) {
     for (const race of [(it: Promise<unknown>[]) => Promise.race(it), (it: Promise<unknown>[]) => Promise.any(it.reverse())]) {
@@ -345,6 +344,7 @@ test("a task that completes while a branch still waits gets a warning, unless th
   };
   const forget = (task: TaskContext): void => void (async () => [await task.step("a", () => 1), await task.sleep(1)])();
   assert.match(await warningsOf(forget), /^the handler has returned while a branch still waits for 'sleep:1'/);
+  assert.equal(await warningsOf((task) => void task.signal("address").then(String)), "");
   const losers = [(task: TaskContext) => task.sleep(1), (task: TaskContext) => task.sleep(1).then(String), async (task: TaskContext) => await task.signal("go")];
   for (const loser of losers) {
     const race = (task: TaskContext) => Promise.race([task.step("quick", () => 1), loser(task)]);

@@ -45,7 +45,7 @@ test("a cancelled step is aborted, and fails without a retry", () =>
 
 test("a class in doNotRetry ends the retries of the step and of its task", async () => {
   const listing = { doNotRetry: [Declined] };
-  for (const [ofKind, ofStep] of [[listing, {}], [{}, listing], [listing, undefined], [{ exact: false }, listing]]) {
+  for (const [ofKind, ofStep] of [[listing, {}], [{}, listing], [listing, undefined], [{ exact: false }, listing]] as const) {
     const [kit, its] = [new WorkflowKit(), kind("its", { exact: true, ...ofKind })];
     let tries = 0;
     const decline = () => Promise.reject(new Declined(`try ${++tries}`));

@@ -61,6 +61,8 @@ export async function until(door: Door, condition: () => unknown, options: Parti
   return door.promise(() => {
     const { call, timeoutMillis } = plan;
     const timers = timeoutMillis === undefined ? [] : [startUnnamedTimer(flow, `timer:mesh.${call}`, timeoutMillis)];
-    return turns.wait(new UntilWait(flow, call, timers, AsyncResource.bind(holds)));
+    const wait = new UntilWait(flow, call, timers, AsyncResource.bind(holds));
+    // The wait for a Pending opens one microtask after its `await`. This one does, too, so that branches keep their order.
+    return Promise.resolve().then(() => door.promise(() => turns.wait(wait)));
   });
 }
