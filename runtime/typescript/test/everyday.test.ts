@@ -94,7 +94,7 @@ test("a wrapped logger and its children write each line once", async () => {
 });
 
 async function reachOthers(client: Client, worker: Worker, start = () => {}): Promise<void> {
-  const [sender, inbox] = [kind(unique(), { exact: true }), kind(unique(), { exact: true })];
+  const [sender, inbox] = [kind(unique(), { exact: true, retries: 0 }), kind(unique(), { exact: true })];
   const [first, second, missing] = [unique(), unique(), unique()];
   worker.handle(inbox, async (_, task) => (await task.all([task.request("mail"), task.request("mail")])).map((it) => [it.value, it.headers["user"]]));
   worker.handle(sender, async (_, task) => {

@@ -8,6 +8,9 @@ import type { RunningStep, SendOptions } from "../../workflow/task.js";
 import type { Door } from "../flow/pending.js";
 import type { OtherTasks } from "../host/other-tasks.js";
 
+/** These steps outlast an outage of the mesh, whatever the retries of their kind are. */
+export const SEND_RETRIES = 1000;
+
 type Work = (step: RunningStep) => Promise<boolean>;
 
 export function signalling(door: Door, taskId: string, signal: Signal | string, value: unknown, options: SendOptions): Work {
@@ -64,7 +67,7 @@ function workOf({ flow: { host } }: Door, call: (others: OtherTasks, step: Runni
     try {
       return await call(host.run.others, step);
     } catch (cause) {
-      const isRefusal = cause instanceof InvalidValue || (cause instanceof MeshError && !cause.isPassing && cause.status < 500 && cause.code !== "");
+      const isRefusal = cause instanceof InvalidValue || (cause instanceof MeshError && !cause.isPassing && cause.code !== "");
       throw isRefusal ? new PermanentFailure(cause.message, { cause }) : cause;
     }
   };
