@@ -23,7 +23,7 @@ test("a try times out once its heartbeats, checkpoints and chunks have stopped",
   const aborted: boolean[] = [];
   const end = await runOnce((_, task) => task.step("copy", async ({ checkpoint, emit, heartbeat, signal }) => {
     for (const beat of [String, heartbeat, () => checkpoint.save(1), () => emit("x"), String]) {
-      await beat();
+      await Promise.resolve(beat());
       t.mock.timers.tick(999);
       aborted.push(signal.aborted);
     }
