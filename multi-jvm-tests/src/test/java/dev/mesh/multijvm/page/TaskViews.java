@@ -11,6 +11,8 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.testkit.TestPeer;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +32,7 @@ final class TaskViews extends Views {
     submitsATaskAndShowsItsResultAsText();
     explainsARunningTask(mesh);
     followsAWorkflowAndSendsItsSignal();
+    deliversAnUnreadSignalAgain();
     showsTheOutputOfAFailedCommand();
     listsAttemptsAcrossARetryByHand();
     findsWaitingSuccessorsBehindManyTasks();
@@ -95,6 +98,20 @@ final class TaskViews extends Views {
   private static CompletionStage<byte[]> bookTrip(TaskContext task) throws Exception {
     task.all(List.of(task.start("hotel", Task.of("echo").payload("room 12"))));
     return CompletableFuture.completedStage(task.signal("approval"));
+  }
+
+  private void deliversAnUnreadSignalAgain() throws IOException {
+    Kind<Void, String> survey = Kind.of("survey", Void.class, String.class).exact();
+    Signal<String> words = Signal.of("stars", String.class);
+    mesh.workflows()
+        .handle(survey, (none, steps) -> "" + steps.signal(Signal.of("stars", Integer.class)));
+    mesh.workflows().signalOrStart(survey.task(null).id("survey"), words, "five");
+    look("tasks/survey", "unread", "Unread signals", "set aside: ", "sets signal stars aside");
+    mesh.workflows().handle(survey, (none, steps) -> steps.signal(words) + " stars");
+    browser.press("Deliver again…");
+    browser.awaitText("Deliver signal:stars of survey again?");
+    browser.press("Confirm");
+    browser.awaitText("five stars");
   }
 
   private void showsTheOutputOfAFailedCommand() throws IOException {

@@ -83,6 +83,16 @@ class HttpAtLevel1Test {
   }
 
   @Test
+  void takesSignalsButNeitherTheirHeadersNorARedelivery() {
+    run(0, "submit --kind unhandled --id signalled");
+    assertHas("need feature level 4", run(2, "signal signalled go --header user=ada"));
+    run(0, "signal signalled go");
+    assertHas("feature level", run(2, "repair redeliver signalled signal:go --yes"));
+    run(0, "cancel signalled");
+    assertHas("before the signal 'late' came", run(1, "signal signalled late"));
+  }
+
+  @Test
   void ignoresTagsUnlessTheSenderInsists() throws IOException {
     String fields = "kind = same, tags.customer = ada";
     String warning = "'tags' is ignored: peers of 0.3";

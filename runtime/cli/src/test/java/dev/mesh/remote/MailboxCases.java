@@ -12,11 +12,13 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.UnreadSignal;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -197,6 +199,26 @@ abstract class MailboxCases extends RemoteFixture {
 
           assertEquals(Optional.of("Declined"), failure.errorType());
           assertEquals(Map.of("code", 51), failure.errorFields());
+          Kind<Void, String> caller = kind(kind.name() + "-caller").exact();
+          atPeer()
+              .handle(
+                  caller,
+                  (none, steps) -> {
+                    try {
+                      return steps.step(
+                          Step.<String>of(
+                                  "call",
+                                  String.class,
+                                  () -> {
+                                    throw failure;
+                                  })
+                              .retries(0));
+                    } catch (TasksException replayed) {
+                      steps.sleep(Duration.ofMillis(1));
+                      return replayed.errorType().orElse("lost");
+                    }
+                  });
+          assertEquals("Declined", workflows.start(caller.task(null)).result());
         });
   }
 }

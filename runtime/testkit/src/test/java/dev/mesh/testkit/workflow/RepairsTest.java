@@ -192,7 +192,9 @@ class RepairsTest extends KitFixture {
     TaskHandle<String> parent = start();
     assertEquals(List.of(), kit.view("p:c").warnings());
     parent.repair(TaskRepair.rerunFrom("c"));
-    assertContains("task 'p' has gone on without", kit.view("p:c").warnings().get(0));
+    assertContains(
+        "only if you retry the task: task 'p' has gone on without",
+        kit.view("p:c").warnings().get(0));
     assertContains("task 'p' has gone on without", kit.retry("p:c").warnings().get(0));
   }
 
