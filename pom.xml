@@ -244,6 +244,7 @@
               <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Release.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/RemoteDecisions.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/SignalCalls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/StoredHistory.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskCalls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskWaits.java</sourceFileExclude>
@@ -264,6 +265,7 @@
               <sourceFileExclude>dev/mesh/task/BuiltInKinds.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/PayloadReader.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/task/data/UnreadSignals.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/schedule/ScheduleKind.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/ApplicationStarter.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/ChildJvm.java</sourceFileExclude>

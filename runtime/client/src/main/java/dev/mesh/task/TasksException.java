@@ -84,7 +84,7 @@ public class TasksException extends MeshException {
    * Returns the exception for a failed child, whose worker has stored this JSON of its exception.
    */
   @API(status = API.Status.INTERNAL)
-  public static TasksException notCompleted(String message, Bytes cause) {
+  public static TasksException ofFailedChild(String message, Bytes cause) {
     return withError(message, TaskFailure.inException(cause.asUtf8()));
   }
 

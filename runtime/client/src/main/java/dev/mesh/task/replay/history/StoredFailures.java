@@ -88,7 +88,7 @@ public final class StoredFailures {
     return cause.orElseGet(
         () ->
             KindPolicy.storedCauseOf(name, history)
-                .map(it -> TasksException.notCompleted(why, it))
+                .map(it -> TasksException.ofFailedChild(why, it))
                 .orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why)));
   }
 
