@@ -214,6 +214,8 @@ public enum Behaviour {
    * Signals have headers, can be set aside, and are listed if unread. Before, they have a value.
    */
   MAILBOX(LEVEL_4),
+  /** Most signals of a long queue wait outside the history. Before, each fresh start copies all. */
+  SIGNAL_BACKLOGS(LEVEL_4),
   /** A task that gets its key by a rerun sees the state of that key. Before, it sees no key. */
   KEY_STATE_IN_RERUN(LEVEL_4);
 

@@ -155,7 +155,10 @@ public final class Readers {
             : Optional.empty();
     Optional<TaskRecord> replier =
         open.or(() -> cleanup.filter(this::isWorthWaitingFor))
-            .filter(it -> Requests.isUnanswered(it.history(), sent));
+            .filter(
+                it ->
+                    Requests.isUnanswered(it.history(), sent)
+                        || state.attachments().backlogs().find(it, sent).isPresent());
     if (replier.isPresent()) {
       boolean answers = isOver || replier.get().hasFailed();
       if (answers) {

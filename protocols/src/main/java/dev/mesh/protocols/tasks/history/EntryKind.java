@@ -238,6 +238,8 @@ public enum EntryKind {
   UNREAD("unread:", LEDGER, EXACT, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
   /** {@code cleared:X} says that an operator has dealt with the signal X, which was set aside. */
   CLEARED("cleared:", LEDGER),
+  /** Counts the signals that wait outside the history, see {@link SignalBacklog}. */
+  BACKLOG("backlog:", LEDGER, EXACT, REPLACING, OUTLIVES_RUNS),
   /**
    * The digest and the spec of the task that untaken signals start, see {@link StartingSignals}.
    */

@@ -147,14 +147,36 @@ public final class StartingSignals {
   public static History continued(History before, History after) {
     return positions(before, Role.FIRST).count() == positions(after, Role.FIRST).count()
         ? after
-        : after.map(
-            it -> Requests.hasRole(it, Role.FIRST) ? Requests.withRole(it, Role.STARTS) : it);
+        : advanced(after);
+  }
+
+  private static History advanced(History history) {
+    return history.map(
+        it -> Requests.hasRole(it, Role.FIRST) ? Requests.withRole(it, Role.STARTS) : it);
+  }
+
+  /** Returns a history without an id, whose signal was set aside and is queued again. */
+  public static History withoutId(History history, String sent) {
+    int position = history.positionOf(sent);
+    return (positions(history, Role.FIRST).anyMatch(it -> it == position)
+            ? advanced(history)
+            : history)
+        .without(sent);
+  }
+
+  /** Returns whether the entry with an id is that of a signal which may start a task. */
+  public static boolean mayStart(HistoryEntry sent) {
+    return !Requests.hasRole(sent, Role.PLAIN);
   }
 
   /** Returns the history of a completed task without all that its next task gets. */
   public static History without(History history, List<HistoryEntry> left) {
     Set<String> gone = new LinkedHashSet<>(left.stream().map(HistoryEntry::name).toList());
-    gone.addAll(List.of(EntryKind.NEXT_TASK.entry(), EntryKind.NEXT_PAYLOAD.entry()));
+    gone.addAll(
+        List.of(
+            EntryKind.NEXT_TASK.entry(),
+            EntryKind.NEXT_PAYLOAD.entry(),
+            EntryKind.BACKLOG.entry()));
     List<HistoryEntry> kept = new ArrayList<>(history.entries());
     kept.removeIf(it -> gone.contains(it.name()));
     return History.of(QueuedSignals.renumbered(kept));

@@ -16,10 +16,11 @@ import java.util.stream.Stream;
  * @param dropped how many further ones were set aside and are no longer kept, see {@link SetAside}
  * @param items at most {@value #MAX_ITEMS}, oldest first. The first signal of each name is chosen
  *     first, and then those that are set aside
+ * @param isExact whether they are of an exact task, which long previews do not show
  */
-public record Unread(int count, long dropped, List<Item> items) {
+public record Unread(int count, long dropped, List<Item> items, boolean isExact) {
   public static final int MAX_ITEMS = 20;
-  public static final Unread NONE = new Unread(0, 0, List.of());
+  public static final Unread NONE = new Unread(0, 0, List.of(), false);
 
   /** An ended task counts its untaken signals for so many names, and the others together. */
   private static final int MAX_UNTAKEN_NAMES = 20;
@@ -74,7 +75,11 @@ public record Unread(int count, long dropped, List<Item> items) {
             .sorted()
             .mapToObj(it -> Item.of(history, history.entries().get(it)))
             .toList();
-    return new Unread(all.size(), SetAside.dropped(history), items);
+    long dropped = SetAside.dropped(history);
+    return all.isEmpty() && dropped == 0
+        ? NONE
+        : new Unread(
+            all.size() + SignalBacklog.of(history).size(), dropped, items, history.isExact());
   }
 
   private static List<HistoryEntry> signalsIn(History history) {
@@ -86,7 +91,7 @@ public record Unread(int count, long dropped, List<Item> items) {
     return history
         .find(EntryKind.UNREAD)
         .map(it -> new BinaryReader(it.result()))
-        .map(in -> new Unread(in.i32(), in.i64(), in.list(Item::readFrom)))
+        .map(in -> new Unread(in.i32(), in.i64(), in.list(Item::readFrom), in.flag()))
         .orElse(NONE);
   }
 
@@ -98,7 +103,12 @@ public record Unread(int count, long dropped, List<Item> items) {
             new HistoryEntry(
                 EntryKind.UNREAD,
                 now,
-                new BinaryWriter(256).i32(count).i64(dropped).list(items, Item::writeTo).done()));
+                new BinaryWriter(256)
+                    .i32(count)
+                    .i64(dropped)
+                    .list(items, Item::writeTo)
+                    .flag(isExact)
+                    .done()));
   }
 
   /** Returns the entries {@link EntryKind#UNTAKEN} for a whole history. */

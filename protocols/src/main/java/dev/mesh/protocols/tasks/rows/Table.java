@@ -147,7 +147,14 @@ public enum Table {
   /** By child: an end that an exact parent gets once nothing of that child works. */
   OWED_ENDS(94),
   /** By name: the kinds whose latest task has begun as an exact one. This table needs level 4. */
-  EXACT_KINDS(97);
+  EXACT_KINDS(97),
+  /**
+   * By task and number: the signals that wait outside a history. This table and the next need level
+   * 4.
+   */
+  BACKLOG_SIGNALS(98),
+  /** By task and the entry with its id: the checksum of such a signal. */
+  BACKLOG_IDS(99);
 
   private final byte code;
 

@@ -167,7 +167,7 @@ final class EntryFrame implements LedgerEntry.Applier {
     if (!state.isKnown(id)) { // its submission has failed, and the caller may repeat that
       state.tasks.accept(state.tasks.newTask(id, UNKNOWN_TASK));
     }
-    state.find(id).ifPresent(this::discard);
+    state.find(id).map(state.windows::withoutBacklog).ifPresent(this::discard);
   }
 
   private void discard(TaskRow task) {

@@ -399,8 +399,12 @@ final class LedgerRules {
     return end(new Change.End(id, token, end));
   }
 
-  private void end(TaskRow task, long token, End end) {
+  private void end(TaskRow open, long token, End end) {
     Status how = end.status();
+    TaskRow task =
+        how == Status.COMPLETED && state.nextTasks.takesBacklogOf(open)
+            ? open
+            : state.windows.withoutBacklog(open);
     if (how == Status.COMPLETED) {
       state
           .attachments

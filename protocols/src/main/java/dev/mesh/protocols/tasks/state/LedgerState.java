@@ -60,6 +60,7 @@ import dev.mesh.protocols.tasks.workflows.OwedEnds;
 import dev.mesh.protocols.tasks.workflows.OwnIds;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
+import dev.mesh.protocols.tasks.workflows.SignalWindows;
 import dev.mesh.protocols.tasks.workflows.Signals;
 import dev.mesh.protocols.tasks.workflows.Stops;
 import dev.mesh.protocols.tasks.workflows.Watchers;
@@ -87,7 +88,7 @@ import java.util.function.Consumer;
  *   <li>waiting for other tasks: {@link Dependencies}, {@link Watchers}; for permits: {@link
  *       Limits};
  *   <li>children and continuing as new: {@link Workflows}, {@link Children}; signals: {@link
- *       Signals};
+ *       Signals}, {@link SignalWindows};
  *   <li>keys: {@link Keys}, {@link ChildProxies}; tenants: {@link Lanes}, {@link Rounds}; several
  *       limits: {@link FirstLimits};
  *   <li>the space of keys: {@link KeyStates}, {@link BlockedHeads}; lists of keys: {@link
@@ -157,6 +158,7 @@ public final class LedgerState {
   final BlockedHeads blockedHeads;
   final KeptTasks kept;
   final Signals signals;
+  final SignalWindows windows;
   final ExactKinds exactKinds;
   final Release02 release02;
   final Release03 release03;
@@ -231,6 +233,7 @@ public final class LedgerState {
     proxies = rules.proxies;
     ownIds = rules.ownIds;
     signals = rules.signals;
+    windows = rules.windows;
     exactKinds = rules.exactKinds;
     nextTasks = rules.nextTasks;
     cleanups = rules.cleanups;

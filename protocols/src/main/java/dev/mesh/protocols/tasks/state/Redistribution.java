@@ -150,8 +150,9 @@ public final class Redistribution {
         id -> ledger.keeps(id) || ledger.number() == 0,
         task -> {
           if (ledger.keeps(task.id())) {
-            state.attachments.copy(task.record(), source.attachments, target::storeIfDue);
-            copy(task, offset);
+            TaskRecord whole = source.attachments.backlogs().whole(task.record());
+            state.attachments.copy(whole, source.attachments, target::storeIfDue);
+            copy(task.with(whole), offset);
             state.shared.acquire(task, source.shared);
           }
           if (task.record().hasFailed()) {

@@ -96,7 +96,7 @@ public final class RepairPlanner {
   }
 
   private Planned plan() throws Refusal {
-    Optional<TaskRecord> task = state.kept.findWhole(id);
+    Optional<TaskRecord> task = state.kept.findWhole(id).map(state.attachments.backlogs()::whole);
     if (!state.isKnown(id)) {
       throw new Refusal(Reason.NOT_FOUND, "there is no task '" + id + "'");
     } else if (repair.action() == Action.DELETE) {

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -52,6 +53,8 @@ final class Repairs {
       return Verdict.STALE;
     }
     state.seals.add(change.call());
+    Stream.of(id, planned.plan().task())
+        .forEach(it -> state.find(it).ifPresent(state.windows::withoutBacklog));
     String from =
         " from "
             + (repair.entry().isEmpty() ? "its beginning" : "'" + repair.entry() + "'")
@@ -135,7 +138,9 @@ final class Repairs {
     }
     signal.sent().ifPresent(it -> state.attachments.replies().clear(task, it));
     return state.signals.withSignal(
-        signal.sent().map(woken::without).orElse(woken), signal.asPost());
+        task,
+        signal.sent().map(it -> StartingSignals.withoutId(woken, it)).orElse(woken),
+        signal.asPost());
   }
 
   private void supply(String id, Repair repair) {

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.history.SignalMarks;
 import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.Optional;
 
@@ -132,6 +133,11 @@ record SignalRepair(LedgerState state, TaskRecord task, boolean isDrop, HistoryE
             EntryNames.signalOf(signal.name()), state.entry.wall(), signal.result()),
         sent().map(EntryNames::signalIdOf),
         label().sent().map(Requests::headersIn).orElse(Headers.NONE),
-        Optional.empty());
+        label().sent().filter(StartingSignals::mayStart).flatMap(any -> nextTask()));
+  }
+
+  /** A task that has had only one such signal has stored no next task, so it passes none on. */
+  private Optional<TaskContent> nextTask() {
+    return state.find(receiver()).flatMap(it -> StartingSignals.nextTask(it.record().history()));
   }
 }

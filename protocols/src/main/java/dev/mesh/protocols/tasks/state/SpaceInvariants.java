@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.ended.Archive;
+import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
@@ -11,6 +12,7 @@ import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.Account;
 import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.BacklogRows;
 import dev.mesh.protocols.tasks.values.EventLog;
 import dev.mesh.protocols.tasks.values.Streams;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
@@ -56,6 +58,7 @@ final class SpaceInvariants {
         tasks.stream().flatMap(it -> attachments.tagKeys(it).stream()).collect(Collectors.toSet()));
     checkValues();
     checkStreams();
+    checkBacklogs();
     Invariants.checkEqual("kept bytes", attachments.space().kept(), kept);
   }
 
@@ -88,7 +91,7 @@ final class SpaceInvariants {
   private void checkValues() {
     Map<Map.Entry<LargeValue, Account>, Integer> uses = new HashMap<>();
     for (TaskRow task : tasks) {
-      for (LargeValue value : task.record().largeValues()) {
+      for (LargeValue value : attachments.backlogs().whole(task.record()).largeValues()) {
         Invariants.require(
             attachments.values().isWhole(value), () -> task.id() + " lacks " + value);
         uses.merge(Map.entry(value, Attachments.accountOf(task)), 1, Integer::sum);
@@ -106,6 +109,19 @@ final class SpaceInvariants {
             });
     counted.values().removeIf(it -> it == 0);
     Invariants.checkEqual("uses of large values", counted, uses);
+  }
+
+  private void checkBacklogs() {
+    int signals = 0;
+    for (TaskRow task : tasks) {
+      for (SignalBacklog.Pair pair : attachments.backlogs().of(task.record())) {
+        Invariants.require(task.record().isOpen(), () -> task.id() + " has ended with a backlog");
+        count(Attachments.accountOf(task), BacklogRows.spaceOf(pair));
+        signals++;
+      }
+    }
+    Invariants.checkEqual("signals in backlogs", keys(Table.BACKLOG_SIGNALS).size(), signals);
+    Invariants.checkEqual("ids in backlogs", keys(Table.BACKLOG_IDS).size(), signals);
   }
 
   private void checkStreams() {

@@ -140,7 +140,7 @@ final class StoredTasks implements TaskStore {
 
   @Override
   public void replace(TaskRow before, TaskRow given) {
-    TaskRow after = completed(Optional.of(before), given);
+    TaskRow after = completed(Optional.of(before), state.windows.follow(before, given));
     table.replace(before, after);
     count(before, after);
     state.attachments.replaced(before, after);

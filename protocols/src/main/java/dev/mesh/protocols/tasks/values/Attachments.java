@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -75,6 +76,10 @@ public final class Attachments {
     return new ReplyLog(streams);
   }
 
+  public BacklogRows backlogs() {
+    return new BacklogRows(rows, space, values);
+  }
+
   public Overflow overflow() {
     return overflow;
   }
@@ -96,7 +101,8 @@ public final class Attachments {
   public boolean fits(History history, HistoryEntry next) {
     return next.largeBytes() == 0
         || !entry.ledgerHas(Behaviour.LARGE_VALUES)
-        || history.largeBytes() + next.largeBytes() <= bounds.largeBytes();
+        || history.largeBytes() + SignalBacklog.of(history).largeBytes() + next.largeBytes()
+            <= bounds.largeBytes();
   }
 
   // ---- following a task

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
+import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -105,11 +106,15 @@ public final class NextTasks {
     List<HistoryEntry> entries =
         new ArrayList<>(QueuedSignals.latestIds(before, rules.signals.idsInHistory()));
     entries.addAll(signals);
-    History history = History.of(entries);
-    if (signals.size() > 2) { // a single signal is never passed on
+    History ended = earlier.map(TaskRecord::history).orElse(History.NONE);
+    SignalBacklog backlog = SignalBacklog.of(ended);
+    History history =
+        backlog.isEmpty() ? History.of(entries) : backlog.storeIn(History.of(entries));
+    if (signals.size() > 2 || !backlog.isEmpty()) { // a single signal is never passed on
       history = StartingSignals.withNextTask(history, content, entry.wall());
     }
-    TaskRow task = tasks.newTask(id, content).with(history);
+    TaskRow task = tasks.newTask(id, content);
+    task = task.with(rules.windows.fitted(task, ended, history));
     tasks.accept(task);
     attachments.moveStreams(task);
     rules.signals.keepLostIds(task, before, history);
@@ -119,11 +124,25 @@ public final class NextTasks {
 
   /** Does what follows when a task has completed, and all others have been told. */
   public void completed(TaskRow task) {
-    if (!StartingSignals.left(task.record().history()).isEmpty()
-        && !rules.compat.contains(task.kind())) {
+    if (hasNext(task)) {
+      if (rules.kept.hasUntoldEnd(task.id())
+          && !SignalBacklog.of(task.record().history()).isEmpty()) {
+        rules.kept.amend(task.id(), it -> rules.windows.withAll(task, it));
+      }
       due.put(task.id(), Bytes.EMPTY);
       startIfFree(task.id());
     }
+  }
+
+  private boolean hasNext(TaskRow task) {
+    return !StartingSignals.left(task.record().history()).isEmpty()
+        && !rules.compat.contains(task.kind());
+  }
+
+  /** Returns whether a task that completes passes its whole backlog on, which can then stay. */
+  public boolean takesBacklogOf(TaskRow task) {
+    SignalBacklog backlog = SignalBacklog.of(task.record().history());
+    return !backlog.isEmpty() && backlog.plain() == 0 && hasNext(task);
   }
 
   /** Returns whether a completed task still waits for its next one. */

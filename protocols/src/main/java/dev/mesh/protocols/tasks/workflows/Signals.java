@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.Requests.Role;
+import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Change;
@@ -33,6 +34,9 @@ public final class Signals {
 
   /** So many ids of earlier signals stay in a history of the usual size when it starts afresh. */
   private static final int IDS_IN_HISTORY = 1_000;
+
+  /** The same from level 4 on, so that each signal of a backlog costs little. */
+  private static final int FEW_IDS_IN_HISTORY = 32;
 
   private final WorkflowRules rules;
   private final CurrentEntry entry;
@@ -112,7 +116,12 @@ public final class Signals {
                     it ->
                         isExact(it)
                             || it.history()
-                                .hasRoom(Author.SENDER, 0, bounds.historyBytes() / 4 * 3, bounds))
+                                .hasRoom(
+                                    Author.SENDER,
+                                    0,
+                                    bounds.historyBytes() / 4 * 3
+                                        + SignalBacklog.of(it.history()).bytes(),
+                                    bounds))
                 .orElse(true);
     return takesThem
         ? new Change.Post(post.id(), post.signal(), post.signalId(), headers, post.start())
@@ -177,7 +186,11 @@ public final class Signals {
   }
 
   /** The first call with this id may have been a plain signal. */
-  private void letStart(TaskRow task, String sent, TaskContent next) {
+  private void letStart(TaskRow open, String sent, TaskContent next) {
+    boolean mayBeOutside =
+        SignalBacklog.of(open.record().history()).plain() > 0
+            && attachments.backlogs().find(open.record(), sent).isPresent();
+    TaskRow task = mayBeOutside ? rules.windows.withoutBacklog(open) : open;
     History history = task.record().history();
     History marked = StartingSignals.withStarting(history, sent, next, entry.wall());
     if (!marked.find(sent).equals(history.find(sent))) {
@@ -203,11 +216,12 @@ public final class Signals {
   }
 
   /** Stores a signal behind the others of its name, if there is room. */
-  private Verdict add(TaskRow task, Change.Post post) {
+  private Verdict add(TaskRow open, Change.Post post) {
+    TaskRow task = post.signalId().isPresent() ? open : rules.windows.withoutBacklog(open);
     if (!hasRoom(task.record().history(), post)) {
       return Verdict.TOO_MANY;
     }
-    tasks.replace(task, task.informed(it -> withSignal(it, post), entry.stamp()));
+    tasks.replace(task, task.informed(it -> withSignal(task, it, post), entry.stamp()));
     return Verdict.DONE;
   }
 
@@ -219,23 +233,42 @@ public final class Signals {
     HistoryEntry signal = QueuedSignals.asNext(history, post.signal());
     List<HistoryEntry> entries = entriesOf(signal, post, roleOf(post));
     int bytes = entries.stream().mapToInt(HistoryEntry::bytes).sum();
-    return attachments.fits(history, signal)
-        && attachments.overflow().hasRoom(history, Author.SENDER, entries.size(), bytes, entries);
+    SignalBacklog backlog = SignalBacklog.of(history);
+    boolean overflows =
+        !backlog.isEmpty()
+            && signal.canOverflow()
+            && !history.hasRoom(Author.SENDER, 0, bytes + backlog.bytes(), bounds);
+    return attachments.fits(history, overflows ? signal.asReference() : signal)
+        && attachments
+            .overflow()
+            .hasRoom(
+                history,
+                Author.SENDER,
+                entries.size() + 2 * backlog.size(),
+                bytes + backlog.bytes() - backlog.spareBytes(),
+                entries);
   }
 
   /** Returns a history with one more signal. Its task must be replaced in the same change. */
-  public History withSignal(History history, Change.Post post) {
+  public History withSignal(TaskRow task, History history, Change.Post post) {
     Role role = roleOf(post);
     HistoryEntry signal = QueuedSignals.asNext(history, post.signal());
+    SignalBacklog backlog = SignalBacklog.of(history);
     int besides =
-        entriesOf(signal, post, role).stream().mapToInt(HistoryEntry::bytes).sum() - signal.bytes();
+        backlog.bytes()
+            + entriesOf(signal, post, role).stream().mapToInt(HistoryEntry::bytes).sum()
+            - signal.bytes();
     List<HistoryEntry> placed =
         entriesOf(attachments.overflow().placed(history, signal, besides), post, role);
     History noted =
         role == Role.STARTS
             ? StartingSignals.withNextTask(history, post.start().orElseThrow(), entry.wall())
             : history;
-    return plus(noted, placed);
+    return backlog.isEmpty()
+        ? plus(noted, placed)
+        : attachments
+            .backlogs()
+            .addLast(task, noted, new SignalBacklog.Pair(placed.get(0), placed.get(1)));
   }
 
   private static List<HistoryEntry> entriesOf(HistoryEntry signal, Change.Post post, Role role) {
@@ -285,14 +318,17 @@ public final class Signals {
     return history
         .find(sent)
         .map(Requests::checksumIn)
+        .or(() -> attachments.backlogs().find(task, sent))
         .or(() -> attachments.signalIds().find(Workflows.handlerId(task.id(), history), sent));
   }
 
   /** Returns how many ids of earlier signals stay in a history that starts afresh. */
   int idsInHistory() {
-    return entry.has(Behaviour.OLD_SIGNAL_IDS)
-        ? bounds.historyEntries() / (History.MAX / IDS_IN_HISTORY)
-        : IDS_IN_HISTORY;
+    int ids =
+        entry.has(Behaviour.OLD_SIGNAL_IDS)
+            ? bounds.historyEntries() / (History.MAX / IDS_IN_HISTORY)
+            : IDS_IN_HISTORY;
+    return entry.has(Behaviour.SIGNAL_BACKLOGS) ? Math.min(ids, FEW_IDS_IN_HISTORY) : ids;
   }
 
   /** Remembers the ids that an open task loses with its next history. */

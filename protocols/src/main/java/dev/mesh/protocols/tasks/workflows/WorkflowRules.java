@@ -26,6 +26,7 @@ public final class WorkflowRules {
   public final OwnIds ownIds;
   public final LateChildren lateChildren;
   public final Signals signals;
+  public final SignalWindows windows;
   public final NextTasks nextTasks;
   public final Cleanups cleanups;
   public final Stops stops;
@@ -67,6 +68,7 @@ public final class WorkflowRules {
     ownIds = new OwnIds(rows);
     lateChildren = new LateChildren(this, entry, bounds, tasks, keyRows, compat);
     signals = new Signals(this, entry, bounds, tasks, attachments);
+    windows = new SignalWindows(entry, tasks, attachments.backlogs());
     nextTasks = new NextTasks(this, entry, bounds, rows, tasks, attachments);
     cleanups = new Cleanups(this, entry, tasks, ended, shared);
     stops = new Stops(this, entry, tasks);

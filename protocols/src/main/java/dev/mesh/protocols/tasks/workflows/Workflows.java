@@ -449,7 +449,7 @@ public final class Workflows {
     TaskRecord fresh =
         task.record()
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
-            .withData(next.payload(), history);
+            .withData(next.payload(), rules.windows.fitted(task, old, history));
     TaskRow continued =
         task.with(seeded(fresh, fresh.seed().continued()))
             .with(task.waits().overAt(entry.steady()))

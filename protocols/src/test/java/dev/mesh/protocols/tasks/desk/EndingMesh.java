@@ -32,7 +32,10 @@ import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The ledgers of an {@link EndingSimulation}. Their lots are small, and their letters late. */
+/**
+ * The ledgers of an {@link EndingSimulation} or a {@link SignalSimulation}. Their lots are small,
+ * and their letters late.
+ */
 final class EndingMesh {
   private static final LedgerBounds BOUNDS =
       new LedgerBounds(
@@ -68,6 +71,8 @@ final class EndingMesh {
             Bytes verdicts = state.apply(it, Build.LEVEL_4, List.of());
             state.checkInvariants();
             state.mail().forEach(letter -> drawn.accept(letter.getClass()));
+            IntStream.range(0, verdicts.length())
+                .forEach(at -> drawn.accept(LedgerEntry.verdict(verdicts, at)));
             desk.committed(verdicts);
           });
       assertEquals(List.of(), desk.takeFaults());

@@ -52,6 +52,7 @@ class EntryKindTest {
           EntryKind.LABEL,
           EntryKind.DROPPED,
           EntryKind.CLEARED,
+          EntryKind.BACKLOG,
           EntryKind.CLEANUP,
           EntryKind.AWAITED,
           EntryKind.RETRY_REFUSAL,

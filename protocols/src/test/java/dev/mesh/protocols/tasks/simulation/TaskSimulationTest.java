@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.simulation.Seeds;
 import dev.mesh.protocols.tasks.desk.EndingSimulation;
+import dev.mesh.protocols.tasks.desk.SignalSimulation;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -25,6 +26,11 @@ class TaskSimulationTest {
   @Test
   void exactTasksEndAfterTheirChildren() {
     Seeds.run(USUAL_SEEDS, seed -> new EndingSimulation(seed, drawn -> {}).run());
+  }
+
+  @Test
+  void eachSignalIsTakenOncePassedOnOrUnread() {
+    Seeds.run(USUAL_SEEDS / 3, seed -> new SignalSimulation(seed, drawn -> {}).run());
   }
 
   /** A caller waits for a task that is run again, and that is not kept after its end. */
@@ -58,6 +64,11 @@ class TaskSimulationTest {
             seed ->
                 assertDoesNotThrow(
                     () -> new EndingSimulation(seed, coverage::add).run(), "ending " + seed));
+    LongStream.rangeClosed(1, MANY_SEEDS / 50)
+        .forEach(
+            seed ->
+                assertDoesNotThrow(
+                    () -> new SignalSimulation(seed, coverage::add).run(), "signals " + seed));
     assertEquals(Set.of(), coverage.missing(), "what no seed has drawn");
   }
 

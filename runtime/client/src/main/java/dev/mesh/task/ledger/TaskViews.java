@@ -209,7 +209,7 @@ public final class TaskViews {
     }
     List<HistoryEntry> previews = task.history().previews(LedgerBounds.DEFAULT);
     return UnreadViews.warning(unread)
-        .filter(any -> isCompleted && task.history().isExact())
+        .filter(any -> isCompleted && Unread.shownIn(task.history()).isExact())
         .map(
             it ->
                 Notes.withWarning(History.of(previews), it, task.end().orElseThrow().at())

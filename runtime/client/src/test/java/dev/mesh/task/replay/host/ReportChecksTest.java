@@ -99,6 +99,10 @@ class ReportChecksTest {
     "unwind:2,'',unwind:0,''",
     "undone:child:ship,'',undone:signal:go,''",
     "stop:run:1,'',stop:sleep:1,''",
+    "stop:pay,'',stop:,''",
+    "aside:signal:go,no number,aside:pay,no number",
+    "heard:signal:go:2,until:1,heard:signal:go:1,until:1",
+    "rejected:signal:go,sold out,rejected:go,sold out",
     "send:child:ship~7:go:1,1,send:child:ship:go,1",
     "note:settled,cancelled,note:settled,''"
   })

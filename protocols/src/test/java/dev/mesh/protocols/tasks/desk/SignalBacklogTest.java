@@ -1,0 +1,123 @@
+package dev.mesh.protocols.tasks.desk;
+
+import static dev.mesh.protocols.tasks.desk.MailDesk.store;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.desk.MailDesk.Run;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Posted.Fate;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SignalBacklogTest {
+  private static final int SIGNALS = 200;
+  private static final StepCommand TAKEN = store("taken:signal:a", "");
+
+  private final DeskFixture desk = new DeskFixture(DeskFixture.settings(1 << 30));
+  private final MailDesk task = MailDesk.at(desk, "t");
+
+  /** Returns the run after the one that has taken the first of many signals. */
+  private Run secondRun(boolean isNextTask) {
+    IntStream.range(0, SIGNALS).forEach(it -> task.post("a", "i" + it, "" + it, true));
+    takeOne(task.run(), isNextTask);
+    return task.run();
+  }
+
+  private void takeOne(Run run, boolean completes) {
+    if (completes) {
+      task.report(run, Outcome.SUCCESS, TAKEN);
+    } else {
+      task.continueAsNew(run, List.of("signal:a"), TAKEN);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void eachRunGetsAShortHistoryWithTheNextSignal(boolean isNextTask) {
+    Run run = secondRun(isNextTask);
+    task.post("a", "last", "" + SIGNALS, true);
+    for (int next = 1; next < SIGNALS; next++) {
+      assertEquals("" + next, run.values().get(0));
+      assertTrue(
+          run.history().entries().size() < 110, "entries: " + run.history().entries().size());
+      takeOne(run, isNextTask);
+      run = task.run();
+    }
+    assertEquals(List.of("" + SIGNALS), run.values());
+  }
+
+  @Test
+  void aSignalOutsideTheHistoryIsKnownAndCounted() {
+    secondRun(false);
+    assertEquals(Fate.REPEAT, ((Answer.Posted) task.post("a", "i150", "150", false)).fate());
+    assertInstanceOf(Answer.Refused.class, task.post("a", "i150", "other", false));
+    assertInstanceOf(Answer.Found.class, task.reply("a", "i150"));
+    assertEquals(SIGNALS - 1, task.unread("t").count());
+  }
+
+  @Test
+  void aWorkerThatStoresNoMarksGetsTheSignalThatItWaitsFor() {
+    task.suspend(secondRun(false), "signal:a:150");
+    assertEquals("150", task.run().values().get(149));
+  }
+
+  @Test
+  void anotherNameWakesTheTaskAndOvertakesNothing() {
+    task.suspend(secondRun(false), "signal:close");
+    task.post("close", "c", "end", false);
+    assertEquals(SIGNALS - 1, task.run().values().indexOf("end"));
+  }
+
+  @Test
+  void aTimerBesideOtherWorkOvertakesNothing() {
+    task.suspend(
+        secondRun(false),
+        "timer:end",
+        new StepCommand.StartTimer("timer:end", 5, ""),
+        store("work", "1"));
+    desk.pass(5);
+    Run run = task.run();
+    assertEquals(SIGNALS - 1, run.values().size());
+    assertTrue(run.history().positionOf("signal:a:199") < run.history().positionOf("timer:end"));
+  }
+
+  @Test
+  void aSleepLeavesTheBacklogOutside() {
+    Run run = secondRun(false);
+    task.suspend(run, "sleep:1", TAKEN, new StepCommand.StartTimer("sleep:1", 5, ""));
+    desk.pass(5);
+    assertEquals(run.values(), task.run().values());
+  }
+
+  @Test
+  void aNextTaskThatWaitsForSuccessorsGetsTheBacklog() {
+    Run run = secondRun(true);
+    IntStream.range(0, 1_200)
+        .forEach(
+            it ->
+                desk.receive(
+                    new Call.Submit(
+                        desk.nextCall(),
+                        "s" + it,
+                        TaskContent.of(DeskFixture.spec().after("t").build(), Bytes.EMPTY),
+                        false)));
+    desk.turn();
+    desk.entriesPerTurn = 1;
+    takeOne(run, true);
+    assertTrue(desk.state.nextTasks().isDue("t"));
+    desk.restart();
+    desk.entriesPerTurn = Integer.MAX_VALUE;
+    desk.pass(1);
+    assertEquals(SIGNALS - 2, task.unread("t").count());
+  }
+}
