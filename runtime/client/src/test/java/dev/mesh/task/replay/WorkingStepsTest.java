@@ -66,7 +66,17 @@ class WorkingStepsTest extends ThreadedRunFixture {
 
   @Test
   void aCancelSparesAStepThatStartsAtMostOnce() throws Exception {
-    assertEquals("\"pay\"", cancelWhileWorking(slow("pay").atMostOnce(), answers::release));
+    Step<String> pay =
+        Step.of(
+            "pay",
+            String.class,
+            () -> {
+              begun.release();
+              answers.acquireUninterruptibly();
+              return Thread.interrupted() ? "interrupted" : "paid";
+            });
+
+    assertEquals("\"paid\"", cancelWhileWorking(pay.atMostOnce(), answers::release));
   }
 
   @Test
