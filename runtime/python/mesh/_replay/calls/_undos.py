@@ -68,7 +68,9 @@ def _is_kept(flow: _Flow, effect: _Effect[Any]) -> bool:
 def _due_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
     """Returns the calls whose undos are to run, latest first."""
     def position(effect: _Effect[Any]) -> int:
-        entries = (kind.entry(effect._name) for kind in (_EntryKind.ANNOUNCED, _EntryKind.FAILED, _EntryKind.STEP))
+        is_stopped = _EntryKind.STOP.entry(effect._name) in history  # then it fails even if it has never begun
+        entries = (kind.entry(effect._name) for kind in (_EntryKind.ANNOUNCED, _EntryKind.FAILED, _EntryKind.STEP)
+                   if not (is_stopped and kind is _EntryKind.FAILED))
         return next((history.position(it) for it in entries if it in history), -1) if history.is_exact else 0
 
     history = flow.history

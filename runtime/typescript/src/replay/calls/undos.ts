@@ -34,7 +34,8 @@ export function checkUndo(flow: Flow, entry: string, undo: unknown): void {
 /** Returns whether a call may have had an effect. A task with the rules of 0.5 announces nothing, so each of its steps may. */
 export function hasEffect({ history, host }: Flow, source: Source): boolean {
   if (history.has(source.entry)) return true;
-  return source instanceof Step && (!host.rules.settles || history.has(`announced:${source.entry}`) || history.has(source.failedEntry));
+  const hasFailed = history.has(source.failedEntry) && !history.has(`stop:${source.entry}`); // a stopped step may never have begun
+  return source instanceof Step && (!host.rules.settles || history.has(`announced:${source.entry}`) || hasFailed);
 }
 
 /** Runs undos one by one, as code of the handler. The promise stays pending if one of them fails. */

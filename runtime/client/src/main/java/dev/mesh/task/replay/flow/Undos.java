@@ -132,7 +132,10 @@ public final class Undos {
   }
 
   private int positionOf(StartedCall call) {
+    // A stopped step fails even if it has never begun.
+    boolean isStopped = history.has(EntryKind.STOP.entry(call.name));
     return Stream.of(EntryKind.ANNOUNCED, EntryKind.FAILED, EntryKind.STEP)
+        .filter(kind -> !(isStopped && kind == EntryKind.FAILED))
         .mapToInt(kind -> history.positionOf(kind.entry(call.name)))
         .filter(it -> it >= 0)
         .findFirst()
