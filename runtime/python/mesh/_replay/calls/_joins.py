@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..._core._waiting import _Outcome, _outcome_of
-from ..._stored._entries import _kind_of, _WaitNote
+from ..._stored._entries import _EntryKind, _kind_of, _WaitNote
 from ..flow._flow import _Flow
 from ..flow._pending import Pending, _Effect
 from ..flow._signals import _Signal
@@ -42,7 +42,8 @@ async def _await_all(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> Non
         flow.unhandled = None
     for pending in awaited:
         pending._take()
-        if not (flow.rules.settles and isinstance(pending, _Effect) and flow.steps.is_unknown(pending)):
+        is_unknown = flow.rules.settles and isinstance(pending, _Effect) and flow.steps.is_unknown(pending)
+        if not is_unknown or _EntryKind.SUPPLIED.entry(pending._entry()) in flow.history:
             flow.failure_of(pending)  # an unknown outcome counts as got only if it is raised
 
 
