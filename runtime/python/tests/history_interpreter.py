@@ -229,6 +229,17 @@ class Interpreter:
         timeout = 60 * op["minutes"] if "minutes" in op else None
         self.see(json.dumps(await self.value(lambda: self.task.until(lambda: op["name"] in self.seen, timeout))))
 
+    async def do_signal_task(self, op: Json) -> None:
+        self.see(json.dumps(await self.value(lambda: self.task.signal_task(op["id"], op["name"], "go", op["id"]))))
+
+    async def do_cancel_task(self, op: Json) -> None:
+        self.see(json.dumps(await self.value(lambda: self.task.cancel_task(op["id"], op["name"]))))
+
+    async def do_signal_or_start(self, op: Json) -> None:
+        name = op["id"]
+        await self.value(lambda: self.task.signal_or_start(name, op["name"], "go", name, kind="program", payload=name))
+        self.see("true")
+
     async def do_replaying(self, op: Json) -> None:
         self.see(json.dumps(self.task.is_replaying))
 

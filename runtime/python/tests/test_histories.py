@@ -101,12 +101,29 @@ class Values(mesh.Client):
         return internals._Answer(200, {"mesh.value": name}, None)
 
 
+class OtherTasks(Values):
+    """Also answers the calls that a run makes to other tasks."""
+
+    def signal(self, task_id: str, *args: Any, id: str, verb: str = "signal", **options: Any) -> None:
+        self.trace.append(f"{verb} {task_id} {id}")
+        if status := {"missing": 404, "ended": 409, "down": 503}.get(task_id):
+            raise mesh.MeshError("refused", status)
+
+    signal_or_start = functools.partialmethod(signal, verb="start")
+
+    def cancel(self, task_id: str, **options: Any) -> None:
+        self.trace.append("cancel " + task_id)
+
+    def request(self, *args: Any) -> Json:
+        raise mesh.MeshError("no such task", 404)
+
+
 class Run(internals._Run):
     """A run on a mesh in memory, in which nothing else happens."""
 
     def __init__(self, given: Json) -> None:
         self.trace: list[str] = []
-        client = Values(given.get("values", {}), self.trace)
+        client = OtherTasks(given.get("values", {}), self.trace)
         claimed = {"id": "t:cleanup" if given.get("cleanup") else "t",
                    "kind": "program", "token": 1, "attempt": 1, "payload": json.dumps(given["part"]),
                    "notes": given.get("notes", "level" in given),

@@ -7,8 +7,9 @@ import { test } from "node:test";
 import { execute } from "../src/replay/execution.js";
 import { Started } from "../src/replay/flow/pending.js";
 import { freeze, thaw, unknownOutcome } from "../src/replay/history/failures.js";
+import type { OtherTasks } from "../src/replay/host/other-tasks.js";
 import type { End, Run, StepRequest, WireEntry } from "../src/replay/host/run.js";
-import { Cancelled, kind, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, signal, StepStopped, TimedOut } from "../src/workflow/index.js";
+import { Cancelled, kind, MeshError, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, signal, StepStopped, TimedOut } from "../src/workflow/index.js";
 import type { ChildHandle, ExactContext, ExactRequest, Pending, RunningStep, Schema, Signal } from "../src/workflow/index.js";
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
@@ -114,6 +115,9 @@ class Interpreter {
     LISTEN: (op) => this.listeners.set(op.id, this.task.listen(this.signalOf(op), (_, request) => this.hear(op, request))),
     CLOSE: (op) => this.listeners.get(op.name)!.close(),
     UNTIL: (op) => this.see(() => this.task.until(() => this.seen.includes(op.name), op.minutes ? { timeout: spanOf(op) } : {})),
+    SIGNAL_TASK: (op) => this.see(() => this.task.signalTask(op.id, op.name, "go", op.id)),
+    CANCEL_TASK: (op) => this.see(() => this.task.cancelTask(op.id, op.name)),
+    SIGNAL_OR_START: (op) => this.see(() => this.task.signalOrStart(op.id, program, op.id, { id: op.name }, "go", op.id)),
     REPLAYING: () => this.see(() => this.task.isReplaying),
     RETIRE: (op) => this.task.retireVersion(op.name),
     UNTAG: (op) => this.task.untag(op.name),
@@ -285,6 +289,21 @@ function lineOfEnd({ waitFor, continueAsNew, result, wrongVersion, permanent }: 
   return result !== undefined ? `result ${result}` : wrongVersion ? "wrongVersion" : permanent ? "permanent" : "error";
 }
 
+function otherTasks(trace: string[]): OtherTasks {
+  const send = async (verb: string, taskId: string, id: string): Promise<boolean> => {
+    trace.push(`${verb} ${taskId} ${id}`);
+    if (taskId === "down") throw new MeshError("refused", 503, "unavailable");
+    if (taskId === "ended" && verb === "start") throw new MeshError("refused", 409, "conflict");
+    return taskId !== "missing" && taskId !== "ended";
+  };
+  return {
+    isOpen: async () => false,
+    signal: (taskId, _name, _value, { id }) => send("signal", taskId, id),
+    signalOrStart: (_kind, _payload, task, _name, _value, { id }) => send("start", task.id, id),
+    cancel: async (taskId) => void trace.push(`cancel ${taskId}`),
+  };
+}
+
 async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end: string }> {
   const trace: string[] = [];
   const values = new Map<string, Uint8Array>(Object.entries(given.values ?? {}).map(([name, it]) => [name, Buffer.from(it.replace("*", PADDING))]));
@@ -306,6 +325,7 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
       return name;
     },
     download: async (name) => values.get(name)!,
+    others: otherTasks(trace),
     later: () => () => {},
     progress: () => {},
     warn: (message) => given.warns || /^peers of 0.3 ignore|has 0 retries|has no promise hooks|needs feature level 4, so/.test(message) || trace.push(message),

@@ -199,7 +199,8 @@ final class Interpreter {
       case REPLAYING -> see(op.id(), op, List.of(), "" + steps.isReplaying());
       case LISTEN -> mail.listen(op, it -> hear(op, it));
       case CLOSE -> mail.close(op);
-      case UNTIL, REJECT, SENDER, LAST_SENDER -> call(op.id(), op, List.of(), () -> mail.call(op));
+      case UNTIL, REJECT, SENDER, LAST_SENDER, SIGNAL_TASK, CANCEL_TASK, SIGNAL_OR_START ->
+          call(op.id(), op, List.of(), () -> mail.call(op));
       case BRANCHES -> throw new AssertionError("a Java handler has no branches");
       case PUBLISH -> steps.publish(seen.size());
       case CONTINUE -> call(op.id(), op, List.of(), () -> steps.continueAsNew(valueOf(op)));

@@ -14,6 +14,7 @@ import java.util.function.BooleanSupplier;
 
 /** The statements of an {@link Interpreter} that use a mailbox. */
 final class MailStatements {
+  private static final Signal<String> GO = Signal.of("go", String.class);
   private static final Set<Verb> ON_REQUESTS = Set.of(Verb.REPLY, Verb.REJECT, Verb.SENDER);
 
   private final Steps steps;
@@ -42,7 +43,7 @@ final class MailStatements {
   }
 
   /** Makes the call of a statement, and returns what the program sees. */
-  String call(Op op) {
+  String call(Op op) throws Exception {
     return switch (op.op()) {
       case UNTIL -> "" + until(() -> seen.contains(op.name()), op.minutes());
       case REJECT -> {
@@ -51,6 +52,12 @@ final class MailStatements {
       }
       case SENDER -> userIn(requestOf(op).headers());
       case LAST_SENDER -> userIn(steps.headersOf(Signal.of(op.name(), String.class)));
+      case SIGNAL_TASK -> "" + steps.signalTask(op.id(), op.name(), GO, op.id());
+      case CANCEL_TASK -> "" + steps.cancelTask(op.id(), op.name());
+      case SIGNAL_OR_START -> {
+        steps.signalOrStart(op.id(), Interpreter.TYPED.task(op.id()).id(op.name()), GO, op.id());
+        yield "true";
+      }
       default -> throw new IllegalArgumentException("cannot call " + op);
     };
   }

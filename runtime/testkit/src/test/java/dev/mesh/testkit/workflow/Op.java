@@ -81,6 +81,9 @@ record Op(
     REJECT,
     SENDER,
     LAST_SENDER,
+    SIGNAL_TASK,
+    CANCEL_TASK,
+    SIGNAL_OR_START,
     /** Only other libraries have branches. */
     BRANCHES,
     CONTINUE,

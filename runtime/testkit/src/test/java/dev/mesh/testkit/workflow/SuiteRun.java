@@ -25,6 +25,7 @@ import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.StepStopped;
+import dev.mesh.workflow.Door;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
@@ -268,6 +269,11 @@ record SuiteRun(
       return command instanceof StepCommand.StartTimer it
           ? "timer %s %d".formatted(it.name(), it.millis())
           : textOf(command.name(), ((StepCommand.Store) command).value());
+    }
+
+    @Override
+    public Door door() {
+      return SuiteDoor.tracingTo(trace);
     }
 
     @Override
