@@ -4,12 +4,15 @@ import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.task.values.StoredValues;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /** The calls to the ledgers that running handlers need. */
 public interface RunCalls extends Tasks, StoredValues {
+  @Override
+  StepClaims claims();
 
   /** Returns a task, perhaps without its steps. */
   CompletionStage<TaskView> glance(String id);
