@@ -52,8 +52,9 @@ final class MailStatements {
       }
       case SENDER -> userIn(requestOf(op).headers());
       case LAST_SENDER -> userIn(steps.headersOf(Signal.of(op.name(), String.class)));
-      case SIGNAL_TASK -> "" + steps.signalTask(op.id(), op.name(), GO, op.id());
-      case CANCEL_TASK -> "" + steps.cancelTask(op.id(), op.name());
+      case SIGNAL_TASK ->
+          "" + steps.signalTask(/* name= */ op.id(), /* taskId= */ op.name(), GO, op.id());
+      case CANCEL_TASK -> "" + steps.cancelTask(/* name= */ op.id(), /* taskId= */ op.name());
       case SIGNAL_OR_START -> {
         steps.signalOrStart(op.id(), Interpreter.TYPED.task(op.id()).id(op.name()), GO, op.id());
         yield "true";
