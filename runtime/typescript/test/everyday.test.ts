@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { type Client, type ExactContext, type ExactHandler, kind, type NotCompleted, PermanentFailure, StepStopped, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { Ledger } from "./ledger.js";
-import { atPeer, mockTimeouts, through, unique } from "./peer.js";
+import { atPeer, through, unique } from "./peer.js";
 
 const job = kind("job", { exact: true, retries: 2 });
 
@@ -19,12 +19,15 @@ function runOnce(handler: ExactHandler): ReturnType<Ledger["run"]> {
 }
 
 test("a try times out once its heartbeats, checkpoints and chunks have stopped", async (t) => {
-  mockTimeouts(t);
+  // The mock timers of Node 20.5 cannot clear a timer reliably.
+  const timers = new Set<{ action: () => void; leftMillis: number }>();
+  t.mock.method(globalThis, "setTimeout", (action: () => void, leftMillis: number) => [...timers.add({ action, leftMillis })].at(-1));
+  t.mock.method(globalThis, "clearTimeout", (it: never) => timers.delete(it));
   const aborted: boolean[] = [];
   const end = await runOnce((_, task) => task.step("copy", async ({ checkpoint, emit, heartbeat, signal }) => {
     for (const beat of [String, heartbeat, () => checkpoint.save(1), () => emit("x"), String]) {
       await Promise.resolve(beat());
-      t.mock.timers.tick(999);
+      for (const it of timers) if ((it.leftMillis -= 999) <= 0 && timers.delete(it)) it.action();
       aborted.push(signal.aborted);
     }
   }, { heartbeatTimeout: "1s", retries: 0 }));
