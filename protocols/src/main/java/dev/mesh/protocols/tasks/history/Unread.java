@@ -95,6 +95,11 @@ public record Unread(int count, long dropped, List<Item> items, boolean isExact)
         .orElse(NONE);
   }
 
+  /** Returns the list for a task of an exact kind, which may end before it stores its mark. */
+  public Unread asExact() {
+    return equals(NONE) ? this : new Unread(count, dropped, items, true);
+  }
+
   /** Returns the entry that {@link #shownIn} reads; empty if nothing is unread. */
   public Optional<HistoryEntry> toEntry(long now) {
     return equals(NONE)

@@ -112,7 +112,7 @@ final class Repairs {
       next = next.informed(it -> redelivered(task, it, signal), entry.stamp());
     }
     if (!task.record().isOpen()) {
-      next = next.with(recounted(next.record().history()));
+      next = next.with(recounted(task, next.record().history()));
     }
     String note =
         "'"
@@ -122,12 +122,12 @@ final class Repairs {
             + repair.by();
     state.tasks.replaceKept(task, noted(next, note));
     if (!isOwn) {
-      state.kept.amend(id, any -> recounted(signal.rest()));
+      state.kept.amend(id, any -> recounted(task, signal.rest()));
     }
   }
 
-  private History recounted(History history) {
-    return state.signals.withUnread(Unread.removedFrom(history));
+  private History recounted(TaskRow task, History history) {
+    return state.signals.withUnread(task.kind(), Unread.removedFrom(history));
   }
 
   /** Ends the handler's wait, too, because its present code may wait for other signals. */

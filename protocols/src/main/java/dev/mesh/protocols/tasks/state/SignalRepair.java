@@ -91,6 +91,9 @@ record SignalRepair(LedgerState state, TaskRecord task, boolean isDrop, HistoryE
     boolean isOwn = receiver().equals(task.id());
     if (!state.has(Behaviour.MAILBOX)) {
       return Optional.of("is in a ledger that has yet to reach level 4; try again in a moment");
+    } else if (next.filter(it -> it.record().isHeld()).isPresent()) {
+      return Optional.of(
+          "cannot deliver '%s' again while '%s' is running, because that would stop its steps; try again when it waits, or pause its kind first");
     } else if (isQueued()) {
       return Optional.of("has failed, and '%s' still waits for it; retry the task")
           .filter(any -> task.hasFailed());

@@ -123,7 +123,7 @@ public final class KeptTasks {
         shown.end().orElseThrow().status() == Status.COMPLETED
             && task.record().history().hasBegun();
     History history = (copies ? shared.withCopies(task) : task).record().history();
-    history = history.hasSignals() ? rules.signals.withUnread(history) : history;
+    history = history.hasSignals() ? rules.signals.withUnread(task.kind(), history) : history;
     return shown.history().find(EntryKind.CLEANUP).map(history::with).orElse(history);
   }
 

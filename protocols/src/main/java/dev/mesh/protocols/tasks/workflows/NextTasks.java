@@ -159,6 +159,7 @@ public final class NextTasks {
     List<HistoryEntry> left = StartingSignals.left(ended.history());
     History rest =
         rules.signals.withUnread(
+            ended.content().readKind(),
             Unread.removedFrom(StartingSignals.without(ended.history(), left)));
     rules.kept.moveAside(ended.withData(ended.content().payload(), rest));
     TaskContent content = inTime(StartingSignals.nextTask(ended.history()).orElseThrow());

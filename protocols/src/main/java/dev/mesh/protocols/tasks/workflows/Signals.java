@@ -365,10 +365,12 @@ public final class Signals {
   }
 
   /** Returns the history of an ended task with the counts and the list of its unread signals. */
-  public History withUnread(History history) {
+  public History withUnread(String kind, History history) {
     History counted = plus(history, Unread.countsOf(history, entry.wall()));
-    return entry.has(Behaviour.MAILBOX)
-        ? Unread.of(history).toEntry(entry.wall()).map(counted::plus).orElse(counted)
-        : counted;
+    Unread unread = entry.has(Behaviour.MAILBOX) ? Unread.of(history) : Unread.NONE;
+    return (rules.exactKinds.covers(kind, history) ? unread.asExact() : unread)
+        .toEntry(entry.wall())
+        .map(counted::plus)
+        .orElse(counted);
   }
 }

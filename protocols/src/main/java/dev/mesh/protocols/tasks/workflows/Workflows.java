@@ -307,7 +307,7 @@ public final class Workflows {
     History history = task.record().history();
     TaskRecord shown =
         entry.has(Behaviour.UNTAKEN_SIGNALS) && history.hasSignals()
-            ? task.with(rules.signals.withUnread(history)).record()
+            ? task.with(rules.signals.withUnread(task.kind(), history)).record()
             : task.record();
     TaskRecord ended = shown.ended(end, bounds);
     if (!end.isStuck() && !rules.owedEnds.putOff(task, end)) {

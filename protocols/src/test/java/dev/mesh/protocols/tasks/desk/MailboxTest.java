@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import static dev.mesh.protocols.tasks.desk.MailDesk.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Headers;
@@ -106,6 +107,24 @@ class MailboxTest {
     assertEquals(
         new Unread.Item("parked:a:3", "a", Optional.of("i3"), desk.now, Optional.of("no number")),
         unread.items().get(0));
+  }
+
+  @Test
+  void aRedeliveryStopsNoRun() {
+    task.post("a", "i", "x", true);
+    Run run = task.run();
+    task.report(run, Outcome.STEP, EXACT, ASIDE);
+    assertInstanceOf(Answer.Refused.class, task.repair("t", Action.REDELIVER, "a"));
+    assertEquals(List.of("x"), task.read(run.award()).values());
+  }
+
+  @Test
+  void aTaskThatEndsBeforeItsFirstCallIsExactByItsKind() {
+    task.submit();
+    task.report(task.run(), Outcome.SUCCESS, EXACT);
+    task.post("a", "i", "1", true);
+    task.report(task.run(), Outcome.SUCCESS);
+    assertTrue(task.unread("t").isExact());
   }
 
   @Test
