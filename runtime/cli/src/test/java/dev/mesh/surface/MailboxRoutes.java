@@ -27,11 +27,11 @@ record MailboxRoutes(RouteRecorder peer) {
     peer.call("GET " + TASK + "/signals/{name=add}/reply?id=a").expect(422);
     withoutIds();
     peer.ok(
-        "POST " + TASK + "/repairs", "{'action':'redeliver','entry':'signal:add','preview':true}");
-    peer.ok(
         "POST " + TASK + "/result",
         "{'token':%s,'error':'no','permanent':true,'steps':[{'name':'note:failure','value':'%1$s {\\'error\\':{\\'type\\':\\'No\\'}}'},{'name':'note:settled','value':''}]}"
             .formatted(token));
+    peer.ok(
+        "POST " + TASK + "/repairs", "{'action':'redeliver','entry':'signal:add','preview':true}");
     assertEquals("No", peer.ok("GET " + TASK).at("/failure/type").asText());
     peer.ok("POST " + TASK + "/repairs", "{'action':'delete'}");
   }

@@ -5,6 +5,7 @@ import dev.mesh.cli.client.AnyValue;
 import dev.mesh.client.StoredHistory;
 import dev.mesh.client.TaskCalls;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import java.util.stream.Stream;
@@ -52,7 +53,7 @@ final class VersionOptions {
     return (with == null
             || history
                 .find(EntryKind.VERSION.entry(with))
-                .filter(it -> !it.asUtf8().equals("retired"))
+                .filter(it -> !it.equals(HistoryEntry.RETIRED))
                 .isPresent())
         && (without == null
             || ((hasRun || history.hasBegun()) && !history.has(EntryKind.VERSION.entry(without))));
