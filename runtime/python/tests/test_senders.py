@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import os
+import time
 import unittest
 import uuid
 from typing import Any, Iterator
@@ -68,7 +69,14 @@ class InKit(unittest.TestCase):
         self.assertTrue(caught.exception.is_set_aside)
         [unread] = handle.get()["unread"]
         self.assertEqual(("bad", caught.exception.reason), (unread["id"], unread["reason"]))
-        handle.repair("redeliver", entry=unread["entry"])
+        deadline = time.monotonic() + 60
+        while True:  # the run that has replied may still go on
+            try:
+                handle.repair("redeliver", entry=unread["entry"])
+                break
+            except mesh.MeshError as error:
+                if "is running" not in str(error) or time.monotonic() > deadline:
+                    raise
         handle.ask(ADD, 0)
         handle.result(60)
         self.assertEqual((1, 1), (handle.get()["unreadCount"], len(handle.get()["warnings"])))

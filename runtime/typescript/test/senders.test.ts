@@ -7,6 +7,7 @@ import { test, type TestContext } from "node:test";
 import { z } from "zod";
 import * as mesh from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
+import { until } from "./peer.js";
 
 type Handler = (payload: unknown, task: mesh.ExactContext) => Promise<unknown>;
 
@@ -61,7 +62,7 @@ for (const isKit of [true, false]) {
     for (const it of [1, 2]) await handle.ask(add, it);
     const { unread = [] } = await handle.describe();
     assert.deepEqual(unread.map((it) => [it.id, typeof it.reason]), [["bad", "string"]]);
-    await handle.repair({ action: "redeliver", entry: unread[0]!.entry });
+    await until(() => handle.repair({ action: "redeliver", entry: unread[0]!.entry }).catch((it) => assert.match(String(it), /is running/)));
     await handle.ask(add, 0);
     await handle.result();
     const { unreadCount, warnings } = await handle.describe();
@@ -104,4 +105,12 @@ test("the error of a wrong guess names the right call", async () => {
   assert.throws(() => client.task(kind as never, "c"), /write task\(id, kind\)/);
   assert.throws(() => (client.task("c") as unknown as { get(): void }).get(), /call describe\(\)/);
   await assert.rejects(client.signalOrStart(kind, null, add as never, "c", 1), /write signalOrStart\(kind, payload, /);
+});
+
+test("the kit refuses a redelivery during a run", async (context) => {
+  const { id, kind, client, serve } = connect(context, true);
+  const handle = await client.start(kind, null, { id });
+  await handle.send(add, 1);
+  serve((_, task) => task.step("repair", () => handle.repair({ action: "redeliver", entry: "signal:add" }).then(() => "done", String)));
+  assert.match(String(await handle.result()), /while it is running/);
 });

@@ -135,6 +135,8 @@ def _redeliver(task: _Record, entry: str) -> None:
         raise _unmodelled("the delivery of an earlier task's signal")
     if task.end not in ("", "failed") or not (sender := _unread_in(task).get(entry)):
         raise _conflict(f"task '{task.id}' has ended, or has no unread signal '{entry}'; name an entry of 'unread'")
+    if task.token:
+        raise _conflict(f"task '{task.id}' cannot deliver '{entry}' again while it is running; try again when it waits")
     if task.replies.pop(sender, None):
         (task.kept_aside if entry in task.kept_aside else task.senders).pop(entry)
         task.add_signal(task.signals[sender])

@@ -37,6 +37,7 @@ export function redeliver(task: TaskRecord, entry = ""): void {
   if (!sender || (task.end && task.end !== "failed")) {
     throw new Refusal(`task '${task.id}' has ended, or has no unread signal '${entry}'; name an entry of 'unread'`);
   }
+  if (task.token) throw new Refusal(`task '${task.id}' cannot deliver '${entry}' again while it is running; try again when it waits`);
   if (task.replies.delete(sender)) {
     task.keptAside.delete(entry);
     task.senders.delete(entry);
