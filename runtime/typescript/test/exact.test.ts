@@ -90,7 +90,7 @@ test("in any kind, a key survives the retries of step and task, and changes with
 });
 
 test("the outcome of an exact step says how long its try took", async () => {
-  const tookOf = async (declared: typeof exact, end: () => unknown): Promise<string[] | undefined> => {
+  const tookOf = async (declared: typeof plain, end: () => unknown): Promise<string[] | undefined> => {
     const ledger = atLevel4();
     await ledger.run(declared, (_, task) => task.step("a", () => setTimeout(20).then(end), { finalFailure: true }).catch(String));
     return [...ledger.tookMillis].filter(([, millis]) => millis >= 15).map(([name]) => name);

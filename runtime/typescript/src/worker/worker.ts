@@ -3,7 +3,7 @@ import { apiOf, Client } from "../client/client.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import { chosenCompat } from "../workflow/compat.js";
-import { checkName, checkOptions, checkRange, type Kind, kindOf } from "../workflow/kinds.js";
+import { checkName, checkOptions, checkRange, type ExactKind, type Kind, kindOf } from "../workflow/kinds.js";
 import { noteHandler } from "../workflow/policies.js";
 import type { ContextHandler, ExactHandler, Handler } from "../workflow/task.js";
 import type { Settings } from "./claims.js";
@@ -61,8 +61,10 @@ export class Worker implements AsyncDisposable {
   }
 
   /** Registers the handler of a kind, also after the start. */
-  handle<P, R>(kind: Kind<P, R> | string, handler: ExactHandler<P, NoInfer<R>>): this;
+  handle<P, R>(kind: (Kind<P, R> & { readonly exact?: false }) | string, handler: ContextHandler<P, NoInfer<R>>): this; // first, so that `any` is not exact
+  handle<P, R>(kind: ExactKind<P, R>, handler: ExactHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: ContextHandler<P, NoInfer<R>>): this;
+  handle<P, R>(kind: Kind<P, R> | string, handler: ExactHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: Handler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: ExactHandler<P, R>): this {
     const declared = kindOf(kind);

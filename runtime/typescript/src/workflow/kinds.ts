@@ -50,6 +50,11 @@ export interface Kind<P = unknown, R = unknown> extends KindOptions<P, R> {
   readonly backoff: Backoff;
 }
 
+/** A kind that is declared with `exact: true`. The `task` of its handler is an `ExactContext`. */
+export interface ExactKind<P = unknown, R = unknown> extends Kind<P, R> {
+  readonly exact: true;
+}
+
 /** A signal with the value T. As a request, it gets the reply R. */
 export interface Signal<T = unknown, R = unknown> {
   readonly name: string;
@@ -58,6 +63,9 @@ export interface Signal<T = unknown, R = unknown> {
 }
 
 /** Declares a kind: `kind<Order, string>("order")`, or `kind("order", { payload: Order })` with a schema. */
+export function kind<P = unknown, R = unknown>(name: string, options?: KindOptions<P, R> & { readonly exact?: false }): Kind<P, R>; // first, so that `any` is not exact
+export function kind<P = unknown, R = unknown>(name: string, options: KindOptions<P, R> & { readonly exact: true }): ExactKind<P, R>;
+export function kind<P = unknown, R = unknown>(name: string, options?: KindOptions<P, R>): Kind<P, R>;
 export function kind<P = unknown, R = unknown>(name: string, options: KindOptions<P, R> = {}): Kind<P, R> {
   const what = `kind '${name}'`;
   checkOptions(what, options, KIND_OPTIONS);

@@ -1,0 +1,23 @@
+/** Only compiled, never run: an inferred `task` is an ExactContext only if the type of its kind says that it is exact. */
+
+import { type ExactContext, kind, type Worker } from "../src/index.js";
+import type { WorkflowKit } from "../src/testing/index.js";
+
+export function register(worker: Worker, kit: WorkflowKit, isExact: boolean): void {
+  const plain = kind<string, unknown>("plain", { retries: 1 });
+  worker.handle(plain, (name, task) => [task.step("a", () => name)].push(task.signal<string>("b")));
+  worker.handle("named", (_, task) => [task.step("a", () => {})].push(task.sleep("1s")));
+  kit.worker.handle(kind("either", { exact: isExact }), async (_, task) => {
+    let next = task.step("a", () => "");
+    if (await next) next = task.signal<string>("b");
+    return next;
+  });
+  /* eslint-disable @typescript-eslint/no-unsafe-argument -- `any` must not count as exact */
+  worker.handle(JSON.parse(""), (_, task) => [task.step("a", () => "")].push(task.signal<string>("b")));
+  worker.handle(kind("untyped", JSON.parse("")), (_, task) => [task.step("a", () => "")].push(task.signal<string>("b")));
+  /* eslint-enable @typescript-eslint/no-unsafe-argument */
+
+  worker.handle(kind<string, unknown>("exact", { exact: true }), (name, task) => task.untag(name));
+  kit.worker.handle(kind("exact", { exact: true }), (_, task) => task.unwind());
+  worker.handle(plain, (name, task: ExactContext) => task.cancelTask("a", name));
+}
