@@ -73,6 +73,8 @@ class _Mailbox:
         elif is_new:
             if old.end == "failed" or old.kind != new.kind or (old.cleanup and not old.cleanup.end):
                 raise _conflict(f"task '{task_id}' has failed, cleans up or is of another kind; choose another id")
+            if old.stops_as and not old.end:
+                raise _conflict(f"task '{task_id}' is stopping; send the signal again when the task has ended")
             if old.end:
                 self._ledger.replace(old, new)
         fields = self._deliver(query, task_id, letter)

@@ -191,6 +191,7 @@ export class Door implements Transport {
       if (old.end === "failed" || old.kind !== fresh.kind || (old.cleanup && !old.cleanup.end)) {
         throw new Refusal(`task '${id}' has failed, cleans up or is of another kind; choose another id`);
       }
+      if (old.isStopping) throw new Refusal(`task '${id}' is stopping; send the signal again when the task has ended`);
       if (old.end) replace(this.ledger, old, fresh);
     }
     const task = this.ledger.find(id);

@@ -342,7 +342,11 @@ public final class KeptTasks {
               + kind
               + "'; choose another id");
     } else if (task.filter(TaskRecord::isOpen).isPresent()) {
-      return Optional.empty();
+      return task.filter(TaskRecord::isStopping)
+          .map(
+              it ->
+                  "task '%s' is stopping, and would leave the signal unread; send it again when the task has ended"
+                      .formatted(id));
     }
     return failed
         .map(

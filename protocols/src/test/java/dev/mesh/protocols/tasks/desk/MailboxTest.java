@@ -19,6 +19,7 @@ import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Posted.Fate;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +51,18 @@ class MailboxTest {
     later.submit();
     assertEquals(List.of(Fate.STORED, Fate.STORED, Fate.STORED), fatesOf(later, "~1", "~2", "~2"));
     assertEquals(List.of("1", "1"), later.run().values());
+  }
+
+  @Test
+  void aTaskThatStopsRefusesASignalThatShouldStartOne() {
+    task.post("a", "ada", "1", true);
+    task.suspend(task.run(), "signal:b", EXACT);
+    task.call(it -> new Call.Cancel(it, "t"));
+    assertInstanceOf(Answer.Posted.class, task.post("a", "ada", "1", true));
+    assertInstanceOf(Answer.Refused.class, task.post("a", "bob", "2", true));
+    task.report(task.run(), Outcome.SUCCESS, StepCommand.Store.SETTLED_CANCEL);
+    task.post("a", "bob", "2", true);
+    assertEquals(List.of("2"), task.run().values());
   }
 
   @Test
