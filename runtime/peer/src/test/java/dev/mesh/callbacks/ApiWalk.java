@@ -18,6 +18,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.schedule.Schedule;
 import java.io.InputStream;
@@ -84,6 +85,7 @@ final class ApiWalk {
             Duration.ofMinutes(2),
             new PeerId("nobody"),
             Task.of("walk"),
+            OutgoingSignal.of("nobody", "go", Bytes.EMPTY).id("1"),
             TaskSearch.all(),
             KeySearch.all(),
             TaskRepair.delete(),
