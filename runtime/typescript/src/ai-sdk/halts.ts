@@ -1,6 +1,6 @@
 /** Brings an error past the SDK, which would show it to the model, log it or drop it, and then go on. */
 
-import { isForHandler } from "./failures.js";
+import { isForHandler } from "./release05/failures.js";
 import type { OnError, Part } from "./sdk.js";
 
 type Callback = (...args: never[]) => unknown;

@@ -8,14 +8,14 @@
  */
 
 import { PermanentFailure, type Task, type TaskContext } from "../index.js";
-import { markPure } from "./decisions.js";
+import { markPure } from "./release05/decisions.js";
 import { Halt } from "./halts.js";
 import type { AgentOptions } from "./options.js";
 import { type Settings, ToolLoopAgent } from "./sdk.js";
-import { durableSettings } from "./settings.js";
+import { durableSettings } from "./release05/settings.js";
 
 export type { AgentOptions } from "./options.js";
-export { asStep, inHandler, stepOf, taskOf, type ToolStepOptions } from "./tools.js";
+export { asStep, inHandler, stepOf, taskOf, type ToolStepOptions } from "./release05/tools.js";
 
 const OPTIONS = ["name", "emit", "timeout", "backoff"];
 

@@ -1,7 +1,7 @@
 import { type Backoff, type Duration, PermanentFailure, type Task, type TaskContext } from "../index.js";
-import type { Calls } from "./calls.js";
+import type { Calls } from "./release05/calls.js";
 import type { Halt } from "./halts.js";
-import type { CallObserver } from "./observer.js";
+import type { CallObserver } from "./release05/observer.js";
 
 export interface AgentOptions {
   /** Begins the names of the agent's steps, as in NAME.model and NAME.tool.weather; "agent" by default. */

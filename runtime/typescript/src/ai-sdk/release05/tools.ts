@@ -1,13 +1,13 @@
 /** Runs each tool as a step or as handler code. */
 
-import { PermanentFailure, type RunningStep, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
+import { PermanentFailure, type RunningStep, type StepOptions, type Task, type TaskContext, WrongVersion } from "../../index.js";
 import { approvalOf, asHandlerCode } from "./decisions.js";
 import { changesIn, isForHandler, toolError, toolFailure } from "./failures.js";
 import { countedStep } from "./ids.js";
-import { guardOnce, startsOnce } from "./once.js";
-import { type Agent, refusalOf } from "./options.js";
+import { guardOnce, startsOnce } from "../once.js";
+import { type Agent, refusalOf } from "../options.js";
 import { pack, unpack, withChanges } from "./results.js";
-import type { Tool, ToolCall } from "./sdk.js";
+import type { Tool, ToolCall } from "../sdk.js";
 
 /** A tool has no retries by default, because the model is told of its failure. */
 export type ToolStepOptions = Pick<StepOptions<unknown>, "retries" | "backoff" | "timeout" | "atMostOnce" | "result">;

@@ -1,16 +1,16 @@
 /** Replaces each setting of a call that would do I/O in handler code. */
 
-import { PermanentFailure, type TaskContext } from "../index.js";
+import { PermanentFailure, type TaskContext } from "../../index.js";
 import { Calls } from "./calls.js";
 import { approvalsOf, decision, stopOf } from "./decisions.js";
 import { providerFailure } from "./failures.js";
-import type { Halt } from "./halts.js";
+import type { Halt } from "../halts.js";
 import { countedStep, Ids } from "./ids.js";
 import { durableModel } from "./model.js";
 import { UNOBSERVED } from "./observer.js";
-import type { Agent, AgentOptions } from "./options.js";
-import { MemoryGuesses } from "./release05/index.js";
-import { createDownload, type Download, type File, type Repair, type Settings } from "./sdk.js";
+import type { Agent, AgentOptions } from "../options.js";
+import { MemoryGuesses } from "./guesses.js";
+import { createDownload, type Download, type File, type Repair, type Settings } from "../sdk.js";
 import { durableTool } from "./tools.js";
 
 const DEFAULT_RETRIES = 10;

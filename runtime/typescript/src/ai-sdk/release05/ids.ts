@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash } from "node:crypto";
-import type { Pending, StepOptions, StepWork, Task, TaskContext } from "../index.js";
+import type { Pending, StepOptions, StepWork, Task, TaskContext } from "../../index.js";
 
 const ofTask = new WeakMap<Task, Ids>();
 const scratch = new AsyncLocalStorage<Ids>();

@@ -1,12 +1,12 @@
 /** Makes a step of each call of a model. The step stores the answer as plain JSON, and nothing of the request. */
 
 import { randomBytes } from "node:crypto";
-import type { StepContext } from "../index.js";
+import type { StepContext } from "../../index.js";
 import type { Parsed } from "./calls.js";
 import { BrokenStream, modelFailure, sdkError } from "./failures.js";
 import { Ids } from "./ids.js";
-import { type Agent, refusalOf } from "./options.js";
-import { type Answer, gateway, type Model, type ModelCall, type Part, wrapLanguageModel } from "./sdk.js";
+import { type Agent, refusalOf } from "../options.js";
+import { type Answer, gateway, type Model, type ModelCall, type Part, wrapLanguageModel } from "../sdk.js";
 
 /** So many UTF-16 units always fit into one chunk of a task's stream. */
 const CHUNK_LENGTH = 16_000;

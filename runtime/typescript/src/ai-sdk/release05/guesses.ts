@@ -7,7 +7,7 @@
 
 import type { TaskContext } from "../../index.js";
 import type { Halt } from "../halts.js";
-import type { CallObserver, StepWatch } from "../observer.js";
+import type { CallObserver, StepWatch } from "./observer.js";
 import { type Callback, hasToolCall, type Settings, stepCountIs } from "../sdk.js";
 import { type Changes, checkChanges, lostChange, placesIn, type Roots, warnOfHidden, watch } from "./changes.js";
 

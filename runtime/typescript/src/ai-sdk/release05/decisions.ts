@@ -2,8 +2,8 @@
 
 import { countedStep, Ids } from "./ids.js";
 import type { StoredChanges } from "./observer.js";
-import type { Agent } from "./options.js";
-import { type Approval, type Callback, type Settings, stepCountIs, type ToolCall } from "./sdk.js";
+import type { Agent } from "../options.js";
+import { type Approval, type Callback, type Settings, stepCountIs, type ToolCall } from "../sdk.js";
 
 const AFTER_ONE_TURN = stepCountIs(1) as Callback<[unknown]>;
 const pure = new WeakSet<object>([AFTER_ONE_TURN]);

@@ -1,6 +1,6 @@
 /** Makes a tool's result storable. The tool has had its effect by then, so nothing here throws. */
 
-import { Copy } from "./copies.js";
+import { Copy } from "../copies.js";
 import type { StoredChanges } from "./observer.js";
 
 const FOR_MODEL = "mesh.modelOutput";

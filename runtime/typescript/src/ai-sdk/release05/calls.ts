@@ -7,11 +7,11 @@
 
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { TaskContext } from "../index.js";
-import { Copy, fill, type Path } from "./copies.js";
+import type { TaskContext } from "../../index.js";
+import { Copy, fill, type Path } from "../copies.js";
 import { textOf } from "./failures.js";
 import { countedStep } from "./ids.js";
-import { asSchema, jsonSchema, type ModelCall, type Part, type Schema, type Tool, type ToolCall, TypeValidationError } from "./sdk.js";
+import { asSchema, jsonSchema, type ModelCall, type Part, type Schema, type Tool, type ToolCall, TypeValidationError } from "../sdk.js";
 
 type Parse = (input: unknown) => unknown;
 

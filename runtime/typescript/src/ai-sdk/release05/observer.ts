@@ -1,4 +1,4 @@
-import type { Callback, Settings } from "./sdk.js";
+import type { Callback, Settings } from "../sdk.js";
 
 /** An observer's record of what a step has changed in memory. The adapter stores it with the step's outcome, and does not read it. */
 export type StoredChanges = object;

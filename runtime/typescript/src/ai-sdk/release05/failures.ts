@@ -1,9 +1,9 @@
 /** Translates between the SDK's errors and the failures of steps. The SDK's own errors hold the whole request, so no step throws them. */
 
-import { Cancelled, MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
-import { Copy } from "./copies.js";
+import { Cancelled, MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../../index.js";
+import { Copy } from "../copies.js";
 import type { StoredChanges } from "./observer.js";
-import { APICallError, RetryError } from "./sdk.js";
+import { APICallError, RetryError } from "../sdk.js";
 
 const PASSING_STATUSES = [408, 409, 429];
 const WRONG_USE = /^AI_(LoadAPIKey|LoadSetting|InvalidArgument|InvalidPrompt|NoSuchModel|UnsupportedFunctionality)Error$/;
