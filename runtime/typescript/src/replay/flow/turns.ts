@@ -56,6 +56,8 @@ export class Turns {
   private rejections = 0;
   isUnwound = false;
   private isBetweenTurns = false;
+  /** Whether the present turn lasts until the next round of the event loop; see `awaitsTicks`. */
+  private isLongTurn = false;
   private turns = 0;
   private hasHandlerEnded = false;
 
@@ -216,7 +218,7 @@ export class Turns {
     code.then(ending("returned"), ending("thrown"));
     for (;;) {
       this.isBetweenTurns = false;
-      await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW ? nextTick(resolve) : nextLoop(resolve)));
+      await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW && !this.isLongTurn ? nextTick(resolve) : nextLoop(resolve)));
       this.checkGoesOn();
       if (cancels.refused) await this.settling.settleRefused(cancels.refused);
       const paused = listeners.takeEnd();
@@ -319,6 +321,7 @@ export class Turns {
     this.checkGoesOn();
     list.splice(list.indexOf(settler), 1);
     this.isBetweenTurns = false;
+    this.isLongTurn = this.flow.host.rules.awaitsTicks && this.open.length > 0;
     this.flow.host.branches.beginTurn(sources.filter(isTakenSignal).map((it) => it.signal));
     wakeHandler();
   }

@@ -20,6 +20,8 @@ export interface RunRules {
   readonly keepsResponses: boolean;
   /** Whether the log and the task show a step's own error when the handler lets its copy out. */
   readonly showsOriginalErrors: boolean;
+  /** Whether a turn beside other waits also lasts through `process.nextTick`, by which Node closes a web stream in memory. */
+  readonly awaitsTicks: boolean;
 }
 
 export const EXACT_RULES: RunRules = {
@@ -33,6 +35,7 @@ export const EXACT_RULES: RunRules = {
   warnsOfCopies: false,
   keepsResponses: true,
   showsOriginalErrors: true,
+  awaitsTicks: true,
 };
 
 export const RULES_OF_05: RunRules = {
@@ -46,4 +49,5 @@ export const RULES_OF_05: RunRules = {
   warnsOfCopies: true,
   keepsResponses: false,
   showsOriginalErrors: false,
+  awaitsTicks: false,
 };
