@@ -30,7 +30,7 @@ test("a room uses only the rooms before it", () => {
 
 test("only three files plug in the guesses of release 0.5", () => {
   assert.deepEqual(importsWhere((file, target) => target.includes("release05/") && posix.dirname(file) !== posix.dirname(target)), [
-    "ai-sdk/settings.ts -> ai-sdk/release05/index.ts",
+    "ai-sdk/index.ts -> ai-sdk/release05/index.ts",
     "client/memory.ts -> release05/index.ts",
     "replay/execution.ts -> release05/index.ts",
   ]);
@@ -40,4 +40,10 @@ test("the core does not load the SDK, and the adapter uses only the core's publi
   const isAdapter = (file: string): boolean => file.startsWith("ai-sdk/");
   assert.deepEqual(importsWhere((file, target) => isAdapter(file) !== isAdapter(target) && target !== "index.ts"), []);
   assert.deepEqual(files.filter((it) => readFileSync(new URL(it, SOURCES), "utf8").includes('from "ai"')), ["ai-sdk/sdk.ts"]);
+});
+
+test("the adapter of exact runs uses no internal module and no private name of the SDK", () => {
+  const internal = /["'](ai|@ai-sdk)\/|node:(inspector|v8|vm)|\b_[a-z]\w*|Symbol\.for/;
+  const adapter = files.filter((it) => it.startsWith("ai-sdk/") && !it.includes("release05/"));
+  assert.deepEqual(adapter.filter((it) => internal.test(readFileSync(new URL(it, SOURCES), "utf8"))), []);
 });

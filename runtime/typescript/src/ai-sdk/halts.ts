@@ -1,6 +1,6 @@
 /** Brings an error past the SDK, which would show it to the model, log it or drop it, and then go on. */
 
-import { isForHandler } from "./release05/failures.js";
+import { isForHandler } from "./errors.js";
 import type { OnError, Part } from "./sdk.js";
 
 type Callback = (...args: never[]) => unknown;
@@ -18,6 +18,10 @@ export class Halt {
   raise(error: unknown): void {
     // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors
     this.raised ??= { error, rejection: Promise.reject(error) };
+  }
+
+  get isRaised(): boolean {
+    return this.raised !== undefined;
   }
 
   check(): void {

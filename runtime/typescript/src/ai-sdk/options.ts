@@ -1,7 +1,7 @@
-import { type Backoff, type Duration, PermanentFailure, type Task, type TaskContext } from "../index.js";
-import type { Calls } from "./release05/calls.js";
-import type { Halt } from "./halts.js";
-import type { CallObserver } from "./release05/observer.js";
+import { type Backoff, type Duration, PermanentFailure, type Task } from "../index.js";
+import type { Settings } from "./sdk.js";
+
+const DEFAULT_RETRIES = 10;
 
 export interface AgentOptions {
   /** Begins the names of the agent's steps, as in NAME.model and NAME.tool.weather; "agent" by default. */
@@ -14,19 +14,19 @@ export interface AgentOptions {
   readonly backoff?: Backoff;
 }
 
-/** One call of the SDK in one task. */
-export interface Agent extends AgentOptions {
-  readonly task: TaskContext;
-  readonly name: string;
-  readonly calls: Calls;
-  readonly halt: Halt;
-  readonly observer: CallObserver;
-  /** Of each call of the model. */
-  readonly retries: number;
-}
-
 /** Returns the error for an abort that a replay could not repeat. The SDK also turns its own time-outs into such signals. */
 export function refusalOf(task: Task, signal: AbortSignal | undefined): Error | undefined {
   if (signal === undefined || signal === task.abortSignal) return undefined;
   return new PermanentFailure("a replay cannot repeat the SDK's 'timeout', 'abortSignal' or steering; give durable or asStep a 'timeout', or cancel the task");
+}
+
+/** Returns the retries of each call of the model. */
+export function retriesOf({ maxRetries = DEFAULT_RETRIES, streamRetries }: Settings): number {
+  return Math.max(maxRetries, streamRetries ?? 0);
+}
+
+export function checkInclude({ experimental_include, include = experimental_include }: Settings): void {
+  if (include?.requestBody || include?.responseBody) {
+    throw new PermanentFailure("the history keeps no bodies of requests or responses, because they repeat the prompt; remove them from 'include'");
+  }
 }

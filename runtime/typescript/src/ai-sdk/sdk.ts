@@ -6,7 +6,10 @@
 
 // eslint-disable-next-line @typescript-eslint/ban-ts-comment
 // @ts-ignore: see above
-export { APICallError, asSchema, createDownload, gateway, hasToolCall, jsonSchema, RetryError, stepCountIs, ToolLoopAgent, TypeValidationError, wrapLanguageModel } from "ai";
+export { AISDKError, APICallError, asSchema, createDownload, gateway, hasToolCall, jsonSchema, RetryError, stepCountIs, ToolLoopAgent, TypeValidationError, wrapLanguageModel } from "ai";
+// eslint-disable-next-line @typescript-eslint/ban-ts-comment
+// @ts-ignore: see above
+export * as exported from "ai";
 
 /** A part of a model's answer or stream. Its other fields are stored as they are. */
 export interface Part {
@@ -18,6 +21,7 @@ export interface Part {
   readonly toolName?: string;
   readonly input?: string;
   readonly approvalId?: string;
+  readonly signature?: string;
   readonly error?: unknown;
   readonly timestamp?: Date | string;
   readonly data?: { readonly data?: Uint8Array | string; readonly url?: URL | string };
@@ -81,6 +85,12 @@ export interface File {
 
 export type Download = (requests: { url: URL; isUrlSupportedByModel: boolean; abortSignal?: AbortSignal }[]) => PromiseLike<(File | null)[]>;
 
+/** One answer with the outcomes of its tools. The SDK calls this a step. */
+export interface Turn {
+  readonly content: readonly Part[];
+  readonly response: { readonly messages: NonNullable<ToolCall["messages"]> };
+}
+
 /** The settings of a call or an agent. */
 export interface Settings {
   readonly model?: unknown;
@@ -99,10 +109,12 @@ export interface Settings {
   readonly activeTools?: unknown;
   readonly toolChoice?: unknown;
   readonly toolApproval?: unknown;
+  readonly experimental_toolApprovalSecret?: unknown;
   readonly stopWhen?: Callback<[unknown]> | Callback<[unknown]>[];
   readonly repairToolCall?: Repair;
   readonly experimental_repairToolCall?: Repair;
   readonly prepareStep?: (step: unknown) => Settings | undefined | PromiseLike<Settings | undefined>;
   readonly prepareCall?: (call: Settings) => Settings | undefined | PromiseLike<Settings | undefined>;
-  readonly _internal?: object;
+  readonly onStepEnd?: Callback<[Turn]>;
+  readonly onStepFinish?: Callback<[Turn]>;
 }

@@ -1,11 +1,10 @@
 /** Kills the worker of a long conversation, and compares its requests with those of a run without the mesh. MESH_SEED draws another script. */
 import assert from "node:assert/strict";
-import { type ChildProcess, fork } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { test, type TestContext } from "node:test";
 import { tool } from "ai";
 import { all, atPeer, direct, random, seed, unique, until } from "../peer.js";
-import { textOf } from "./kit.js";
+import { killable, textOf } from "./kit.js";
 import { type Call, callSchema, converse, INSTRUCTIONS, PLAIN } from "./long-chat.js";
 import { KEY, provider, type Reply, turnOf } from "./provider.js";
 
@@ -51,18 +50,6 @@ class Calls {
   }
 }
 
-/** Starts a worker, and returns what replaces it with a new one. */
-function killable(t: TestContext, kind: string): () => Promise<void> {
-  const start = (): ChildProcess => fork(new URL("long-chat-worker.js", import.meta.url), [kind], { execArgv: [] });
-  let worker = start();
-  t.after(() => worker.kill("SIGKILL"));
-  return async () => {
-    worker.kill("SIGKILL");
-    await once(worker, "exit");
-    worker = start();
-  };
-}
-
 async function plainRequests(t: TestContext): Promise<unknown[]> {
   const model = await provider(t, (request) => replies[turnOf(request)]);
   const tools = await provider(t, () => ({ body: {} }));
@@ -72,8 +59,12 @@ async function plainRequests(t: TestContext): Promise<unknown[]> {
 
 test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...atPeer, timeout: 300_000 }, async (t) => {
   const plain = plainRequests(t); // runs while the leases of killed workers end
+  await Promise.all((["exact", "0.5"] as const).map((rules) => t.test(rules, (it) => survive(it, rules, plain))));
+});
+
+async function survive(t: TestContext, rules: "exact" | "0.5", plain: Promise<unknown[]>): Promise<void> {
   const kind = unique();
-  const replaceWorker = killable(t, kind);
+  const replaceWorker = killable(t, "long-chat-worker.js", kind, rules);
   const calls = new Calls();
   const kills = new Set(drawTurns(KILLS).map((turn) => stageOf(turn, draw(2) === 0)));
   const refusals = new Set(drawTurns(5));
@@ -119,7 +110,7 @@ test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...a
   assert.equal((await task.describe()).warnings, undefined);
   const history = await all(task.history());
   assert.doesNotMatch(JSON.stringify(history), new RegExp(`${KEY}|${INSTRUCTIONS}`));
-  const middle = history.findIndex((it) => it.name === `agent.model.${TURNS / 2 + 1}`);
+  const middle = history.findIndex((it) => it.name === (rules === "exact" ? `agent.model~${rounds.length / 2 + 1}.1` : `agent.model.${TURNS / 2 + 1}`));
   const [early = 0, late = 0] = [history.slice(0, middle), history.slice(middle)].map((it) => JSON.stringify(it).length);
   assert(late < 1.3 * early && early + late < 3000 * TURNS, `the halves of the history have ${early} and ${late} characters`);
-});
+}

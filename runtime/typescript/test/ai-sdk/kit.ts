@@ -1,4 +1,7 @@
 /** What the tests of agents share. */
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import type { TestContext } from "node:test";
 import { generateText, isStepCount, type LanguageModel, streamText, ToolLoopAgent, type ToolSet } from "ai";
 import { z } from "zod";
 import { type AgentOptions, durable } from "../../src/ai-sdk/index.js";
@@ -37,4 +40,17 @@ export async function textOf(task: TaskHandle<unknown>): Promise<string> {
   let shown: StreamEvent[] = [];
   for await (const event of task.stream()) shown = [...shown.filter((it) => !withdraws(event, it)), event];
   return shown.map((it) => (it.type === "chunk" ? it.text : "")).join("");
+}
+
+/** Starts a worker, and returns what replaces it with a new one. */
+export function killable(t: TestContext, file: string, ...args: string[]): () => Promise<void> {
+  const start = (): ChildProcess => fork(new URL(file, import.meta.url), args, { execArgv: [] });
+  let worker = start();
+  t.after(() => worker.kill("SIGKILL"));
+  return async () => {
+    const killed = worker;
+    killed.kill("SIGKILL");
+    await once(killed, "exit");
+    if (worker === killed) worker = start();
+  };
 }

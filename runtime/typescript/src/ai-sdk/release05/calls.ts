@@ -9,8 +9,7 @@ import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { TaskContext } from "../../index.js";
 import { Copy, fill, type Path } from "../copies.js";
-import { textOf } from "./failures.js";
-import { countedStep } from "./ids.js";
+import { textOf } from "../errors.js";
 import { asSchema, jsonSchema, type ModelCall, type Part, type Schema, type Tool, type ToolCall, TypeValidationError } from "../sdk.js";
 
 type Parse = (input: unknown) => unknown;
@@ -97,7 +96,7 @@ export class Calls {
 
   private async parseInStep(purpose: string, toolName: string, parse: Parse, input: unknown): Promise<Parsed> {
     const json = JSON.stringify(new Copy(input).data, (_, it: unknown) => (typeof it === "bigint" ? String(it) : it));
-    return countedStep(this.task, `${this.nameOf(purpose, toolName)}.${this.turn}-${hashOf(json ?? "")}`, () => outcomeOf(parse, input));
+    return this.task.step(`${this.nameOf(purpose, toolName)}.${this.turn}-${hashOf(json ?? "")}`, () => outcomeOf(parse, input));
   }
 
   /** Returns a stored value. Only parsing again can create its functions and the objects of its classes. */

@@ -14,14 +14,15 @@ import { createHash, randomBytes } from "node:crypto";
 import { types } from "node:util";
 import { PermanentFailure, type Task } from "../../index.js";
 import { Copy, type Path } from "../copies.js";
-import type { Agent } from "../options.js";
+import type { Agent } from "./agent.js";
 import { isShared, noteUse } from "./sharing.js";
 
 const PROCESS = randomBytes(6).toString("base64");
 const MAX_OBJECTS = 20_000;
 const MAX_DEPTH_IN_CLASS = 3;
 const MAX_CHANGES = 20;
-const REMEDY = "wrap it in inHandler, and put its effects and other I/O into steps, because it then runs in each replay";
+const REMEDY = "wrap it in inHandler, and put its effects and other I/O into steps, because it then runs in each replay;" +
+  " if the change does no harm, as to a cache, make the kind 'exact'";
 
 /** The arguments that a step's work can change, by the names that the SDK gives them. */
 export type Roots = Readonly<Record<string, unknown>>;

@@ -1,23 +1,16 @@
 /** Stores the answers of the callbacks that steer the SDK's loop, so that a replay takes the same way. */
 
-import { countedStep, Ids } from "./ids.js";
-import type { StoredChanges } from "./observer.js";
-import type { Agent } from "../options.js";
+import { handlerCode } from "../marks.js";
 import { type Approval, type Callback, type Settings, stepCountIs, type ToolCall } from "../sdk.js";
+import type { Agent } from "./agent.js";
+import { Ids } from "./ids.js";
+import type { StoredChanges } from "./observer.js";
 
 const AFTER_ONE_TURN = stepCountIs(1) as Callback<[unknown]>;
 const pure = new WeakSet<object>([AFTER_ONE_TURN]);
-const handlerCode = new WeakSet<object>();
 
 export function markPure(condition: unknown): void {
   if (typeof condition === "function") pure.add(condition);
-}
-
-/** Returns a copy of a callback that each replay calls again. */
-export function asHandlerCode(callback: object): object {
-  const copy: Callback = (...args) => (callback as Callback)(...args);
-  handlerCode.add(copy);
-  return copy;
 }
 
 /**
@@ -47,12 +40,12 @@ export function decision<A extends unknown[]>(agent: Agent, what: string, callba
           return { answer, ...(changes && { changes }) };
         }).then(resolve, reject);
       });
-      const { answer, usesTask, changes } = await countedStep(task, name, ask, { finalFailure: true, onTaskCall: () => onTaskCall() });
+      const { answer, usesTask, changes } = await task.step(name, ask, { finalFailure: true, onTaskCall: () => onTaskCall() });
       if (!usesTask && !isAsked) watch.noteSkipped(changes);
       if (!usesTask) return answer;
     }
     const answer = await callback(...args);
-    return (await countedStep(task, name, () => ({ answer }))).answer;
+    return (await task.step(name, () => ({ answer }))).answer;
   };
 }
 

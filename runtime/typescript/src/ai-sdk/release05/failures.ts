@@ -1,16 +1,14 @@
 /** Translates between the SDK's errors and the failures of steps. The SDK's own errors hold the whole request, so no step throws them. */
 
-import { Cancelled, MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../../index.js";
+import { OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../../index.js";
 import { Copy } from "../copies.js";
-import type { StoredChanges } from "./observer.js";
+import { BrokenStream, causesOf, CREDENTIAL, isOutcomeUnknown, OF_NETWORKS, passingFailure, textOf } from "../errors.js";
 import { APICallError, RetryError } from "../sdk.js";
+import type { StoredChanges } from "./observer.js";
 
 const PASSING_STATUSES = [408, 409, 429];
 const WRONG_USE = /^AI_(LoadAPIKey|LoadSetting|InvalidArgument|InvalidPrompt|NoSuchModel|UnsupportedFunctionality)Error$/;
 const OF_PROVIDERS = /^(AI_|Gateway)|^(Abort|Timeout)Error$/;
-const OF_NETWORKS = /^(UND_ERR_|ERR_(HTTP2|SSL|STREAM)_|E(CONN|HOST|NET|AI_|PIPE|TIMEDOUT|NOTFOUND))/;
-const CREDENTIAL = /\bBearer\s+[^\s"]+|\bsk-[\w*-]{8,}/g;
-const MAX_PAUSE_MILLIS = 30 * 86_400_000;
 
 /** The fields of the errors that providers throw or put into their streams. */
 interface ProviderError {
@@ -29,9 +27,6 @@ interface FailedRequest {
   readonly statusCode?: number;
   readonly code?: string;
 }
-
-/** A stream that has an error or no end. */
-export class BrokenStream extends Error {}
 
 /** Returns the failure of a call of the model. An error of the program, as of a guardrail in a middleware, is final and keeps its class. */
 export function modelFailure(thrown: unknown): Error {
@@ -56,14 +51,6 @@ export function providerFailure(thrown: unknown): Error {
   return Object.assign(failure, { request });
 }
 
-function passingFailure(message: string, error: ProviderError): Error {
-  const headers = error.responseHeaders ?? error.cause?.responseHeaders ?? {};
-  const after = headers["retry-after"];
-  const pauses = [Number(headers["retry-after-ms"]), 1000 * Number(after), Date.parse(after ?? "") - Date.now()];
-  const pauseMillis = pauses.find((it) => it >= 0);
-  return pauseMillis === undefined ? new Error(message) : new RetryAfter(message, Math.min(pauseMillis, MAX_PAUSE_MILLIS));
-}
-
 /** Returns the error that an agent's code expects of a failed request. Its cause tells the library which step has failed. */
 export function sdkError(failure: unknown, retries: number): unknown {
   const { request, message, isCarrier, cause } = failure as Error & { request?: FailedRequest; isCarrier?: true };
@@ -80,12 +67,6 @@ export function sdkError(failure: unknown, retries: number): unknown {
   return Object.assign(new RetryError({ message: `Failed after ${retries + 1} attempts. Last error: ${message}`, reason: "maxRetriesExceeded", errors: [last] }), { cause: last });
 }
 
-/** Returns the text that the SDK shows a model for a thrown value. */
-export function textOf(thrown: unknown): string {
-  if (thrown === undefined || thrown === null) return "unknown error";
-  return typeof thrown === "string" || thrown instanceof Error ? thrown.toString() : JSON.stringify(thrown);
-}
-
 /** Returns the failure of a tool's step. A carrier keeps what the copy of an error would lose: its own text, a value that is no error, or the tool's changes. */
 export function toolFailure(thrown: unknown, changes: StoredChanges | undefined): Error {
   if (!(thrown instanceof Error)) return Object.assign(new Error(textOf(thrown)), { carried: { value: new Copy(thrown).data, changes } });
@@ -95,30 +76,6 @@ export function toolFailure(thrown: unknown, changes: StoredChanges | undefined)
   return Object.assign(new (thrown instanceof PermanentFailure ? PermanentFailure : Error)(textOf(thrown), { cause: thrown }), { carried: { changes } });
 }
 
-/** Returns whether an error is for the handler. A model would answer an unknown outcome with a second call. A wait and a lost lease throw nothing. */
-export function isForHandler(error: unknown): boolean {
-  return causesOf(error).some((it) => it instanceof Cancelled || it instanceof WrongVersion || isOutcomeUnknown(it) || it.name === "RunEnded");
-}
-
-/** Also takes the stored copy of a client's error, which is a MeshError with that name. */
-function isOutcomeUnknown(error: unknown): boolean {
-  return error instanceof MeshError && error.name === "OutcomeUnknown";
-}
-
-/** Returns an error with its causes, because a tool may wrap what it catches. */
-function causesOf(error: unknown): Error[] {
-  const chain: Error[] = [];
-  for (let it = error; it instanceof Error && !chain.includes(it); it = it.cause) chain.push(it);
-  return chain;
-}
-
 export function changesIn(failure: unknown): StoredChanges | undefined {
   return (failure as { carried?: { changes?: StoredChanges } }).carried?.changes;
-}
-
-/** Returns the copy of a tool's error, for which the SDK shows the model the same text as for the original. */
-export function toolError(failure: unknown): unknown {
-  const { carried, cause, message } = failure as Error & { carried?: { value?: unknown } };
-  if (!carried) return failure;
-  return cause instanceof Error ? Object.defineProperty(cause, "toString", { value: () => message, configurable: true }) : carried.value;
 }

@@ -1,15 +1,10 @@
-/**
- * FROZEN: the guesses of release 0.5 about what a tool or a callback does to memory. Programs and stored tasks depend on their results.
- * Add no guess, and change one only where it harms a correct program. The adapter imports only this file.
- *
- * changes.ts compares objects before and after a step, and sharing.ts tells whether an object belongs to one run.
- */
+/** The guesses about what a tool or a callback does to memory. changes.ts compares objects, and sharing.ts tells whether an object belongs to one run. */
 
 import type { TaskContext } from "../../index.js";
 import type { Halt } from "../halts.js";
-import type { CallObserver, StepWatch } from "./observer.js";
 import { type Callback, hasToolCall, type Settings, stepCountIs } from "../sdk.js";
 import { type Changes, checkChanges, lostChange, placesIn, type Roots, warnOfHidden, watch } from "./changes.js";
+import type { CallObserver, StepWatch } from "./observer.js";
 
 /** The sources of the SDK's conditions, which depend only on the stored turns. */
 const PURE = [stepCountIs(1), hasToolCall(""), () => false].map(String);

@@ -3,7 +3,7 @@ import type { Callback, Settings } from "../sdk.js";
 /** An observer's record of what a step has changed in memory. The adapter stores it with the step's outcome, and does not read it. */
 export type StoredChanges = object;
 
-/** Watches the user's code in one call of the SDK. settings.ts chooses the implementation. */
+/** Watches the user's code in one call of the SDK. */
 export interface CallObserver {
   /** Notes that this run uses the contexts of these settings. */
   noteContexts(settings: Settings): void;
@@ -24,8 +24,3 @@ export interface StepWatch {
   /** Notes that a replay has skipped the step. May restore its input, or end the SDK's call and throw. */
   noteSkipped(changes: StoredChanges | undefined): void;
 }
-
-const UNWATCHED: StepWatch = { begin: () => () => undefined, noteUnstored() {}, noteSkipped() {} };
-
-/** The observer of an exact run, in which a step speaks only by its outcome. */
-export const UNOBSERVED: CallObserver = { noteContexts() {}, isPure: () => false, watchTool: () => UNWATCHED, watchCallback: () => UNWATCHED };

@@ -1,35 +1,33 @@
 /** Replaces each setting of a call that would do I/O in handler code. */
 
-import { PermanentFailure, type TaskContext } from "../../index.js";
+import type { TaskContext } from "../../index.js";
+import type { Halt } from "../halts.js";
+import { type AgentOptions, checkInclude, retriesOf } from "../options.js";
+import { createDownload, type Download, type File, type Repair, type Settings } from "../sdk.js";
+import type { Agent } from "./agent.js";
 import { Calls } from "./calls.js";
 import { approvalsOf, decision, stopOf } from "./decisions.js";
 import { providerFailure } from "./failures.js";
-import type { Halt } from "../halts.js";
-import { countedStep, Ids } from "./ids.js";
-import { durableModel } from "./model.js";
-import { UNOBSERVED } from "./observer.js";
-import type { Agent, AgentOptions } from "../options.js";
 import { MemoryGuesses } from "./guesses.js";
-import { createDownload, type Download, type File, type Repair, type Settings } from "../sdk.js";
+import { Ids } from "./ids.js";
+import { durableModel } from "./model.js";
 import { durableTool } from "./tools.js";
 
-const DEFAULT_RETRIES = 10;
+type WithInternals = Settings & { readonly _internal?: object };
 
-export function durableSettings(task: TaskContext, halt: Halt, settings: Settings, options: AgentOptions): Settings {
-  const { model, tools, prepareStep, maxRetries = DEFAULT_RETRIES, include = settings.experimental_include } = settings;
-  if (include?.requestBody || include?.responseBody) {
-    throw new PermanentFailure("the history keeps no bodies of requests or responses, because they repeat the prompt; remove them from 'include'");
-  }
+export function durableSettings(task: TaskContext, halt: Halt, settings: WithInternals, options: AgentOptions): WithInternals {
+  const { model, tools, prepareStep } = settings;
+  checkInclude(settings);
   const name = options.name ?? "agent";
   const calls = new Calls(task, name, tools ?? {});
-  const observer = task.isExact ? UNOBSERVED : new MemoryGuesses(task, halt);
-  const agent: Agent = { ...options, task, name, calls, halt, observer, retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
+  const observer = new MemoryGuesses(task, halt);
+  const agent: Agent = { ...options, task, name, calls, halt, observer, retries: retriesOf(settings) };
   agent.observer.noteContexts(settings);
   const { next } = Ids.of(task);
   const prepare = async (step: unknown): Promise<Settings | undefined> => {
     const changes = await prepareStep?.(step);
     // These two decide which stored calls count. The other changes only shape a request, and may not be storable.
-    const choices = await countedStep(task, `${name}.prepare`, () => ({ activeTools: changes?.activeTools, toolChoice: changes?.toolChoice }));
+    const choices = await task.step(`${name}.prepare`, () => ({ activeTools: changes?.activeTools, toolChoice: changes?.toolChoice }));
     return { ...changes, activeTools: choices.activeTools, toolChoice: choices.toolChoice, model: changes?.model ? durableModel(agent, changes.model) : undefined };
   };
   const { experimental_refineToolInput: refiners, repairToolCall = settings.experimental_repairToolCall } = settings;
@@ -63,7 +61,7 @@ function durableDownload({ task, name, retries, backoff, timeout }: Agent, own: 
   const load = async (url: URL, isUrlSupportedByModel: boolean): Promise<File | null> => {
     const work = async (abortSignal: AbortSignal): Promise<File | null | undefined> =>
       own ? (await own([{ url, isUrlSupportedByModel, abortSignal }]))[0] : createDownload()({ url, abortSignal });
-    const stored = await countedStep(task, `${name}.download`, async ({ signal }) => {
+    const stored = await task.step(`${name}.download`, async ({ signal }) => {
       const file = await work(signal).catch((error: unknown) => Promise.reject(providerFailure(error)));
       return file ? { base64: Buffer.from(file.data).toString("base64"), mediaType: file.mediaType } : null;
     }, { retries, backoff, timeout, finalFailure: true });

@@ -1,50 +1,15 @@
 /** Runs each tool as a step or as handler code. */
 
-import { PermanentFailure, type RunningStep, type StepOptions, type Task, type TaskContext, WrongVersion } from "../../index.js";
-import { approvalOf, asHandlerCode } from "./decisions.js";
-import { changesIn, isForHandler, toolError, toolFailure } from "./failures.js";
-import { countedStep } from "./ids.js";
-import { guardOnce, startsOnce } from "../once.js";
-import { type Agent, refusalOf } from "../options.js";
-import { pack, unpack, withChanges } from "./results.js";
+import { type RunningStep, type Task, WrongVersion } from "../../index.js";
+import { isForHandler, toolError } from "../errors.js";
+import { lastOf, type Marked, PLACE, STEP, stepOptionsOf, TASK, type ToolStepOptions } from "../marks.js";
+import { startsOnce } from "../once.js";
+import { refusalOf } from "../options.js";
 import type { Tool, ToolCall } from "../sdk.js";
-
-/** A tool has no retries by default, because the model is told of its failure. */
-export type ToolStepOptions = Pick<StepOptions<unknown>, "retries" | "backoff" | "timeout" | "atMostOnce" | "result">;
-
-// These are properties, so that they stay with the copy of a tool or of a call.
-const PLACE = Symbol("mesh.place");
-const TASK = Symbol("mesh.task");
-const STEP = Symbol("mesh.step");
-
-interface Marked extends Tool {
-  readonly [PLACE]?: "handler" | ToolStepOptions;
-}
-
-/** Returns a copy of a tool or a callback that runs as handler code. It may wait and start children, and its I/O belongs in steps. */
-export function inHandler<T extends object>(tool: T): T {
-  return typeof tool === "function" ? (asHandlerCode(tool) as T) : { ...tool, [PLACE]: "handler" };
-}
-
-/** Returns a copy of a tool whose step has these options. */
-export function asStep<T extends object>(tool: T, options: ToolStepOptions): T {
-  const { execute } = tool as Tool;
-  return { ...tool, ...(options.atMostOnce && execute && { execute: guardOnce(execute) }), [PLACE]: options };
-}
-
-/** Returns the task of a tool's call, which is the second argument of `execute`. A step may use only what `task.step` allows. */
-export function taskOf(call: { readonly toolCallId: string }): TaskContext {
-  const task = (call as { [TASK]?: TaskContext })[TASK];
-  if (!task) throw new PermanentFailure(`the tool call '${call.toolCallId}' has no task; run its agent with durable(task, ...)`);
-  return task;
-}
-
-/** Returns the step of a tool's call, which has its `idempotencyKey` and its `tryNumber`. */
-export function stepOf(call: { readonly toolCallId: string }): RunningStep {
-  const step = (call as { [STEP]?: RunningStep })[STEP];
-  if (!step) throw new PermanentFailure(`the tool call '${call.toolCallId}' is no step; run its agent with durable(task, ...), and in a tool with inHandler use task.step`);
-  return step;
-}
+import type { Agent } from "./agent.js";
+import { approvalOf } from "./decisions.js";
+import { changesIn, toolFailure } from "./failures.js";
+import { pack, unpack, withChanges } from "./results.js";
 
 export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   const { task, calls, halt, observer } = agent;
@@ -75,7 +40,7 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
       if (changes) watch.noteUnstored(changes);
       return packed;
     };
-    const { output, modelOutput, changes } = unpack(await countedStep(task, calls.stepOf("tool", name, call), work, { ...options, finalFailure: true }).catch((error: unknown) => {
+    const { output, modelOutput, changes } = unpack(await task.step(calls.stepOf("tool", name, call), work, stepOptionsOf(options, task, input)).catch((error: unknown) => {
       if (isForHandler(error)) throw error;
       if (!hasRun) watch.noteSkipped(changesIn(error));
       throw toolError(error);
@@ -106,12 +71,4 @@ function withTask(call: ToolCall, task: Task): ToolCall {
 
 function incompleteInput(name: string): Error {
   return new WrongVersion(`the schema of the tool '${name}' now refuses a stored input, whose objects only that schema can create; accept that input again, and create them in 'execute'`);
-}
-
-/** Returns a tool's result. That is the last value if the tool yields preliminary ones. */
-async function lastOf(result: unknown): Promise<unknown> {
-  if (!(Symbol.asyncIterator in Object(result))) return result;
-  let last: unknown;
-  for await (const it of result as AsyncIterable<unknown>) last = it;
-  return last;
 }
