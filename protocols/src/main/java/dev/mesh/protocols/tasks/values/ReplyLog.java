@@ -45,6 +45,20 @@ public final class ReplyLog {
     add(task, EntryKind.CLEARED.entry(sent), Bytes.EMPTY);
   }
 
+  /** Adds the answers of a clean-up to those of its stopped task, and returns their bytes. */
+  public long takeOver(String cleanup, String task, String kind) {
+    EventLog source = streams.find(cleanup, Channel.REPLIES).orElse(null);
+    if (source == null) {
+      return 0;
+    }
+    EventLog log = streams.open(task, Channel.REPLIES, kind);
+    source
+        .after(source.first() - 1, Integer.MAX_VALUE)
+        .forEach(it -> log.append(it.step(), 0, it.data()));
+    log.store();
+    return source.bytes();
+  }
+
   private void add(TaskRow task, String name, Bytes value) {
     EventLog log = streams.open(task.id(), Channel.REPLIES, task.kind());
     log.append(name, 0, value);

@@ -260,7 +260,9 @@ public final class Cleanups {
       entries.add(
           history.positionOf(EntryKind.CANCEL.entry()),
           new HistoryEntry(mark.name(), entry.wall(), mark.value()));
-      tasks.replace(cleanup, cleanup.with(History.of(entries)));
+      History marked = History.of(entries);
+      tasks.replace(cleanup, cleanup.with(marked));
+      rules.exactKinds.follow(cleanup.kind(), history, marked);
     }
   }
 

@@ -63,12 +63,11 @@ public final class NextTasks {
    * @param pair the id of the signal, and the signal
    */
   void start(String id, Optional<TaskRecord> known, TaskContent content, List<HistoryEntry> pair) {
-    History before =
-        known
-            .flatMap(rules.signals::cleanupOf)
-            .or(() -> known)
-            .map(TaskRecord::history)
-            .orElse(History.NONE);
+    Optional<TaskRecord> cleanup = known.flatMap(rules.signals::cleanupOf);
+    History before = cleanup.or(() -> known).map(TaskRecord::history).orElse(History.NONE);
+    if (cleanup.isPresent() && entry.has(Behaviour.MAILBOX)) {
+      entry.charge(attachments.replies().takeOver(cleanup.get().id(), id, content.readKind()));
+    }
     if (known.isPresent() && entry.has(Behaviour.EARLIER_TASKS)) {
       rules.kept.moveAside(known.get());
     } else {

@@ -139,6 +139,9 @@ final class SignalChecks {
       String id, TaskContent content, Optional<ModelTask> old, List<ModelTask.Signal> first) {
     assertFalse(old.filter(ModelTask::isFailed).isPresent(), () -> "a signal replaces " + old);
     boolean isWhole = old.filter(this::isWhole).isPresent();
+    old.flatMap(this::cleanupOf)
+        .filter(it -> ledger.isAtLevel4() && !it.isDeleted)
+        .ifPresent(it -> it.cleansUpAfter.stream.replies.addAll(it.stream.replies));
     if (ledger.isAtLevel3() && old.isPresent()) {
       ledger.checks.earlier.movedAside(id);
     } else {
