@@ -41,6 +41,7 @@ class _Settling:
         while not self.is_over():
             await self._advance(poll)
             poll = min(2 * poll, self._host.LONGEST_POLL)
+        self._history.pass_settling({it._name for it in steps.effects})
         for step in filter(steps.lost.may_act, self._watched()):
             step._flow.values.warn(f"a try of step '{step.name}' was lost or has timed out, and its outcome is still"
                                    f" unknown after {steps.lost.PATIENCE} s; check that it has no effect any more")

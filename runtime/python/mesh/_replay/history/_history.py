@@ -248,11 +248,20 @@ class _History:
 
     def meet_wait(self, awaited: list[str]) -> None:
         """Notes that the handler waits for these entries."""
-        if not self.wait_ahead.isdisjoint(awaited):
+        if any(it in self.wait_ahead and not self._stands_for_lost_try(it) for it in awaited):
             self.wait_ahead.clear()
             self.reach(next(self.positions))
             signals = {_signal_in(it) for it in awaited if _kind_of(it) is _EntryKind.SIGNAL}
             self._moved = {signal: at for signal, at in self._moved.items() if signal in signals}
+
+    def _stands_for_lost_try(self, step: str) -> bool:
+        """The mesh notes a settling's wait for a lost try under the name of the step."""
+        timer = _EntryKind.LOST.entry(f"{step}:1")
+        return _EntryKind.FAILED.entry(step) in self and _EntryKind.START.entry(timer) in self
+
+    def pass_settling(self, calls: set[str]) -> None:
+        """Drops the entries of the wait ahead that a settling of these calls may have awaited."""
+        self.wait_ahead = {it for it in self.wait_ahead - calls if _kind_of(it) is not _EntryKind.LOST}
 
     def reach(self, position: int) -> None:
         self._reached = max(self._reached, position)

@@ -108,7 +108,8 @@ export class Settling {
   }
 
   private finish(awaited: readonly Source[], counts: (step: Step) => boolean): true {
-    const { steps, values } = this.flow;
+    const { history, started, steps, values } = this.flow;
+    history.passSettling(started);
     for (const it of steps.all) {
       if (steps.lost.isKnown(it) || !counts(it) || !(it.lost > 0 || steps.tries.overdue.includes(it))) continue;
       values.warnings.add(`a try of step '${it.name}' has not told its outcome within ${LOST_MILLIS / 1000} s, and may still act; let the other system refuse undone keys`);

@@ -235,12 +235,23 @@ export class History {
   }
 
   meetWait(awaited: readonly { readonly entry: string }[]): void {
-    if (this.waitAhead.size === 0 || !awaited.some((it) => this.waitAhead.has(it.entry))) return;
+    if (this.waitAhead.size === 0 || !awaited.some((it) => this.waitAhead.has(it.entry) && !this.standsForLostTry(it.entry))) return;
     this.waitAhead.clear();
     this.reach(this.nextPosition());
     for (const signal of this.moved.keys()) {
       if (!awaited.some((it) => `${it.entry}:`.startsWith(`signal:${signal}:`))) this.moved.delete(signal);
     }
+  }
+
+  /** The mesh notes a settling's wait for a lost try under the name of the step. */
+  private standsForLostTry(step: string): boolean {
+    return this.has(`failed:${step}`) && this.has(`start:lost:${step}:1`);
+  }
+
+  /** Drops the entries of the wait ahead that a settling of these calls may have awaited. */
+  passSettling(calls: Iterable<{ readonly entry: string }>): void {
+    for (const it of calls) this.waitAhead.delete(it.entry);
+    for (const it of this.waitAhead) if (it.startsWith("lost:")) this.waitAhead.delete(it);
   }
 
   reach(position: number): void {

@@ -179,7 +179,7 @@ final class RunReport {
 
   /** Requests the state of the key, unless an earlier run has come further than this one. */
   void addKeyState() throws InterruptedException {
-    if (history.isReplayed() && history.distantWait().isEmpty()) {
+    if (history.isReplayed() && history.waitAhead.distantEntry().isEmpty()) {
       history.addKeyState();
     }
   }

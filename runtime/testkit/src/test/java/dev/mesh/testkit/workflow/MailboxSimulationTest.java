@@ -7,6 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that each acknowledged signal has its effect once, in order and as its sender, or is
@@ -56,6 +58,17 @@ class MailboxSimulationTest {
   @Tag("long")
   void noSignalIsLostForManySeeds() {
     WorkflowSimulationTest.seeds(MANY_SEEDS).forEach(MailboxSimulationTest::play);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      longs = {
+        815, // an ending awaits a lost try of a step whose failure the handler has caught
+        5_270, // a clean-up replies, and later tasks take the id
+        7_849 // a cancel overtakes the first report of the kind
+      })
+  void rareSeedsPass(long seed) {
+    play(seed);
   }
 
   /** Returns the journal. */

@@ -91,7 +91,7 @@ public final class Border {
 
   /** Code that gets the cancel too early would not compensate for all that its task has done. */
   private void checkPlaceOfCancel(String call) {
-    Optional<String> wait = history.distantWait();
+    Optional<String> wait = history.waitAhead.distantEntry();
     if (wait.isPresent()) {
       throw end.wrongVersion(
           "the handler would get the cancel at '%s', but an earlier run has come as far as '%s'; let older tasks take their old way (steps.version tells them apart), and retry this task"
@@ -104,7 +104,7 @@ public final class Border {
     checkReplayed(what);
     history.begin();
     storeSeen();
-    history.forgetWait();
+    history.waitAhead.forget();
     waits.noteCode();
   }
 

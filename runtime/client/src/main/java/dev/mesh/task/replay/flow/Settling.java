@@ -70,6 +70,7 @@ public final class Settling {
       waits.advanceSettling(open, open.stream().flatMap(Settling::eventOf).toList(), round);
       end.checkGoesOn();
     }
+    history.waitAhead.passSettling(started.all());
     steps.all().stream()
         .filter(isLossAwaited)
         .forEach(it -> steps.lost.warningFor(it).ifPresent(warnings::add));

@@ -21,7 +21,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -55,12 +54,6 @@ public final class RunHistory {
   /** The position that the run had reached at its last late timer, by the prefix of the timer. */
   private final Map<String, Integer> lateTimers = new HashMap<>();
 
-  /** What the latest wait of an earlier run was for, until this run has come to that wait. */
-  private Set<String> openWait = Set.of();
-
-  /** Whether this run has started or asked for a part of that wait. */
-  private boolean isNearWait;
-
   /** The steps that the loaded note lists as working. */
   private List<String> leftWorking = List.of();
 
@@ -78,6 +71,7 @@ public final class RunHistory {
 
   public final UnsentTags tags = new UnsentTags();
   public final SignalQueues signals = new SignalQueues();
+  public final WaitAhead waitAhead = new WaitAhead(entries::containsKey);
 
   /** The number of the ledger's entries that were read. */
   private int read;
@@ -144,7 +138,7 @@ public final class RunHistory {
         WaitNote note = WaitNote.fromBytes(step.result());
         openSteps.addAll(note.working());
         leftWorking = note.working();
-        openWait = Set.copyOf(note.awaited());
+        waitAhead.set(note.awaited());
       }
       if (EntryKind.of(name).author() == EntryKind.Author.HANDLER
           && !EntryKind.STATE.matches(name)) {
@@ -321,8 +315,8 @@ public final class RunHistory {
 
   /** Notes that the handler waits for these, and has no stored decision among them. */
   public void replayWait(List<Awaitable> awaitables) {
-    if (!openWait.isEmpty() && awaitables.stream().anyMatch(it -> openWait.contains(it.entry()))) {
-      openWait = Set.of();
+    if (hasWaitAhead() && awaitables.stream().anyMatch(it -> waitAhead.isMetBy(it.entry()))) {
+      waitAhead.forget();
       reach(positions);
       movedSignals
           .keySet()
@@ -339,28 +333,18 @@ public final class RunHistory {
 
   /** Returns whether an earlier run has come to a wait that still lies ahead of this run. */
   public boolean hasWaitAhead() {
-    return !openWait.isEmpty();
+    return !waitAhead.isEmpty();
   }
 
   /** Notes that the handler has started or asked for something, and may wait for it later. */
   public void askFor(String entry) {
-    isNearWait = isNearWait || openWait.contains(entry);
-  }
-
-  /** Returns an entry of the wait ahead, if the handler has started or asked for none of them. */
-  public Optional<String> distantWait() {
-    return isNearWait ? Optional.empty() : openWait.stream().sorted().findFirst();
-  }
-
-  /** Lets the handler leave out the wait of an earlier run. A wait has had no effect. */
-  public void forgetWait() {
-    openWait = Set.of();
+    waitAhead.askFor(entry);
   }
 
   /** Lets the handler leave out the steps and the wait that an earlier run was in. */
   public void forgetOpenSteps() {
     openSteps.clear();
-    isNearWait = true;
+    waitAhead.markNear();
   }
 
   public boolean isReplayed() {
@@ -392,7 +376,7 @@ public final class RunHistory {
   public void makeExact() {
     replay(EntryNames.EXACT);
     unsent.makeExact();
-    openWait = openWait.stream().map(signals::standIn).collect(Collectors.toSet());
+    waitAhead.replaceAll(signals::standIn);
   }
 
   /** Requests {@code mesh.exact}, if the run is exact and the history lacks that step. */
