@@ -13,9 +13,9 @@ _release05 stores what a step has changed in the run's data, unless the run is e
 
 from __future__ import annotations
 
-from ._places import Call, current_call
-from ._provider import ModelFailure
-from ._runner import durable
-from ._tools import in_handler
+from ._release05._places import Call, current_call
+from ._release05._provider import ModelFailure
+from ._release05._runner import durable
+from ._release05._tools import in_handler
 
 __all__ = ["Call", "ModelFailure", "current_call", "durable", "in_handler"]

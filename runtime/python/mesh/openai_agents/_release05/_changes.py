@@ -12,7 +12,7 @@ from typing import Any, Callable, Iterator, NamedTuple, Sequence
 from mesh._core._errors import _flat_name
 
 from .._outputs import comes_back
-from .._places import Stored
+from ._places import Stored
 from ._data import FIXED, SEQUENCES, Program, put, remove, state_of
 from ._forms import is_scalar
 

@@ -18,7 +18,7 @@ from agents.usage import deserialize_usage, serialize_usage
 import mesh
 from mesh._clients._task_calls import _own_worker
 
-from .._places import Place, Stored
+from ._places import Place, Stored
 from ._changes import NotRepeatable, Part, is_changed, parts_of
 from ._forms import as_json, from_json
 from ._groups import Groups, Member

@@ -10,7 +10,7 @@ import agents
 
 import mesh
 
-from ._outputs import output_in, stored_form
+from .._outputs import output_in, stored_form
 from ._places import Stored, handler_place, inside, is_in_block
 from ._provider import ModelFailure
 

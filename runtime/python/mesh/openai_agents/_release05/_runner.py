@@ -14,7 +14,7 @@ from agents.run import AgentRunner, get_default_agent_runner, set_default_agent_
 import mesh
 
 from ._places import CallObserver, Names, Place, PlainSteps, Run, digest, handler_place, inside, without_key
-from ._release05._contexts import ChangeObserver
+from ._contexts import ChangeObserver
 from ._seams import install
 from ._tools import check_agents
 
