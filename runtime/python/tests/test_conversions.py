@@ -22,6 +22,11 @@ class Moment:
         self.at = at
 
 
+class Cents:
+    def __init__(self, count: int) -> None:
+        self.count = count
+
+
 @dataclasses.dataclass
 class Share:
     parts: dict[Fraction, list[Fraction]]
@@ -58,6 +63,26 @@ class Conversions(unittest.TestCase):
             self.assertIn('{"1/3":["1/6","2/3"]}', handle.get()["result"])
             self.assertNotIn("warnings", handle.get())
 
+        both_ways(test)
+
+    def test_a_field_of_an_exception_keeps_its_class(self) -> None:
+        def pay() -> None:
+            error = mesh.PermanentFailure("short")
+            error.missing = Cents(5)
+            raise error
+
+        def test(kit: WorkflowKit) -> None:
+            @kit.worker.handle(kind := mesh.Kind("pay", exact=True))
+            def handle(task: mesh.Task) -> str:
+                try:
+                    return task.step("pay", pay)
+                except mesh.PermanentFailure as error:
+                    task.sleep(1)
+                    return f"{error.missing.count} cents"
+
+            self.assertEqual("5 cents", kit.client.run(kind))
+
+        mesh.register_class(Cents, int, write=lambda it: it.count, read=Cents)
         both_ways(test)
 
     def test_a_conversion_that_loses_something_is_refused(self) -> None:

@@ -38,7 +38,7 @@ class _Limits(NamedTuple):
     text: int
     items: int
     depth: int
-    keeps_models: bool = False  # those of Pydantic, which release 0.5 cannot read
+    keeps_models: bool = False  # those of Pydantic, registered classes and httpx2, which release 0.5 cannot read
 
 
 # A failure is written within the first of these limits that makes it fit into an entry.

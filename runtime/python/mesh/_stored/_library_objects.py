@@ -7,7 +7,8 @@ import io
 import sys
 from typing import Any, Callable, Iterable, NamedTuple
 
-from .._codec._classes import _is_findable
+from .._codec._classes import _base_of, _is_findable
+from .._codec._conversions import _conversion_of
 from .._core._errors import _flat_name, _with_causes
 
 _MAX_BODY_BYTES = 64 * 1024
@@ -41,9 +42,12 @@ def _recipe_for(kind: type, keeps_models: bool = True) -> _Recipe | None:
     model: Any = getattr(sys.modules.get("pydantic"), "BaseModel", None) if keeps_models else None
     if hasattr(model, "model_construct") and model in kind.__mro__ and _is_findable(kind):
         return _Recipe(lambda it: [sorted(type(it).model_fields), model.__getstate__(it)], _model)
+    if keeps_models and (own := _conversion_of(kind)) and _is_findable(kind) and not _base_of(kind):
+        return _Recipe(lambda it: [own.write(it)], lambda _, stored: own.read(stored))
     if kind is _ReadBody:
         return _Recipe(lambda it: [it.getvalue()], lambda _, body: _ReadBody(body))
-    return _RECIPES.get((str(kind.__module__).partition(".")[0], kind.__qualname__))
+    library = str(kind.__module__).partition(".")[0]
+    return _RECIPES.get(("httpx" if keeps_models and library == "httpx2" else library, kind.__qualname__))
 
 
 def _model(kind: Any, fields: list[str], state: Any) -> Any:

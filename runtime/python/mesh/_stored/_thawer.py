@@ -66,6 +66,8 @@ class _Thawer:
                 raise TypeError(f"{node['class']} had the fields {node.get('fields', [])}")
             if "parts" in node and (recipe := _recipe_for(kind)):
                 made = recipe.make(kind, *map(self.value, node["parts"]))
+            elif "parts" in node:
+                raise TypeError(f"{node['class']} was a Pydantic model, or was given to register_class()")
             else:
                 made = _allocate(kind, lambda: self._arguments(kind, node))
             self._made.setdefault(number, made)  # a cycle through the arguments may have made it
