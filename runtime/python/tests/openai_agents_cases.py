@@ -233,7 +233,8 @@ class Tools(Case):
             until(lambda tools=tools: set(tools) <= set(self.ran))
             self.client.cancel(task)
             until(lambda: "cleaned" in self.ran)
-            self.assertEqual([], told)
+            if not self.is_exact:  # there, the function is called, and its text is dropped
+                self.assertEqual([], told)
         self.assertEqual(3, len(self.requests))
 
     def test_a_hook_that_delays_a_call_swaps_no_results(self) -> None:
@@ -260,7 +261,7 @@ class Tools(Case):
         async def body(task: mesh.AsyncTask) -> Any:
             return (await plain(agent)).final_output.items
 
-        agent = self.agent("ann", calling("hang"), calling("cart"), output_type=list[str],
+        agent = self.agent("ann", calling("hang"), Answer(calls=[("call_cart", "cart", {})]), output_type=list[str],
                            tools=[self.tool("hang", lambda: asyncio.Event().wait(), timeout=0.1),
                                   self.tool("cart", cart)], tool_use_behavior={"stop_at_tool_names": ["cart"]})
         self.assertEqual(["book"], self.run_handler(body))

@@ -80,11 +80,14 @@ class Script:
 
 
 class Kills(unittest.TestCase):
+    is_exact = False
+
     def test_no_finished_call_is_made_again(self) -> None:
         seed = int(os.environ.get("MESH_SEED", random.randrange(10**6)))
         with self.subTest(seed=seed):
             script, client = Script(seed), mesh.Client()
             server = Provider(script)
+            server.frames_streams = self.is_exact
             self.addCleanup(server.stop)
 
             async def approved(call: str) -> str:
@@ -94,14 +97,14 @@ class Kills(unittest.TestCase):
                                                     script.streams))
             self.assertEqual([50, 350, 100, 350, 150, 350, 200, 350], expected)
             task = client.submit(kind := f"agent-{uuid.uuid4().hex}", script.streams)
-            self.assertEqual(10, self.drive(script, client, task, (f"{server.url}/mesh", kind)))
+            self.assertEqual(10, self.drive(script, client, task, (f"{server.url}/mesh", kind, self.is_exact)))
             self.assertEqual(expected, client.result(task))
             self.assertEqual([], client.get(task).get("warnings", []))
             self.check_calls(script)
             self.check_stream(script, list(client.stream(task, timeout=30)))
             self.check_history(list(client.history(task)))
 
-    def drive(self, script: Script, client: mesh.Client, task: str, arguments: tuple[str, str]) -> int:
+    def drive(self, script: Script, client: mesh.Client, task: str, arguments: tuple[str, str, bool]) -> int:
         """Replaces dead workers, and sends a signal once the task waits without a slot. Returns the deaths."""
         forks = multiprocessing.get_context("forkserver")
         forks.set_forkserver_preload([program.__name__, "openai.resources"])  # these take seconds to import
@@ -149,3 +152,7 @@ class Kills(unittest.TestCase):
         first_half = next(at for at, it in enumerate(texts) if "t100-0" in it)
         self.assertLess(len("".join(texts[first_half:])), 1.3 * len("".join(texts[:first_half])))
         self.assertLess(len(whole), 2_000 * TURNS)
+
+
+class ExactKills(Kills):
+    is_exact = True

@@ -13,7 +13,8 @@ import pydantic
 from agents import Runner, function_tool
 
 import mesh
-from mesh.openai_agents import _seams, _tools, current_call, in_handler
+from mesh.openai_agents import current_call, in_handler
+from mesh.openai_agents._release05 import _seams, _tools
 from openai_agents_cases import Case, calling, outputs_in, plain, streamed
 from scripted_openai import Answer
 

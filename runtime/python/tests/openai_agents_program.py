@@ -88,11 +88,12 @@ async def signalled(call: str) -> str:
     return str(await task.signal(call))
 
 
-def work(url: str, kind: str) -> None:
+def work(url: str, kind: str, is_exact: bool) -> None:
     logging.disable()
     worker, agent = mesh.Worker(lease=2), first_agent(url, signalled)
 
-    @worker.handle(mesh.Kind(kind, list[bool], list[int], retries=20, backoff=(0.01, 0.01), strict=True))
+    @worker.handle(mesh.Kind(kind, list[bool], list[int], retries=20, backoff=(0.01, 0.01), strict=True,
+                             exact=is_exact))
     async def handle(task: mesh.AsyncTask, streams: list[bool]) -> list[int]:
         with durable(task, backoff=(0.01, 0.01)):
             return await converse(agent, streams)

@@ -25,6 +25,8 @@ class Answer:
 class Provider(http.server.ThreadingHTTPServer):
     """Gives the script the first part of each request's path, and its body."""
 
+    frames_streams = False  # whether a cut stream is an error of HTTP, as it is with chunks or HTTP/2
+
     def __init__(self, script: Callable[[str, Any], Answer]) -> None:
         super().__init__(("127.0.0.1", 0), Route)
         self.url = f"http://127.0.0.1:{self.server_port}"
@@ -55,6 +57,8 @@ class Route(http.server.BaseHTTPRequestHandler):
             headers["Content-Type"] = "text/event-stream"
             events = chat_chunks(answer) if is_chat else response_events(answer, request)
             parts = [f"data: {json.dumps(it)}\n\n" for it in events]
+            if self.server.frames_streams:
+                headers["Content-Length"] = str(sum(map(len, parts)))
         else:
             body = json.dumps(completion(answer) if is_chat else response(answer, request))
             parts, headers["Content-Length"] = [body[:9], body[9:]], str(len(body))

@@ -77,7 +77,8 @@ def stand_in(name: str) -> types.ModuleType:
 
 
 def lines_of_adapter() -> Iterator[str]:
-    for name in ("agents", "agents.run", "agents.usage", "openai", "openai.types", "pydantic"):
+    for name in ("agents", "agents.run", "agents.tracing.scope", "mcp", "mcp.types", "openai", "openai.types",
+                 "pydantic"):
         sys.modules[name] = stand_in(name)
     adapter = importlib.import_module("mesh.openai_agents")
     for name in adapter.__all__:

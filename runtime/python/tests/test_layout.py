@@ -86,8 +86,21 @@ class Layout(unittest.TestCase):
     def test_only_three_modules_import_the_frozen_guesses(self) -> None:
         importers = [module for module in TREES
                      if "/_release05/" not in module and any("/_release05/" in it for it in imports_of(module))]
-        self.assertCountEqual(["mesh/_replay/_handlers", "mesh/_clients/_memory", "mesh/openai_agents/_runner"],
+        self.assertCountEqual(["mesh/_replay/_handlers", "mesh/_clients/_memory", "mesh/openai_agents/_durable"],
                               importers)
+
+    def test_the_adapter_for_exact_agents_names_no_private_part_of_a_library(self) -> None:
+        nodes = [it for module, tree in TREES.items() if "/openai_agents/" in module and "/_release05/" not in module
+                 for it in ast.walk(tree)]
+        imports = {it.module for it in nodes if isinstance(it, ast.ImportFrom) and not it.level}
+        imports |= {alias.name for it in nodes if isinstance(it, ast.Import) for alias in it.names}
+        self.assertEqual({"agents", "agents.run", "agents.tracing.scope", "openai", "openai.types", "mcp.types"},
+                         {it for it in imports if re.match("agents|openai|mcp|gc", it)})
+        names = {it.attr for it in nodes if isinstance(it, ast.Attribute) and ast.unparse(it.value) != "self"}
+        names |= {it.args[1].value for it in nodes if isinstance(it, ast.Call) and len(it.args) > 1
+                  and ast.unparse(it.func).endswith("attr") and isinstance(it.args[1], ast.Constant)}
+        own, documented_by_openai = {"_flow", "_step", "_lost_fields"}, {"_request_id"}
+        self.assertEqual(own | documented_by_openai, {it for it in names if re.match("_[a-z]", it)})
 
     def test_each_module_has_the_head_that_the_single_file_turns_into_a_heading(self) -> None:
         for module in ORDER:

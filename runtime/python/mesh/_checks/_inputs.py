@@ -75,6 +75,8 @@ def _named_parts(value: Any) -> Iterable[tuple[object, object]]:
         return ((key, it) for key, it in value.items() if type(key) in _PLAIN_TYPES)
     if kind is functools.partial and not _is_of_mesh(value.func):
         return [*zip(_parameters_of(value.func), value.args), *value.keywords.items(), ("", value.func)]
+    if kind is functools.partial:
+        return list(value.keywords.get("checked_inputs", {}).items())  # an adapter names the handler's part
     if kind is types.FunctionType and not _is_of_mesh(value):
         code = value.__code__
         return [*zip(code.co_freevars, value.__closure__ or ()),

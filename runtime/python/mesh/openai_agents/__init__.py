@@ -5,17 +5,15 @@
         with durable(task):
             return str((await Runner.run(agent, question)).final_output)
 
-The SDK's loop is handler code, so a replay builds the conversation again from the results of the steps. _runner begins
-a run, and _seams leads its calls of models (_models), tools (_tools) and checks (_guardrails) into steps. _places names
-these steps, _provider makes one try at the provider, and _outputs stores a tool's result. The frozen package
-_release05 stores what a step has changed in the run's data, unless the run is exact.
+The SDK's loop is handler code, so a replay builds the conversation again from the results of the steps.
+_durable chooses the adapter: _exact, or the frozen _release05. Both use the other modules.
 """
 
 from __future__ import annotations
 
-from ._release05._places import Call, current_call
-from ._release05._provider import ModelFailure
-from ._release05._runner import durable
-from ._release05._tools import in_handler
+from ._calls import Call, current_call
+from ._durable import durable
+from ._marks import as_step, in_handler
+from ._old_failures import ModelFailure
 
-__all__ = ["Call", "ModelFailure", "current_call", "durable", "in_handler"]
+__all__ = ["Call", "ModelFailure", "as_step", "current_call", "durable", "in_handler"]

@@ -16,7 +16,7 @@ import pydantic
 
 import mesh
 
-from ._release05._places import Stored
+from ._calls import Stored
 
 SCALARS = (type(None), bool, int, str, decimal.Decimal, uuid.UUID, datetime.date, datetime.datetime)
 

@@ -9,23 +9,16 @@ import contextlib
 import copy
 from typing import Any, Callable, Iterator, NamedTuple, Sequence
 
-from mesh._core._errors import _flat_name
-
+from .._old_failures import NotRepeatable as NotRepeatable
 from .._outputs import comes_back
-from ._places import Stored
 from ._data import FIXED, SEQUENCES, Program, put, remove, state_of
 from ._forms import is_scalar
+from ._places import Stored
 
 Path = tuple[Any, ...]
 
 _MISSING = object()
 _LATER = "mesh.later"  # in a path: the handler has added the rest between the call of the step and its work
-
-
-class NotRepeatable(Exception):
-    """A change that a replay cannot make. The message continues "the step has changed"."""
-
-    __module__ = _flat_name(__name__, "mesh.openai_agents")
 
 
 class Part(NamedTuple):

@@ -18,10 +18,10 @@ from agents.usage import deserialize_usage, serialize_usage
 import mesh
 from mesh._clients._task_calls import _own_worker
 
-from ._places import Place, Stored
 from ._changes import NotRepeatable, Part, is_changed, parts_of
 from ._forms import as_json, from_json
 from ._groups import Groups, Member
+from ._places import Place, Stored
 
 _COUNTS = ("requests", "input_tokens", "output_tokens", "total_tokens")
 _NOTE = "mesh_changes"  # a field of a step's result, or an attribute of its exception
@@ -164,7 +164,7 @@ def _failure(call: Place, error: NotRepeatable, fate: str) -> mesh.PermanentFail
         f"step '{call.name}' has changed {error}. A replay cannot repeat that. The step has already run, with all its"
         f" effects, and {fate}. Make the change in a hook. Or use in_handler, and move each effect into"
         " current_call().task.step(), because such code runs in each replay. To share a client or a cache, give its"
-        " class a __deepcopy__ that returns self")
+        " class a __deepcopy__ that returns self. Or give the kind exact=True, whose steps speak only by their results")
 
 
 def _fields_of_agents(found: list[Any]) -> dict[str, list[Any]]:

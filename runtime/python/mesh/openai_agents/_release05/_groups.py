@@ -9,9 +9,9 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from ._places import Stored
 from ._changes import NotRepeatable, Part, Snapshot, parts_of, text_of
 from ._data import Program
+from ._places import Stored
 
 
 class Groups:

@@ -9,8 +9,9 @@ from typing import Any, Callable
 
 import agents
 
+from .._marks import is_in_handler
 from ._places import Place, Stored, handler_place, inside
-from ._tools import is_in_handler, passing_control_flow
+from ._tools import passing_control_flow
 
 
 async def needs_approval(ask: Callable[..., Any], tool: Any, context: Any, tool_call: Any) -> Any:

@@ -2,22 +2,21 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import uuid
-from typing import Any, AsyncIterator, Awaitable, Callable, Iterator
+from typing import Any, AsyncIterator, Awaitable, Callable
 
 import agents
 from openai.types import responses
 
 import mesh
 
+from .._old_failures import InvalidAnswer
+from .._responses import events_of, read_answer, read_stream
 from ._places import Place, Run, Stored, handler_place
-from ._provider import InvalidAnswer, try_once
+from ._provider import try_once
 from ._tools import check_invocations
 
-_CHUNK_CHARACTERS = 10_000  # fit the 64 KiB of a chunk, also if each needs an escape
-_KEPT_FIELDS = {"id", "created_at", "model", "object", "status", "incomplete_details", "output", "usage"}
 _PARAMETERS = ("system_instructions", "input", "model_settings", "tools", "output_schema", "handoffs")
 
 
@@ -39,14 +38,7 @@ class DurableModel(agents.Model):
 
         async def request(model: agents.Model) -> Stored:
             answer = await model.get_response(*args, **keywords)
-            for _, _, text in _texts_in(answer.output):
-                await _emit(place, run, text)
-            usage = answer.usage
-            return {"request_id": answer.request_id, "requests": usage.requests, "response": {
-                "id": answer.response_id, "output": [_fields_of(it) for it in answer.output], "usage": {
-                    "input_tokens": usage.input_tokens, "output_tokens": usage.output_tokens,
-                    "total_tokens": usage.total_tokens, "input_tokens_details": _fields_of(usage.input_tokens_details),
-                    "output_tokens_details": _fields_of(usage.output_tokens_details)}}}
+            return await read_answer(place.task, run.emits, answer)
 
         stored, response = await self._step(place, run, request, args, keywords)
         usage = agents.Usage(requests=stored.get("requests", 1), **dict(response.usage or ()))
@@ -60,10 +52,10 @@ class DurableModel(agents.Model):
             return
 
         async def request(model: agents.Model) -> Stored:
-            return await _read_stream(place, run, model.stream_response(*args, **keywords))
+            return await read_stream(place.task, run.emits, model.stream_response(*args, **keywords))
 
         _, response = await self._step(place, run, request, args, keywords)
-        for number, (kind, fields) in enumerate(_events_of(response)):
+        for number, (kind, fields) in enumerate(events_of(response)):
             yield kind.construct(sequence_number=number).model_copy(update=fields)  # keeps the items themselves
 
     async def _step(self, place: Place, run: Run, request: Callable[[agents.Model], Awaitable[Stored]],
@@ -112,55 +104,3 @@ def _has_fields(text: str, names: list[str]) -> bool:
         return set(names) <= json.loads(text).keys()  # type: ignore[no-any-return]
     except (ValueError, AttributeError):
         return False
-
-
-async def _read_stream(place: Place, run: Run, events: Any) -> Stored:
-    last = None
-    async with contextlib.AsyncExitStack() as stack:
-        if hasattr(events, "aclose"):
-            stack.push_async_callback(events.aclose)
-        async for event in events:
-            if event.type == "response.output_text.delta":
-                await _emit(place, run, event.delta)
-            elif event.type in ("response.completed", "response.incomplete"):
-                last = event.response
-            elif event.type in ("response.failed", "error"):
-                why = event.message if event.type == "error" else event.response.error
-                raise ConnectionError(f"the model's stream has failed: {why}")
-    if last is None:
-        raise ConnectionError("the model's stream has ended before its response")
-    return {"request_id": getattr(last, "_request_id", None), "response": _fields_of(last, _KEPT_FIELDS)}
-
-
-async def _emit(place: Place, run: Run, text: str) -> None:
-    for at in range(0, len(text) if run.emits else 0, _CHUNK_CHARACTERS):
-        await place.task.emit(text[at:at + _CHUNK_CHARACTERS].encode(errors="backslashreplace"))
-
-
-def _fields_of(model: Any, only: set[str] | None = None) -> Stored:
-    """Leaves out the fields that the provider has not set, because the SDK sends the others back."""
-    return dict(model.model_dump(include=only, exclude_unset=True, by_alias=True, warnings=False))
-
-
-def _texts_in(items: list[Any]) -> Iterator[tuple[Any, int, str]]:
-    """Yields each text of messages, with its message and its index there."""
-    return ((item, at, part.text) for item in items if item.type == "message"
-            for at, part in enumerate(item.content) if part.type == "output_text")
-
-
-def _events_of(response: responses.Response) -> Iterator[tuple[Any, dict[str, Any]]]:
-    """Yields the classes and the fields of the events for a finished response. Each text is a single delta."""
-    begun = response.model_copy(update={"output": [], "usage": None, "status": "in_progress"})
-    yield responses.ResponseCreatedEvent, {"type": "response.created", "response": begun}
-    for index, item in enumerate(response.output):
-        of_item = {"output_index": index, "item": item}
-        yield responses.ResponseOutputItemAddedEvent, {"type": "response.output_item.added", **of_item}
-        for message, at, text in _texts_in([item]):
-            yield responses.ResponseTextDeltaEvent, {"type": "response.output_text.delta", "item_id": message.id,
-                                                     "output_index": index, "content_index": at, "delta": text,
-                                                     "logprobs": []}
-        yield responses.ResponseOutputItemDoneEvent, {"type": "response.output_item.done", **of_item}
-    if response.status == "incomplete":
-        yield responses.ResponseIncompleteEvent, {"type": "response.incomplete", "response": response}
-    else:
-        yield responses.ResponseCompletedEvent, {"type": "response.completed", "response": response}

@@ -2,42 +2,22 @@
 
 from __future__ import annotations
 
-import collections
 import contextlib
 import contextvars
 import dataclasses
-import hashlib
-import re
 import uuid
 from typing import Any, Awaitable, Callable, ContextManager, Iterator, Protocol
 
 import mesh
 
-Stored = dict[str, Any]  # the result of a step
-
-_MAX_NAME = 80  # leaves room for a suffix within the mesh's 100 characters
+from .._calls import Call, CallNames, Stored as Stored, digest as digest, running
 
 
-def digest(value: object) -> str:
-    return hashlib.sha256(ascii(value).encode()).hexdigest()[:12]
-
-
-class Names:
-    """The names that one run of a handler has used."""
-
+class Names(CallNames):
     def __init__(self) -> None:
+        super().__init__()
         self.inputs: set[str] = set()  # the digests of the inputs of its agents' runs
         self.cache_scope = uuid.uuid4().hex
-        self._uses: collections.Counter[str] = collections.Counter()
-
-    def new(self, parent: str, part: str) -> str:
-        """Returns PARENT.PART, with a number from its second use on."""
-        name = first = ".".join(filter(None, (parent, re.sub(r"[^A-Za-z0-9_-]", "_", part) or "_")))
-        while self._uses[name]:
-            self._uses[first] += 1
-            name = f"{first}-{self._uses[first]}"
-        self._uses[name] += 1
-        return name if len(name) <= _MAX_NAME else f"{digest(name)}.{name[13 - _MAX_NAME:]}"
 
 
 @dataclasses.dataclass
@@ -68,13 +48,6 @@ class CallObserver(Protocol):
         wrapper: the SDK's wrapper of the context. The work gets it, or a copy
         function: the program's function that the work calls, or a tool's invoker
         """
-
-
-class PlainSteps:
-    """The CallObserver of exact runs. It watches nothing, so a step speaks only by its result or its exception."""
-
-    async def step(self, call: Place, wrapper: Any, function: Any, work: Callable[[Any], Awaitable[Stored]]) -> Stored:
-        return await call.step(lambda: work(wrapper))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -128,7 +101,8 @@ _current: contextvars.ContextVar[Place | None] = contextvars.ContextVar("mesh_ag
 def inside(place: Place) -> Iterator[None]:
     before = _current.set(place)
     try:
-        yield
+        with running(Call(place.task, place.name, place.key) if place.is_call else None):
+            yield
     finally:
         _current.reset(before)
 
@@ -157,35 +131,3 @@ def set_cache_scope(set_scope: Callable[[Any, str | None], None], context: Any, 
     """
     place = _current.get()
     set_scope(context, scope_id or (place.names.cache_scope if place else None))
-
-
-class Call:
-    """A call of a tool or a guardrail.
-
-    name: unique in the task, and the same in every replay. It suits a step, a child or a vote
-    """
-
-    def __init__(self, task: mesh.AsyncTask, name: str, key: str = "") -> None:
-        self.task = task
-        self.name = name
-        self._key = key
-
-    @property
-    def key(self) -> str:
-        """A UUID for idempotency: the same in each replay and retry of this call, and another one for any other call.
-
-        Raises PermanentFailure in a guardrail of the input, and in an agent that runs inside a step.
-        """
-        if not self._key:
-            raise mesh.PermanentFailure(
-                f"'{self.name}' is a guardrail of the input, or runs an agent inside its step, so there is no key for"
-                " idempotency; use in_handler, and in a guardrail take the key from task.uuid()")
-        return self._key
-
-
-def current_call() -> Call:
-    """Returns the call of the running tool or guardrail. Raises RuntimeError elsewhere."""
-    place = _current.get()
-    if place is None or not place.is_call:
-        raise RuntimeError("no tool or guardrail of a durable agent is running; run the agent inside durable(task)")
-    return Call(place.task, place.name, place.key)

@@ -2,40 +2,17 @@
 
 from __future__ import annotations
 
-import contextlib
 import copy
-import email.utils
-import time
-from typing import Any, AsyncIterator, Awaitable, Callable, Mapping
+from typing import Any, AsyncIterator, Awaitable, Callable
 
 import agents
 import openai
 
 import mesh
 
+from .._old_failures import ModelFailure, _Refused, _Throttled
+from .._responses import pause_in
 from ._places import Stored
-
-_MAX_PAUSE_SECONDS = 86_400
-
-
-class ModelFailure(Exception):
-    """A call of a model that the provider has refused, or that has used up its retries."""
-
-    __module__ = "mesh.openai_agents"
-    status = 0  # of HTTP; 0 without an answer
-    code = ""  # the provider's, like "context_length_exceeded"
-
-
-class _Refused(ModelFailure, mesh.PermanentFailure):
-    """A request that no retry can help."""
-
-
-class _Throttled(ModelFailure, mesh.RetryAfter):
-    """An answer that names the time of the next try."""
-
-
-class InvalidAnswer(ModelFailure, mesh.RetryAfter, agents.ModelBehaviorError):
-    """An answer that the SDK would refuse."""
 
 
 async def try_once(model: agents.Model, request: Callable[[agents.Model], Awaitable[Stored]]) -> Stored:
@@ -84,7 +61,7 @@ def _check_streams_of(completions: Any) -> None:
 def _failure_of(error: Exception, key: str) -> ModelFailure:
     status, pause = 0, None
     if isinstance(error, openai.APIStatusError):
-        status, pause = error.status_code, _pause_in(error.response.headers)
+        status, pause = error.status_code, pause_in(error.response.headers)
     text = str(error) if status else f"{type(error).__name__}: {error}"
     text = text.replace(key, "[API key]") if key else text
     failure: ModelFailure
@@ -94,16 +71,3 @@ def _failure_of(error: Exception, key: str) -> ModelFailure:
         failure = ModelFailure(text) if pause is None else _Throttled(text, pause)
     failure.status, failure.code = status, str(getattr(error, "code", None) or "")
     return failure
-
-
-def _pause_in(headers: Mapping[str, str]) -> float | None:
-    """Returns the seconds that an answer asks for, as a number or as a date."""
-    readers: tuple[Callable[[], float], ...] = (
-        lambda: float(headers["retry-after-ms"]) / 1000,
-        lambda: float(headers["retry-after"]),
-        lambda: max(0, email.utils.parsedate_to_datetime(headers["retry-after"]).timestamp() - time.time()))
-    for read in readers:
-        with contextlib.suppress(KeyError, ValueError):
-            if (seconds := read()) >= 0:
-                return min(seconds, _MAX_PAUSE_SECONDS)
-    return None

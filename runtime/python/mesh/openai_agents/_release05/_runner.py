@@ -4,65 +4,41 @@ from __future__ import annotations
 
 import dataclasses
 import sys
-import threading
 import weakref
 from typing import Any, ContextManager
 
 import agents
-from agents.run import AgentRunner, get_default_agent_runner, set_default_agent_runner
 
 import mesh
 
-from ._places import CallObserver, Names, Place, PlainSteps, Run, digest, handler_place, inside, without_key
+from .._chain import ChainedRunner
 from ._contexts import ChangeObserver
+from ._places import Names, Place, Run, digest, handler_place, inside, without_key
 from ._seams import install
 from ._tools import check_agents
 
-_by_task: weakref.WeakKeyDictionary[mesh.AsyncTask, tuple[Names, CallObserver]] = weakref.WeakKeyDictionary()
-_lock = threading.Lock()  # workers may have several loops
+_by_task: weakref.WeakKeyDictionary[mesh.AsyncTask, tuple[Names, ChangeObserver]] = weakref.WeakKeyDictionary()
 
 
-def durable(task: mesh.AsyncTask, *, name: str = "", emit: bool = True, retries: int = 10,
-            backoff: tuple[mesh.Seconds, mesh.Seconds] = (1, 60),
-            timeout: mesh.Seconds | None = None) -> ContextManager[None]:
-    """Returns a block in which Runner.run() and run_streamed() make a step of each model call, tool and guardrail.
-
-    name: stands in front of the names of these steps
-    emit: whether the agent's text goes to the task's stream; that of a nested agent never does
-    retries, backoff, timeout: those of each call of a model, as for a step
-    """
-    if not isinstance(task, mesh.AsyncTask):
-        raise TypeError(f"an agent cannot run in a {type(task).__name__}; use an async handler and its mesh.AsyncTask")
-    with _lock:
-        install()
-        if not isinstance(runner := get_default_agent_runner(), _Runner):
-            set_default_agent_runner(_Runner(runner))
-        observer: CallObserver = PlainSteps() if task._flow.rules.is_exact else ChangeObserver()
-        names, observer = _by_task.setdefault(task, (Names(), observer))
-    if isinstance(observer, ChangeObserver):
-        observer.add_caller(task, sys._getframe(1))
-    options = {"retries": retries, "backoff": backoff, "timeout": timeout}
+def block(task: mesh.AsyncTask, name: str, emit: bool, options: dict[str, Any]) -> ContextManager[None]:
+    """Is durable() for a run that is not exact. Only that function may call it. Is not thread-safe."""
+    install()
+    _Runner.install()
+    names, observer = _by_task.setdefault(task, (Names(), ChangeObserver()))
+    observer.add_caller(task, sys._getframe(2))
     if outer := handler_place():
         name = ".".join(filter(None, (outer.name, name)))
     return inside(Place(task, names, observer, name, options, emit))
 
 
-class _Runner(AgentRunner):
-    """The SDK's default runner. The runs of Agent.as_tool() come here, too."""
-
-    def __init__(self, earlier: AgentRunner) -> None:
-        self._earlier = earlier
-
+class _Runner(ChainedRunner):
     async def run(self, starting_agent: Any, input: Any, **options: Any) -> agents.RunResult:
         with _block_of(starting_agent, input, options):
-            return await self._earlier.run(starting_agent, input, **options)
+            return await self.earlier.run(starting_agent, input, **options)
 
     def run_streamed(self, starting_agent: Any, input: Any, **options: Any) -> agents.RunResultStreaming:
         with _block_of(starting_agent, input, options):  # the asyncio task of the run inherits it
-            return self._earlier.run_streamed(starting_agent, input, **options)
-
-    def run_sync(self, starting_agent: Any, input: Any, **options: Any) -> agents.RunResult:
-        return self._earlier.run_sync(starting_agent, input, **options)
+            return self.earlier.run_streamed(starting_agent, input, **options)
 
 
 def _block_of(agent: Any, input: Any, options: dict[str, Any]) -> ContextManager[None]:
@@ -71,7 +47,8 @@ def _block_of(agent: Any, input: Any, options: dict[str, Any]) -> ContextManager
     for option in ("session", "conversation_id"):
         if options.get(option) is not None:
             raise mesh.PermanentFailure(f"the run of '{agent.name}' has a {option}, to which a repetition would add its"
-                                        " items twice; pass result.to_input_list() as the next input instead")
+                                        " items twice; give the kind exact=True, or pass result.to_input_list() as the"
+                                        " next input instead")
     is_resumed = isinstance(input, agents.RunState)
     check_agents(agent)
     run = Run(place.names.new(place.name, agent.name), digest(None if is_resumed else input),

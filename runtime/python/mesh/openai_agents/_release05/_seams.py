@@ -35,7 +35,8 @@ def install() -> None:
     for module, name in _FUNCTIONS:
         if not hasattr(sys.modules.get(module), name):
             raise RuntimeError(f"openai-agents {agents.__version__} has no {module}.{name}, so its runs cannot be"
-                               " durable; install the version that the extra 'openai-agents' of this package names")
+                               " durable; give the kind exact=True, or install the version that the extra"
+                               " 'openai-agents' of this package names")
     loop: Any = sys.modules["agents.run_internal.tool_execution"]
     _tools.has_seam = getattr(loop, "invoke_function_tool", None) is agents.tool.invoke_function_tool
     importers = [vars(it) for name, it in list(sys.modules.items()) if name.partition(".")[0] == "agents"]

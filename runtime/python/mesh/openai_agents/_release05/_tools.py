@@ -4,56 +4,21 @@ from __future__ import annotations
 
 import contextlib
 import copy
-from typing import Any, Callable, Iterator, TypeVar
+from typing import Any, Callable, Iterator
 
 import agents
 
 import mesh
 
+from .._marks import is_in_handler, step_options_of
+from .._old_failures import ModelFailure, _Cancelled, _OutcomeUnknown, _PermanentFailure, _WrongVersion
 from .._outputs import output_in, stored_form
 from ._places import Stored, handler_place, inside, is_in_block
-from ._provider import ModelFailure
-
-T = TypeVar("T")
-
-_IN_HANDLER = "_mesh_in_handler"
 
 has_seam = False  # whether the SDK's loop comes to invoke_tool(). From 0.19 on, the loop passes that function by
 
 
-def in_handler(tool: T) -> T:
-    """Returns a copy of a function tool or a guardrail that runs as handler code, and so again in each replay.
-
-    Its function must be async. It may use current_call().task for steps, children, signals and votes.
-    """
-    if not (isinstance(tool, agents.FunctionTool) or hasattr(tool, "guardrail_function")):
-        raise TypeError(f"{tool!r:.120} is no function tool and no guardrail; put @in_handler above @function_tool")
-    marked = copy.copy(tool)
-    setattr(marked, _IN_HANDLER, True)
-    return marked
-
-
-def is_in_handler(tool: Any) -> bool:
-    return hasattr(tool, _IN_HANDLER)
-
-
 # -- control flow. The SDK wraps each exception of a tool in a UserError, unless that exception is one of its own.
-
-class _Cancelled(mesh.Cancelled, agents.AgentsException):
-    pass
-
-
-class _WrongVersion(mesh.WrongVersion, agents.AgentsException):
-    pass
-
-
-class _OutcomeUnknown(mesh.OutcomeUnknown, mesh.PermanentFailure, agents.AgentsException):
-    """Is permanent, because a retry of the tool's step could repeat the effect."""
-
-
-class _PermanentFailure(mesh.PermanentFailure, agents.AgentsException):
-    pass
-
 
 def _raise_control_flow(error: BaseException) -> None:
     """Raises unless an exception is a failure that the model may be told of. A wait is no Exception anyway."""
@@ -104,11 +69,12 @@ def check_invocations(tools: list[Any]) -> None:
         if not isinstance(tool, agents.FunctionTool):
             if hasattr(tool, "on_invoke_tool"):
                 raise mesh.PermanentFailure(f"the tool '{tool.name}' is a {type(tool).__name__}, whose actions a replay"
-                                            " would repeat; offer them as function tools")
+                                            " would repeat; give the kind exact=True, or offer them as function tools")
         elif not (has_seam or tool._is_agent_tool):  # the run of a nested agent has its own check
             raise mesh.PermanentFailure(
                 f"openai-agents {agents.__version__} would call the tool '{tool.name}' outside a step, and so again in"
-                " each replay; install the version that the extra 'openai-agents' of this package names")
+                " each replay; give the kind exact=True, or install the version that the extra 'openai-agents'"
+                " of this package names")
 
 
 async def get_all_tools(list_tools: Callable[..., Any], agent: Any, context: Any) -> Any:
@@ -124,11 +90,12 @@ async def get_all_tools(list_tools: Callable[..., Any], agent: Any, context: Any
 def _check_tools(agent: Any, tools: list[Any]) -> None:
     if agent.mcp_servers:
         raise mesh.PermanentFailure(f"the agent '{agent.name}' has MCP servers, whose tools may differ in a replay;"
-                                    " call them from function tools, or use a HostedMCPTool")
+                                    " give the kind exact=True, call them from function tools, or use a HostedMCPTool")
     for tool in tools:
         if any(getattr(tool, it, None) for it in ("computer", "executor", "editor")):
             raise mesh.PermanentFailure(f"the agent '{agent.name}' has a {type(tool).__name__}, whose actions a replay"
-                                        " would repeat; offer them as function tools")
+                                        " would repeat; offer them as function tools, or for a shell or patches give"
+                                        " the kind exact=True")
 
 
 async def invoke_tool(invoke: Callable[..., Any], *, function_tool: Any, context: Any, arguments: str) -> Any:
@@ -136,6 +103,9 @@ async def invoke_tool(invoke: Callable[..., Any], *, function_tool: Any, context
     if not (place and place.run):
         return await invoke(function_tool=function_tool, context=context, arguments=arguments)
     with passing_control_flow():
+        if step_options_of(function_tool):
+            raise mesh.PermanentFailure(f"the tool '{function_tool.name}' has as_step, but its task is not exact;"
+                                        " give the kind exact=True, and start a new task")
         call = await place.keyed_call(place.run.part_of(context.tool_call))
     needs_object = context.agent.tool_use_behavior != "run_llm_again" or bool(function_tool.tool_output_guardrails)
 

@@ -41,7 +41,13 @@ class PackagesIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfOpenAisSdkSurviveKills(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
-    unittest(cluster, FIND_TESTS, "openai_agents_kills");
+    unittest(cluster, FIND_TESTS, "openai_agents_kills.Kills");
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void exactAgentsOfOpenAisSdkActLikeBareOnes(MeshCluster cluster) throws Exception {
+    Languages.assumePython("agents");
+    unittest(cluster, FIND_TESTS, "openai_agents_{kills.ExactKills,oracle}");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
