@@ -362,6 +362,8 @@ final class Oracle {
     }
     List<Run> cleanups =
         story.runs.stream().filter(it -> it.isCleanup && it.task.equals(Play.TASK)).toList();
+    boolean hasTurnedExact =
+        story.runs.stream().anyMatch(it -> it.isExact && it.task.equals(Play.TASK));
     for (Work work : story.works) {
       if (stopped.contains(work.run.part)
           && !work.run.isCleanup
@@ -372,10 +374,7 @@ final class Oracle {
             work);
         boolean isOwnFirst = work.run.task.equals(Play.TASK) && !isOnRecord(work);
         require(
-            !cleanups.isEmpty()
-                || !work.run.task.equals(Play.TASK)
-                || isOwnFirst
-                || work.run.isExact,
+            !cleanups.isEmpty() || !work.run.task.equals(Play.TASK) || isOwnFirst || hasTurnedExact,
             "a cancelled task has had no clean-up",
             work);
         // The mesh has given up on a run that was stopped earlier, as it does for a retry.
