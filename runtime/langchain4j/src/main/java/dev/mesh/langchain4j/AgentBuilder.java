@@ -6,9 +6,7 @@ import dev.langchain4j.model.chat.StreamingChatModel;
 import dev.langchain4j.service.AiServices;
 import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.search.ToolSearchStrategy;
-import dev.mesh.langchain4j.calls.CallNaming;
 import dev.mesh.langchain4j.calls.CallObserver;
-import dev.mesh.langchain4j.calls.Unwatched;
 import dev.mesh.langchain4j.release05.Question;
 import dev.mesh.langchain4j.release05.StateObserver;
 import dev.mesh.task.PermanentFailure;
@@ -26,25 +24,22 @@ final class AgentBuilder<T> extends AiServices<T> {
   private final Class<T> service;
   private final GuardedContext guarded;
   private final Steps steps;
-  private final AgentTurns turns;
   private final CallObserver observer;
   private final Set<ToolProvider> providers = new LinkedHashSet<>();
   private Optional<ChatMemory> memory = Optional.empty();
   private boolean isParallel;
   private boolean isWrapped;
 
-  AgentBuilder(Class<T> service, Steps steps, AgentTurns turns) {
-    this(service, new GuardedContext(service, steps, turns), steps, turns);
+  AgentBuilder(Class<T> service, Steps steps) {
+    this(service, new GuardedContext(service, steps), steps);
   }
 
-  private AgentBuilder(Class<T> service, GuardedContext guarded, Steps steps, AgentTurns turns) {
+  private AgentBuilder(Class<T> service, GuardedContext guarded, Steps steps) {
     super(guarded);
     this.service = service;
     this.guarded = guarded;
     this.steps = steps;
-    this.turns = turns;
-    this.observer =
-        steps.isExact() ? new Unwatched() : new StateObserver(steps, ControlFlow::forHandler);
+    this.observer = new StateObserver(steps, ControlFlow::forHandler);
   }
 
   /** Turns on parallel steps. The framework itself stays on the handler's thread. */
@@ -98,7 +93,7 @@ final class AgentBuilder<T> extends AiServices<T> {
   public AiServices<T> chatMemoryProvider(ChatMemoryProvider provider) {
     memory = Optional.empty();
     return super.chatMemoryProvider(
-        provider == null ? null : id -> Memories.checked(provider.get(id), turns, observer));
+        provider == null ? null : id -> Memories.checked(provider.get(id), steps, observer));
   }
 
   @Override
@@ -111,10 +106,10 @@ final class AgentBuilder<T> extends AiServices<T> {
       throw unsupported("a moderation model", "moderate in a step");
     }
     isWrapped = true;
-    memory.ifPresent(it -> Memories.checked(it, turns, observer));
-    ToolSteps tools = new ToolSteps(steps, turns, observer, context, isParallel);
+    memory.ifPresent(it -> Memories.checked(it, steps, observer));
+    ToolSteps tools = new ToolSteps(steps, observer, context, isParallel);
     tools.install(providers);
-    ModelSteps calls = new ModelSteps(steps, turns, observer, tools, guarded::withholdsText);
+    ModelSteps calls = new ModelSteps(steps, observer, tools, guarded::withholdsText);
     StreamingChatModel streaming = context.streamingChatModel;
     if (context.chatModel != null) {
       context.chatModel = BlockingModel.of(context.chatModel, calls);
@@ -126,9 +121,8 @@ final class AgentBuilder<T> extends AiServices<T> {
       tools.shieldErrorsWhile(model::isDelivering);
       context.streamingChatModel = model;
     }
-    CallNaming naming = steps.isExact() ? (type, method, args) -> "" : Question::of;
     return ServiceProxy.around(
-        service, AiServices.<T>builder(context).build(), context, steps, naming);
+        service, AiServices.<T>builder(context).build(), context, steps, Question::of);
   }
 
   static PermanentFailure unsupported(String what, String remedy) {

@@ -5,7 +5,6 @@ import dev.langchain4j.http.client.HttpClientBuilderLoader;
 import dev.langchain4j.service.AiServices;
 import dev.mesh.workflow.Steps;
 import java.util.Objects;
-import java.util.Optional;
 
 /**
  * Builds AI services in which each call of the model and each tool is a step.
@@ -27,20 +26,7 @@ public final class DurableAgents {
    * chat memory belong to this run of the handler, while tasks may share models and tools.
    */
   public static <T> AiServices<T> builder(Class<T> service, Steps steps) {
-    return builder(service, steps, Optional.empty());
-  }
-
-  /**
-   * Builds the service for one item of a loop. In an exact kind, its steps carry this id, and so
-   * are found in any order of the items.
-   */
-  public static <T> AiServices<T> builder(Class<T> service, Steps steps, String id) {
-    return builder(service, steps, Optional.of(Objects.requireNonNull(id, "id")));
-  }
-
-  private static <T> AiServices<T> builder(Class<T> service, Steps steps, Optional<String> id) {
-    Objects.requireNonNull(steps, "steps");
-    return new AgentBuilder<>(service, steps, new AgentTurns(steps, id));
+    return new AgentBuilder<>(service, Objects.requireNonNull(steps, "steps"));
   }
 
   /**

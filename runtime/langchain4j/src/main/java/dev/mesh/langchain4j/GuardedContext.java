@@ -12,12 +12,10 @@ import java.util.stream.Stream;
 /** The context of a service, which emits each answer after it has passed the output guardrails. */
 final class GuardedContext extends AiServiceContext {
   private final Steps steps;
-  private final AgentTurns turns;
 
-  GuardedContext(Class<?> service, Steps steps, AgentTurns turns) {
+  GuardedContext(Class<?> service, Steps steps) {
     super(service);
     this.steps = steps;
-    this.turns = turns;
   }
 
   /** Returns whether the text of the next response is kept from the task's readers. */
@@ -56,7 +54,7 @@ final class GuardedContext extends AiServiceContext {
 
   private void emit(String text) {
     StepWork.await(
-        turns.startInTurn(
+        steps.start(
             StepWork.step(
                 "answer",
                 () -> {

@@ -2,7 +2,6 @@ package dev.mesh.langchain4j;
 
 import dev.langchain4j.guardrail.GuardrailException;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.workflow.Steps;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -21,9 +20,9 @@ final class HandlerTool {
     return tool.get();
   }
 
-  static void checkRepeats(Steps steps, String tool, Throwable failure) {
+  static void checkRepeats(String tool, Throwable failure) {
     if (!(failure instanceof IllegalArgumentException)
-        && ControlFlow.causesOf(failure).stream().noneMatch(it -> repeats(it, steps))) {
+        && ControlFlow.causesOf(failure).stream().noneMatch(HandlerTool::repeats)) {
       throw ControlFlow.forHandler(
           new IllegalStateException(
               "the tool '%s' has failed outside its steps, which a replay may not repeat: %s; move the work that can fail into a step, or throw a PermanentFailure to tell the model"
@@ -40,10 +39,10 @@ final class HandlerTool {
             .anyMatch(it -> it.getClassName().startsWith(STEPS_PACKAGE));
   }
 
-  private static boolean repeats(Throwable cause, Steps steps) {
+  private static boolean repeats(Throwable cause) {
     return cause instanceof PermanentFailure
         || cause instanceof GuardrailException
-        || (steps.isExact() ? steps.isFailureOfCall(cause) : isFromHistory(cause));
+        || isFromHistory(cause);
   }
 
   /** Returns whether a step, a child or a wait has thrown, whose outcome the history keeps. */

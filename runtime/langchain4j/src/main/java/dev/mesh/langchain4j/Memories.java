@@ -9,6 +9,7 @@ import dev.langchain4j.memory.ChatMemory;
 import dev.mesh.langchain4j.calls.CallObserver;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.workflow.Steps;
 import java.util.List;
 
 /** The chat memories that each replay fills again. */
@@ -16,10 +17,10 @@ final class Memories {
   private Memories() {}
 
   /** Refuses a memory that outlives the run, because each replay would add its messages again. */
-  static ChatMemory checked(ChatMemory given, AgentTurns turns, CallObserver observer) {
+  static ChatMemory checked(ChatMemory given, Steps steps, CallObserver observer) {
     List<ChatMessage> messages = conversationOf(given.messages());
     String print = "\"%d messages, %08x\"".formatted(messages.size(), hashOf(messages));
-    Pending<byte[]> first = turns.startInTurn(StepWork.step("memory", () -> print.getBytes(UTF_8)));
+    Pending<byte[]> first = steps.start(StepWork.step("memory", () -> print.getBytes(UTF_8)));
     if (!new String(StepWork.await(first), UTF_8).equals(print)) {
       throw new PermanentFailure(
           "the chat memory '%s' begins with other messages than in the first run; create it inside the handler, without a shared store, load earlier messages in a step, and build services in a fixed order"

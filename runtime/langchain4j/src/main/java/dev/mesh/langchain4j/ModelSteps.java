@@ -44,19 +44,12 @@ final class ModelSteps {
   }
 
   private final Steps steps;
-  private final AgentTurns turns;
   private final CallObserver observer;
   private final ToolSteps tools;
   private final BooleanSupplier withholdsText;
 
-  ModelSteps(
-      Steps steps,
-      AgentTurns turns,
-      CallObserver observer,
-      ToolSteps tools,
-      BooleanSupplier withholdsText) {
+  ModelSteps(Steps steps, CallObserver observer, ToolSteps tools, BooleanSupplier withholdsText) {
     this.steps = steps;
-    this.turns = turns;
     this.observer = observer;
     this.tools = tools;
     this.withholdsText = withholdsText;
@@ -109,7 +102,7 @@ final class ModelSteps {
             .finalFailure(); // a retry of the task would not wait as the provider asks
     StoredForms.Answer answer;
     try {
-      answer = StoredForms.readResponse(StepWork.await(turns.startTurn(step)));
+      answer = StoredForms.readResponse(StepWork.await(steps.start(step)));
     } catch (RuntimeException e) {
       throw ProviderFailure.forCaller(e);
     }

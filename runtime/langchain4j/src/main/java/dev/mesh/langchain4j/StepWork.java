@@ -27,12 +27,7 @@ final class StepWork implements Callable<byte[]> {
     if (TOOL.get() != null) {
       throw ControlFlow.forHandler(new PermanentFailure(misplacedCall(TOOL.get())));
     }
-    String question =
-        Invocation.current()
-            .map(Invocation::question)
-            .filter(it -> !it.isEmpty())
-            .map(it -> "." + it)
-            .orElse("");
+    String question = Invocation.current().map(it -> "." + it.question()).orElse("");
     return Step.of(name + question, byte[].class, new StepWork(work));
   }
 

@@ -61,7 +61,6 @@ final class ToolSteps {
       Pending<byte[]> step, String call, AtomicBoolean hasRun, StepState state) {}
 
   private final Steps steps;
-  private final AgentTurns turns;
   private final CallObserver observer;
   private final AiServiceContext owner;
   private final ToolService service;
@@ -88,14 +87,8 @@ final class ToolSteps {
 
   private BooleanSupplier mustShield = () -> false;
 
-  ToolSteps(
-      Steps steps,
-      AgentTurns turns,
-      CallObserver observer,
-      AiServiceContext owner,
-      boolean isParallel) {
+  ToolSteps(Steps steps, CallObserver observer, AiServiceContext owner, boolean isParallel) {
     this.steps = steps;
-    this.turns = turns;
     this.observer = observer;
     this.owner = owner;
     this.service = owner.toolService;
@@ -276,7 +269,7 @@ final class ToolSteps {
       if (isHandlerCode) {
         byte[] outcome = HandlerTool.run(() -> run(request, context, call, Optional::empty));
         return new Started(
-            turns.startInTurn(StepWork.step(stepName, () -> outcome)), call, hasRun, state);
+            steps.start(StepWork.step(stepName, () -> outcome)), call, hasRun, state);
       }
       Callable<byte[]> work =
           () -> {
@@ -291,7 +284,7 @@ final class ToolSteps {
           };
       // A tool may have had its effect before it has thrown.
       return new Started(
-          turns.startInTurn(StepWork.step(stepName, work).finalFailure()), call, hasRun, state);
+          steps.start(StepWork.step(stepName, work).finalFailure()), call, hasRun, state);
     }
 
     private byte[] run(
@@ -307,7 +300,6 @@ final class ToolSteps {
             ControlFlow.passOn(details.rawError(), steps);
             if (isHandlerCode) {
               HandlerTool.checkRepeats(
-                  steps,
                   request.name(),
                   details.rawError() instanceof ToolExecutionException
                       ? cause
