@@ -6,7 +6,7 @@ import dev.langchain4j.data.message.ChatMessageSerializer;
 import dev.langchain4j.data.message.SystemMessage;
 import dev.langchain4j.data.message.ToolExecutionResultMessage;
 import dev.langchain4j.memory.ChatMemory;
-import dev.mesh.langchain4j.calls.Changes.Edit;
+import dev.mesh.langchain4j.release05.calls.Changes.Edit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

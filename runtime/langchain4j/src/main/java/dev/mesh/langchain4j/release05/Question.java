@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.langchain4j.invocation.InvocationParameters;
 import dev.langchain4j.model.chat.request.ChatRequestParameters;
-import dev.mesh.langchain4j.calls.Invocation;
+import dev.mesh.langchain4j.release05.calls.Invocation;
 import dev.mesh.workflow.Steps;
 import java.lang.reflect.Method;
 import java.time.LocalDate;

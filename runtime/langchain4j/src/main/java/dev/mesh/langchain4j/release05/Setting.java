@@ -3,7 +3,7 @@ package dev.mesh.langchain4j.release05;
 import dev.langchain4j.data.message.SystemMessage;
 import dev.langchain4j.data.message.UserMessage;
 import dev.langchain4j.model.chat.request.ChatRequest;
-import dev.mesh.langchain4j.calls.SettingHashes;
+import dev.mesh.langchain4j.release05.calls.SettingHashes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

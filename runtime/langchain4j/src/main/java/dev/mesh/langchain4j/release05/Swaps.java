@@ -1,6 +1,6 @@
 package dev.mesh.langchain4j.release05;
 
-import dev.mesh.langchain4j.calls.SettingHashes;
+import dev.mesh.langchain4j.release05.calls.SettingHashes;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Steps;
 import java.util.Collections;

@@ -2,10 +2,9 @@ package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.memory.ChatMemory;
-import dev.mesh.langchain4j.calls.Changes;
-import dev.mesh.langchain4j.calls.Changes.Parameter;
-import dev.mesh.langchain4j.calls.StepState;
-import dev.mesh.langchain4j.release05.Holders.Holder;
+import dev.mesh.langchain4j.release05.calls.Changes;
+import dev.mesh.langchain4j.release05.calls.Changes.Parameter;
+import dev.mesh.langchain4j.release05.calls.StepState;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.workflow.Steps;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.model.chat.ChatModel;
@@ -11,10 +11,10 @@ import dev.langchain4j.model.chat.response.PartialResponse;
 import dev.langchain4j.model.chat.response.PartialResponseContext;
 import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
 import dev.langchain4j.model.chat.response.StreamingHandle;
-import dev.mesh.langchain4j.calls.CallObserver;
-import dev.mesh.langchain4j.calls.Changes;
-import dev.mesh.langchain4j.calls.SettingHashes;
-import dev.mesh.langchain4j.calls.StepState;
+import dev.mesh.langchain4j.release05.calls.CallObserver;
+import dev.mesh.langchain4j.release05.calls.Changes;
+import dev.mesh.langchain4j.release05.calls.SettingHashes;
+import dev.mesh.langchain4j.release05.calls.StepState;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Steps;
 import java.io.IOException;

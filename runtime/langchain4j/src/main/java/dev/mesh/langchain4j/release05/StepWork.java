@@ -1,6 +1,6 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
-import dev.mesh.langchain4j.calls.Invocation;
+import dev.mesh.langchain4j.release05.calls.Invocation;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;

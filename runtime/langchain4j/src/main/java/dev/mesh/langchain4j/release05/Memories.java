@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,7 +6,7 @@ import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.data.message.SystemMessage;
 import dev.langchain4j.data.message.UserMessage;
 import dev.langchain4j.memory.ChatMemory;
-import dev.mesh.langchain4j.calls.CallObserver;
+import dev.mesh.langchain4j.release05.calls.CallObserver;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.workflow.Steps;

@@ -1,12 +1,12 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.observability.api.AiServiceListenerRegistrar;
 import dev.langchain4j.observability.api.event.AiServiceErrorEvent;
 import dev.langchain4j.service.AiServiceContext;
 import dev.langchain4j.service.TokenStream;
 import dev.langchain4j.service.tool.BeforeToolExecution;
-import dev.mesh.langchain4j.calls.CallNaming;
-import dev.mesh.langchain4j.calls.Invocation;
+import dev.mesh.langchain4j.release05.calls.CallNaming;
+import dev.mesh.langchain4j.release05.calls.Invocation;
 import dev.mesh.workflow.Steps;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

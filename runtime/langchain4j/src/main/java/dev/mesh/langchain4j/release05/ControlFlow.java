@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.mesh.protocols.MeshException;
 import dev.mesh.task.steps.Cancelled;

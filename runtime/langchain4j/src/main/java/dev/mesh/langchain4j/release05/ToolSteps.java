@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.agent.tool.ReturnBehavior;
 import dev.langchain4j.agent.tool.ToolExecutionRequest;
@@ -22,10 +22,10 @@ import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.ToolProviderRequest;
 import dev.langchain4j.service.tool.ToolProviderResult;
 import dev.langchain4j.service.tool.ToolService;
-import dev.mesh.langchain4j.calls.CallObserver;
-import dev.mesh.langchain4j.calls.Changes;
-import dev.mesh.langchain4j.calls.Invocation;
-import dev.mesh.langchain4j.calls.StepState;
+import dev.mesh.langchain4j.release05.calls.CallObserver;
+import dev.mesh.langchain4j.release05.calls.Changes;
+import dev.mesh.langchain4j.release05.calls.Invocation;
+import dev.mesh.langchain4j.release05.calls.StepState;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Steps;

@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j.calls;
+package dev.mesh.langchain4j.release05.calls;
 
 import java.lang.reflect.Method;
 

@@ -1,10 +1,10 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.guardrail.OutputGuardrailRequest;
 import dev.langchain4j.guardrail.OutputGuardrailResult;
 import dev.langchain4j.service.AiServiceContext;
 import dev.langchain4j.service.guardrail.GuardrailService;
-import dev.mesh.langchain4j.calls.Invocation;
+import dev.mesh.langchain4j.release05.calls.Invocation;
 import dev.mesh.workflow.Steps;
 import java.lang.reflect.Method;
 import java.util.stream.Stream;

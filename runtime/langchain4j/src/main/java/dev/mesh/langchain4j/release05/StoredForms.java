@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -20,9 +20,9 @@ import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.model.output.FinishReason;
 import dev.langchain4j.model.output.TokenUsage;
 import dev.langchain4j.service.tool.ToolExecutionResult;
-import dev.mesh.langchain4j.calls.CallObserver;
-import dev.mesh.langchain4j.calls.Changes;
-import dev.mesh.langchain4j.calls.SettingHashes;
+import dev.mesh.langchain4j.release05.calls.CallObserver;
+import dev.mesh.langchain4j.release05.calls.Changes;
+import dev.mesh.langchain4j.release05.calls.SettingHashes;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.WrongVersion;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.memory.chat.ChatMemoryProvider;
@@ -6,9 +6,7 @@ import dev.langchain4j.model.chat.StreamingChatModel;
 import dev.langchain4j.service.AiServices;
 import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.search.ToolSearchStrategy;
-import dev.mesh.langchain4j.calls.CallObserver;
-import dev.mesh.langchain4j.release05.Question;
-import dev.mesh.langchain4j.release05.StateObserver;
+import dev.mesh.langchain4j.release05.calls.CallObserver;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.workflow.Steps;
 import java.util.Collection;

@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.guardrail.GuardrailException;
 import dev.mesh.task.PermanentFailure;
