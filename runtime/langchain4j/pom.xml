@@ -16,6 +16,13 @@
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-http-client</artifactId><version>${langchain4j.version}</version></dependency>
 
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-open-ai</artifactId><version>${langchain4j.version}</version><scope>test</scope></dependency>
+    <dependency>
+      <groupId>dev.langchain4j</groupId><artifactId>langchain4j-mcp</artifactId><version>1.18.1-beta28</version><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
     <!-- The tests start a peer in a process of its own. -->
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>

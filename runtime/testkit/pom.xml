@@ -25,7 +25,7 @@
 
   <build>
     <plugins>
-      <!-- Gives the world of the sagas to the test with real peers. -->
+      <!-- Gives the world of the sagas to the test with real peers, and crashes to the tests of the adapter. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -33,7 +33,10 @@
           <execution>
             <goals><goal>test-jar</goal></goals>
             <configuration>
-              <includes><include>dev/mesh/testkit/sagas/*</include></includes>
+              <includes>
+                <include>dev/mesh/testkit/sagas/*</include>
+                <include>dev/mesh/testkit/workflow/KillingLedger*</include>
+              </includes>
             </configuration>
           </execution>
         </executions>

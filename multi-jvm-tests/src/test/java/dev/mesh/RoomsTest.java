@@ -47,13 +47,13 @@ class RoomsTest {
 
   @Test
   void theAdaptersPackagesUseOnlyThoseBelow() {
-    checkOrder("dev.mesh.langchain4j", ".calls", ".release05", "");
+    checkOrder("dev.mesh.langchain4j", ".provider", ".release05.calls", ".release05", "");
   }
 
   @Test
   void onlyThreeClassesPlugInTheGuesses() {
     assertEquals(Set.of("RunParts", "MemoryUpdates"), usersOf("dev.mesh.release05"));
-    assertEquals(Set.of("AgentBuilder"), usersOf("dev.mesh.langchain4j.release05"));
+    assertEquals(Set.of("DurableAgents"), usersOf("dev.mesh.langchain4j.release05"));
   }
 
   /** Checks all packages below a root, which are given from the bottom up. */

@@ -3,8 +3,16 @@ package dev.mesh.langchain4j;
 import dev.langchain4j.http.client.HttpClientBuilder;
 import dev.langchain4j.http.client.HttpClientBuilderLoader;
 import dev.langchain4j.service.AiServices;
+import dev.langchain4j.service.tool.AiServiceTool;
+import dev.langchain4j.service.tool.ToolProvider;
+import dev.langchain4j.store.memory.chat.ChatMemoryStore;
+import dev.mesh.langchain4j.provider.ProviderClient;
+import dev.mesh.langchain4j.release05.AgentBuilder;
+import dev.mesh.task.PermanentFailure;
 import dev.mesh.workflow.Steps;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Builds AI services in which each call of the model and each tool is a step.
@@ -26,7 +34,79 @@ public final class DurableAgents {
    * chat memory belong to this run of the handler, while tasks may share models and tools.
    */
   public static <T> AiServices<T> builder(Class<T> service, Steps steps) {
-    return new AgentBuilder<>(service, Objects.requireNonNull(steps, "steps"));
+    return builder(service, steps, Optional.empty());
+  }
+
+  /**
+   * Builds the service for one item of a loop. In an exact kind, its steps carry this id, and so
+   * are found in any order of the items.
+   */
+  public static <T> AiServices<T> builder(Class<T> service, Steps steps, String id) {
+    return builder(service, steps, Optional.of(Objects.requireNonNull(id, "id")));
+  }
+
+  private static <T> AiServices<T> builder(Class<T> service, Steps steps, Optional<String> id) {
+    return Objects.requireNonNull(steps, "steps").isExact()
+        ? new ExactBuilder<>(service, steps, id)
+        : AgentBuilder.of(service, steps, HandlerCode.class);
+  }
+
+  /**
+   * Returns the {@code @Tool} methods of an object for the builder's {@code tools}, with options
+   * for their steps. A tool with {@link HandlerCode} has no step, and so gets none. Only exact
+   * kinds accept this call.
+   */
+  public static List<AiServiceTool> withOptions(Object tools, Steps steps, ToolOptions options) {
+    requireExact(steps, "withOptions");
+    Objects.requireNonNull(options, "options");
+    return AgentTool.findIn(tools).stream()
+        .map(
+            it ->
+                it.toBuilder()
+                    .toolExecutor(new AgentTool.WithOptions(it.toolExecutor(), options))
+                    .build())
+        .toList();
+  }
+
+  /** Works like {@link #withOptions} for the tools of a provider, such as that of an MCP server. */
+  public static ToolProvider providerWithOptions(
+      ToolProvider provider, Steps steps, ToolOptions options) {
+    requireExact(steps, "providerWithOptions");
+    return new ProvidedTools.WithOptions(
+        Objects.requireNonNull(provider, "provider"), Objects.requireNonNull(options, "options"));
+  }
+
+  /**
+   * Returns the place of the present call of a tool, for {@link Steps#withId(String)}. Call this in
+   * a tool with {@link HandlerCode}, or in a hook around a tool. Only exact kinds accept this call.
+   */
+  public static String toolCallId(Steps steps) {
+    requireExact(steps, "toolCallId");
+    return AgentRun.of(steps)
+        .call
+        .filter(it -> it.tools.position > 0 && !it.tools.isInSteps)
+        .map(it -> it.idOfTool(it.tools.position))
+        .orElseThrow(
+            () ->
+                new PermanentFailure(
+                    "toolCallId works only in a tool with @HandlerCode or in a hook around a tool; in a tool that is a step, call steps.idempotencyKey()"));
+  }
+
+  /**
+   * Returns a store for this run's chat memories, which reads and writes a lasting store in steps.
+   * The text of each memory id must be the same in every run. Only exact kinds accept this call.
+   */
+  public static ChatMemoryStore memoryStore(ChatMemoryStore store, Steps steps) {
+    requireExact(steps, "memoryStore");
+    return new SessionStore(Objects.requireNonNull(store, "store"), steps);
+  }
+
+  private static void requireExact(Steps steps, String method) {
+    if (!steps.isExact()) {
+      throw new PermanentFailure(
+          "DurableAgents.%s needs an exact run; make the kind exact, and let steps.isExact() tell its older tasks apart"
+              .formatted(method));
+    }
   }
 
   /**

@@ -22,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,9 +35,10 @@ class ExactAgentTest extends AgentFixture {
   private static final Kind<String, String> KIND =
       Kind.of("exact-agent", String.class, String.class).exact().retries(0);
 
-  record Account(String name, Steps steps) {
+  record Account(String name, Steps steps, CyclicBarrier bothPay) {
     @Tool
-    String pay(String input) {
+    String pay(String input) throws Exception {
+      bothPay.await(1, TimeUnit.MINUTES);
       return name + " pays " + input;
     }
 
@@ -68,7 +71,7 @@ class ExactAgentTest extends AgentFixture {
                 DurableAgents.builder(LongConversation.Assistant.class, steps, name)
                     .chatModel(model)
                     .chatMemory(MessageWindowChatMemory.withMaxMessages(10))
-                    .tools(new Account(name, steps))
+                    .tools(new Account(name, steps, new CyclicBarrier(2)))
                     .executeToolsConcurrently()
                     .build()
                     .chat(question));
@@ -118,7 +121,7 @@ class ExactAgentTest extends AgentFixture {
 
     List<String> names = Processes.historyOf(task).stream().map(TaskHistory.Entry::name).toList();
     assertTrue(
-        names.containsAll(List.of("model~ada-1", "tool.pay~ada-1.2", "model~bob-2")),
+        names.containsAll(List.of("model~ada-1.1", "tool.pay~ada-1.1.2", "model~bob-1.2")),
         names::toString);
     assertEquals(List.of(), task.view().warnings());
   }

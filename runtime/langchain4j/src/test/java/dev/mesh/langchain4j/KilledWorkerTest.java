@@ -84,6 +84,15 @@ class KilledWorkerTest {
 
   @Test
   void makesNoFinishedCallAgain() throws Exception {
+    converse(false);
+  }
+
+  @Test
+  void makesNoFinishedCallOfAnExactKindAgain() throws Exception {
+    converse(true);
+  }
+
+  private void converse(boolean isExact) throws Exception {
     runWithoutMesh();
     while (killPoints.size() < KILLS) {
       int turn = random.nextInt(TURNS);
@@ -95,10 +104,14 @@ class KilledWorkerTest {
         Workflows workflows = RemoteWorkflows.at(Processes.peer())) {
       launcher =
           Processes.java(
-              "worker", LongConversation.class.getName(), Processes.peer(), provider.url());
+              "worker",
+              LongConversation.class.getName(),
+              Processes.peer(),
+              provider.url(),
+              String.valueOf(isExact));
       worker = launcher.start();
       try {
-        task.complete(workflows.start(LongConversation.KIND.task(provider.url())));
+        task.complete(workflows.start(LongConversation.kind(isExact).task(provider.url())));
         assertEquals(LongConversation.LAST_WORD, task.get().result(Duration.ofMinutes(4)));
       } finally {
         worker.destroyForcibly();
@@ -109,6 +122,9 @@ class KilledWorkerTest {
       assertEquals(
           turns.stream().map(Turn::text).collect(Collectors.joining()),
           task.get().stream().readToEnd());
+      if (isExact) {
+        assertEquals(List.of(), task.get().view().warnings());
+      }
       checkHistory(Processes.historyOf(task.get()));
     }
   }

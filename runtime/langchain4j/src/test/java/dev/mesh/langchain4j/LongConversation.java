@@ -31,10 +31,6 @@ final class LongConversation {
   static final String PROMPT = "You are the agent of a long test. ".repeat(20);
   static final String LAST_WORD = "goodbye";
   static final Signal<String> APPROVAL = Signal.of("approval", String.class);
-  static final Kind<String, String> KIND =
-      Kind.of("conversation", String.class, String.class)
-          .retries(30)
-          .backoff(Duration.ofMillis(1), Duration.ofMillis(1));
 
   interface Assistant {
     String chat(String question);
@@ -60,7 +56,7 @@ final class LongConversation {
       if (steps.isEmpty()) {
         return "approved " + input;
       }
-      steps.get().step("ask", String.class, () -> report(input));
+      steps.get().withId(input).step("ask", String.class, () -> report(input));
       steps.get().sleep(Duration.ofMillis(50)); // ends the run even if the signal is there
       return steps.get().signal(APPROVAL);
     }
@@ -76,6 +72,14 @@ final class LongConversation {
   }
 
   private LongConversation() {}
+
+  static Kind<String, String> kind(boolean isExact) {
+    Kind<String, String> kind =
+        Kind.of("conversation-" + isExact, String.class, String.class)
+            .retries(30)
+            .backoff(Duration.ofMillis(1), Duration.ofMillis(1));
+    return isExact ? kind.exact() : kind;
+  }
 
   /** Asks until the model says its last word. Each answer says how to ask the next question. */
   static String talk(
@@ -108,14 +112,17 @@ final class LongConversation {
     return end.join();
   }
 
-  /** Takes the URLs of the peer and of the provider, and works until its input is closed. */
+  /**
+   * Takes the URLs of the peer and of the provider, and whether the kind is exact. Works until its
+   * input is closed.
+   */
   public static void main(String[] args) throws IOException {
     ChatModel model = ScriptedProvider.blocking(args[1]);
     StreamingChatModel streaming = ScriptedProvider.streaming(args[1]);
     WorkerOptions options = WorkerOptions.DEFAULT.sessionTimeout(Duration.ofSeconds(2));
     try (Workflows workflows = RemoteWorkflows.of(RemoteMesh.at(args[0]), options)) {
       workflows.handle(
-          KIND,
+          kind(Boolean.parseBoolean(args[2])),
           (url, steps) ->
               talk(
                   DurableAgents.builder(Assistant.class, steps),

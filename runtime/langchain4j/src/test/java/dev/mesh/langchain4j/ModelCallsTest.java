@@ -12,6 +12,7 @@ import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.memory.chat.MessageWindowChatMemory;
 import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.service.Result;
+import dev.mesh.langchain4j.release05.FrozenParts;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.TaskStream;
 import java.io.IOException;
@@ -187,10 +188,10 @@ class ModelCallsTest extends AgentFixture {
         ByteBuffer.wrap(stored(signed).attribute("bytes", byte[].class)));
   }
 
+  /** Passes a message through the stored forms of both adapters. */
   private static AiMessage stored(AiMessage message) {
-    ChatResponse response = ChatResponse.builder().aiMessage(message).build();
-    byte[] json = StoredForms.writeResponse(new StoredForms.Answer(response, null, null), it -> {});
-    return StoredForms.readResponse(json).response().aiMessage();
+    ChatResponse response = ChatResponse.builder().aiMessage(FrozenParts.stored(message)).build();
+    return Forms.readResponse(Forms.writeResponse(response)).aiMessage();
   }
 
   @Test

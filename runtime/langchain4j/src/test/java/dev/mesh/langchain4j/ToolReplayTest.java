@@ -13,7 +13,7 @@ import dev.langchain4j.service.UserMessage;
 import dev.langchain4j.service.tool.ToolExecutor;
 import dev.langchain4j.service.tool.ToolService;
 import dev.mesh.langchain4j.ScriptedProvider.Call;
-import dev.mesh.langchain4j.release05.StateObserver;
+import dev.mesh.langchain4j.release05.FrozenParts;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.WrongVersion;
@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -254,13 +253,7 @@ class ToolReplayTest extends AgentFixture {
         "calls tools outside steps",
         start(
             (it, steps) -> {
-              new ToolSteps(
-                      steps,
-                      new AgentTurns(steps, Optional.empty()),
-                      new StateObserver(steps, ControlFlow::forHandler),
-                      context,
-                      false)
-                  .install(List.of());
+              FrozenParts.installTools(steps, context);
               return it;
             }));
   }

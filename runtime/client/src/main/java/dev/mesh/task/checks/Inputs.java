@@ -142,7 +142,7 @@ final class Inputs {
           .limit(MAX_INPUTS)
           .filter(it -> isScalar(it.getKey()))
           .forEach(it -> parts.put(String.valueOf(it.getKey()), it.getValue()));
-    } else if (hasInputs(type)) {
+    } else if (type.isSynthetic() || type.isRecord()) {
       for (Field field : type.getDeclaredFields()) {
         if (Modifier.isFinal(field.getModifiers())
             && !Modifier.isStatic(field.getModifiers())
@@ -154,11 +154,5 @@ final class Inputs {
       }
     }
     return parts;
-  }
-
-  /** The adapter's steps have values that are none of the handler's business. */
-  private static boolean hasInputs(Class<?> type) {
-    return (type.isSynthetic() || type.isRecord())
-        && !type.getName().startsWith("dev.mesh.langchain4j.");
   }
 }

@@ -34,10 +34,12 @@ interface ClassFinder {
   private static Class<?> find(String name, List<ClassLoader> loaders) {
     Throwable last = null;
     for (ClassLoader loader : loaders) {
-      try {
-        return Class.forName(StoredNames.presentName(name), false, loader);
-      } catch (ClassNotFoundException | LinkageError e) {
-        last = e;
+      for (String present : StoredNames.presentNames(name)) {
+        try {
+          return Class.forName(present, false, loader);
+        } catch (ClassNotFoundException | LinkageError e) {
+          last = e;
+        }
       }
     }
     throw new UnreadableFailure("the class %s is missing".formatted(name), last);

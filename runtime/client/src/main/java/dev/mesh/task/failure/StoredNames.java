@@ -1,7 +1,9 @@
 package dev.mesh.task.failure;
 
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The names of classes in entries. The engine's own exceptions can be causes of a stored failure,
@@ -17,16 +19,26 @@ final class StoredNames {
           ENGINE + "history.RunEnd$Left", ENGINE + "RunEnd$Left",
           ENGINE + "flow.StepRunner$UnusableResult", ENGINE + "StepRunner$UnusableResult");
 
+  /** The same for the adapter for LangChain4j, whose jar may be missing, or be that of 0.5. */
+  private static final Map<String, String> OF_ADAPTER =
+      Stream.of("ControlFlow$Shielded", "ControlFlow$ForHandler", "StoredForms$ChangesOfStep")
+          .collect(
+              Collectors.toMap(
+                  "dev.mesh.langchain4j.release05."::concat, "dev.mesh.langchain4j."::concat));
+
   private static final Map<String, String> BY_STORED =
-      MOVED.keySet().stream().collect(Collectors.toMap(MOVED::get, it -> it));
+      Stream.concat(MOVED.entrySet().stream(), OF_ADAPTER.entrySet().stream())
+          .collect(Collectors.toMap(Map.Entry::getValue, Map.Entry::getKey));
 
   private StoredNames() {}
 
   static String of(Class<?> type) {
-    return MOVED.getOrDefault(type.getName(), type.getName());
+    String name = type.getName();
+    return MOVED.getOrDefault(name, OF_ADAPTER.getOrDefault(name, name));
   }
 
-  static String presentName(String stored) {
-    return BY_STORED.getOrDefault(stored, stored);
+  /** Returns the names that a stored class may have now, the likelier first. */
+  static List<String> presentNames(String stored) {
+    return BY_STORED.containsKey(stored) ? List.of(BY_STORED.get(stored), stored) : List.of(stored);
   }
 }

@@ -211,11 +211,6 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits T
   }
 
   @Override
-  public boolean isFailureOfCall(Throwable failure) {
-    return parts.failures.isOfStep(failure);
-  }
-
-  @Override
   public Instant now() {
     return Instant.parse(parts.stepCalls.draw("now", () -> parts.host.now().toString()).asText());
   }

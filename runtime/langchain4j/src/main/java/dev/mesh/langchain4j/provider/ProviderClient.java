@@ -1,10 +1,10 @@
 package dev.mesh.langchain4j.provider;
 
+import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.http.client.HttpClient;
 import dev.langchain4j.http.client.HttpClientBuilder;
 import dev.langchain4j.http.client.HttpRequest;
 import dev.langchain4j.http.client.SuccessfulHttpResponse;
-import dev.langchain4j.http.client.sse.CancellationUnsupportedHandle;
 import dev.langchain4j.http.client.sse.HttpErrorResponseReceived;
 import dev.langchain4j.http.client.sse.HttpResponseReceived;
 import dev.langchain4j.http.client.sse.HttpStreamingEvent;
@@ -12,9 +12,11 @@ import dev.langchain4j.http.client.sse.ServerSentEvent;
 import dev.langchain4j.http.client.sse.ServerSentEventContext;
 import dev.langchain4j.http.client.sse.ServerSentEventListener;
 import dev.langchain4j.http.client.sse.ServerSentEventParser;
+import dev.langchain4j.http.client.sse.ServerSentEventParsingHandle;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.http.HttpTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -26,16 +28,19 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
- * The client of {@link DurableAgents#httpClient()}. Inside a step it makes every request through
+ * The client of {@code DurableAgents.httpClient()}. Inside a step it makes every request through
  * {@link HttpClient#stream}, the only call that shows the headers of an error and can always be
  * aborted. Thread-safe.
  */
-final class ProviderClient implements HttpClient {
-  static final ThreadLocal<Boolean> IS_IN_STEP = ThreadLocal.withInitial(() -> false);
+public final class ProviderClient implements HttpClient {
+  /** Is set inside the step of a model, and chooses the exception that the provider's code gets. */
+  public static final ThreadLocal<Function<ProviderFailure, RuntimeException>> IN_STEP =
+      new ThreadLocal<>();
 
-  record Builder(HttpClientBuilder own) implements HttpClientBuilder {
+  public record Builder(HttpClientBuilder own) implements HttpClientBuilder {
     @Override
     public Duration connectTimeout() {
       return own.connectTimeout();
@@ -75,29 +80,35 @@ final class ProviderClient implements HttpClient {
 
   @Override
   public SuccessfulHttpResponse execute(HttpRequest request) {
-    if (!IS_IN_STEP.get()) {
+    if (IN_STEP.get() == null) {
       return client.execute(request);
     }
     WholeBody body = new WholeBody();
     SuccessfulHttpResponse.Builder response = SuccessfulHttpResponse.builder();
-    exchange(
-        request, body, it -> response.statusCode(it.statusCode()).headers(it.headers()), it -> {});
+    try {
+      exchange(
+          request,
+          body,
+          it -> response.statusCode(it.statusCode()).headers(it.headers()),
+          it -> {});
+    } catch (ProviderFailure e) {
+      throw IN_STEP.get().apply(e);
+    }
     return response.body(body.bytes.toByteArray()).build();
   }
 
   @Override
   public void execute(
       HttpRequest request, ServerSentEventParser parser, ServerSentEventListener listener) {
-    if (!IS_IN_STEP.get()) {
+    if (IN_STEP.get() == null) {
       client.execute(request, parser, listener);
       return;
     }
-    ServerSentEventContext context =
-        new ServerSentEventContext(new CancellationUnsupportedHandle());
+    ServerSentEventContext context = new ServerSentEventContext(new NoCancel());
     try {
       exchange(request, parser, listener::onOpen, it -> listener.onEvent(it, context));
     } catch (ProviderFailure e) {
-      listener.onError(e);
+      listener.onError(IN_STEP.get().apply(e));
       return;
     }
     listener.onClose();
@@ -147,10 +158,25 @@ final class ProviderClient implements HttpClient {
       Object next = inbox.items.poll(silenceMillis, TimeUnit.MILLISECONDS);
       return next != null
           ? next
-          : new IOException("the provider has sent nothing for %d ms".formatted(silenceMillis));
+          : new IOException(
+              "the provider has sent nothing for %d ms".formatted(silenceMillis),
+              new HttpTimeoutException("silence"));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return e;
+    }
+  }
+
+  /** The handle of a stream that only an interrupt of its step aborts. */
+  private static final class NoCancel implements ServerSentEventParsingHandle {
+    @Override
+    public void cancel() {
+      throw new UnsupportedFeatureException("a stream inside a step ends with that step");
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return false;
     }
   }
 

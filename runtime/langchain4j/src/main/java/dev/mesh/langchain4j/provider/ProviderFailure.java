@@ -2,14 +2,13 @@ package dev.mesh.langchain4j.provider;
 
 import dev.langchain4j.exception.HttpException;
 import dev.langchain4j.exception.NonRetriableException;
-import dev.langchain4j.exception.RateLimitException;
 import dev.langchain4j.exception.RetriableException;
+import dev.langchain4j.exception.TimeoutException;
 import dev.langchain4j.exception.UnresolvedModelServerException;
 import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.http.client.HttpRequest;
-import dev.langchain4j.internal.ExceptionMapper;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.steps.RetryAfter;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
  * A failed request, and the rule that says whether its step tries again. A provider's client sees
  * an exception that it must not retry. It has no cause, because LangChain4j would unwrap that.
  */
-final class ProviderFailure extends NonRetriableException {
+public final class ProviderFailure extends NonRetriableException {
   private static final long serialVersionUID = 1L;
   private static final Duration MAX_PAUSE = Duration.ofDays(365);
   private static final Pattern NUMBER = Pattern.compile("\\d+(\\.\\d+)?");
@@ -38,80 +37,62 @@ final class ProviderFailure extends NonRetriableException {
   private final int status;
   private final boolean isTemporary;
   private final transient Optional<Duration> pause;
+  private final RuntimeException plain;
 
   ProviderFailure(Throwable failure, HttpRequest request, Map<String, List<String>> headers) {
     super(withoutSecrets(describe(failure), request));
     this.status = statusOf(failure);
     this.isTemporary = isTemporary(failure);
     this.pause = pauseIn(headers);
+    this.plain = plainOf(failure, request);
   }
 
-  /** Returns the exception that makes a step retry this failure, or give up. */
-  static RuntimeException forStep(Throwable failure) {
-    for (Throwable cause : ControlFlow.causesOf(failure)) {
-      if (cause instanceof ProviderFailure known) {
-        return forStep(known.getMessage(), known.status, known.isTemporary, known.pause);
-      }
+  /** Returns the status of the answer, or 0 without one. */
+  public int status() {
+    return status;
+  }
+
+  public Optional<Duration> pause() {
+    return pause;
+  }
+
+  /** Returns the failure as an exception of LangChain4j, without credentials. */
+  public RuntimeException plain() {
+    return plain;
+  }
+
+  private RuntimeException plainOf(Throwable failure, HttpRequest request) {
+    Optional<String> body = answerIn(failure).map(it -> String.valueOf(it.getMessage()));
+    if (body.isPresent()) {
+      return new HttpException(status, withoutSecrets(body.get(), request));
+    } else if (failure instanceof TimeoutException
+        || Causes.find(failure, HttpTimeoutException.class).isPresent()) {
+      return new TimeoutException(getMessage());
     }
-    String hint =
-        failure instanceof RateLimitException
-            ? "; to wait as the provider asks, give the model DurableAgents.httpClient()"
-            : "";
-    return forStep(
-        describe(failure) + hint, statusOf(failure), isTemporary(failure), Optional.empty());
+    return isTemporary
+        ? new RetriableException(getMessage())
+        : new NonRetriableException(getMessage());
   }
 
-  private static RuntimeException forStep(
-      String message, int status, boolean isTemporary, Optional<Duration> pause) {
-    RuntimeException failure;
-    if (isTemporary) {
-      failure =
-          pause.isPresent()
-              ? new RetryAfter(message, pause.get())
-              : new RetriableException(message);
-    } else {
-      failure = new PermanentFailure(message);
-    }
-    failure.addSuppressed(new HttpException(status, "the status of the answer, or 0 without one"));
-    return failure;
-  }
-
-  /**
-   * Returns LangChain4j's own exception for the last failure of a step. That failure stays among
-   * the causes, so that the mesh knows it to be final.
-   */
-  static RuntimeException forCaller(RuntimeException ofStep) {
-    for (Throwable it : ofStep.getSuppressed()) {
-      if (it instanceof HttpException mark && mark.statusCode() > 0) {
-        HttpException answer = new HttpException(mark.statusCode(), ofStep.getMessage());
-        RuntimeException mapped = ExceptionMapper.DEFAULT.mapException(answer);
-        answer.initCause(ofStep); // the mapper looks only at the innermost cause
-        return mapped;
-      } else if (it instanceof HttpException && ofStep instanceof PermanentFailure) {
-        return new NonRetriableException(ofStep.getMessage(), ofStep);
-      }
-    }
-    return ofStep;
-  }
-
-  private static int statusOf(Throwable failure) {
+  public static int statusOf(Throwable failure) {
     return answerIn(failure).map(HttpException::statusCode).orElse(0);
   }
 
   private static Optional<HttpException> answerIn(Throwable failure) {
-    return ControlFlow.causesOf(failure).stream()
-        .filter(HttpException.class::isInstance)
-        .map(HttpException.class::cast)
-        .findFirst();
+    return Causes.find(failure, HttpException.class);
   }
 
-  private static String describe(Throwable failure) {
+  public static String describe(Throwable failure) {
     return answerIn(failure)
         .map(it -> "the provider answers %d: %s".formatted(it.statusCode(), it.getMessage()))
         .orElseGet(() -> "the call of the model has failed: " + failure);
   }
 
-  private static boolean isTemporary(Throwable failure) {
+  public boolean isTemporary() {
+    return isTemporary;
+  }
+
+  public static boolean isTemporary(Throwable failure) {
     boolean isHopeless =
         (failure instanceof NonRetriableException
                 && !(failure instanceof UnresolvedModelServerException))

@@ -9,31 +9,54 @@ import dev.langchain4j.service.tool.search.ToolSearchStrategy;
 import dev.mesh.langchain4j.release05.calls.CallObserver;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.workflow.Steps;
+import java.lang.annotation.Annotation;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Collects the settings as LangChain4j does, and puts steps around the models and the tools. */
-final class AgentBuilder<T> extends AiServices<T> {
+public final class AgentBuilder<T> extends AiServices<T> {
   private final Class<T> service;
   private final GuardedContext guarded;
   private final Steps steps;
+  private final Class<? extends Annotation> handlerCode;
   private final CallObserver observer;
   private final Set<ToolProvider> providers = new LinkedHashSet<>();
   private Optional<ChatMemory> memory = Optional.empty();
   private boolean isParallel;
   private boolean isWrapped;
 
-  AgentBuilder(Class<T> service, Steps steps) {
-    this(service, new GuardedContext(service, steps), steps);
+  /** Returns a builder whose tools run as handler code if they have this annotation. */
+  public static <T> AiServices<T> of(
+      Class<T> service, Steps steps, Class<? extends Annotation> handlerCode) {
+    return fitting(
+        () -> new AgentBuilder<>(service, new GuardedContext(service, steps), steps, handlerCode));
   }
 
-  private AgentBuilder(Class<T> service, GuardedContext guarded, Steps steps) {
+  /** Runs code that needs the internals of LangChain4j 1.24. */
+  private static <R> R fitting(Supplier<R> code) {
+    try {
+      return code.get();
+    } catch (IncompatibleClassChangeError e) {
+      throw new LinkageError(
+          "a durable agent cannot have this release of LangChain4j (%s); use the one of the manual, or make the kind exact"
+              .formatted(e),
+          e);
+    }
+  }
+
+  private AgentBuilder(
+      Class<T> service,
+      GuardedContext guarded,
+      Steps steps,
+      Class<? extends Annotation> handlerCode) {
     super(guarded);
+    this.handlerCode = handlerCode;
     this.service = service;
     this.guarded = guarded;
     this.steps = steps;
@@ -54,13 +77,15 @@ final class AgentBuilder<T> extends AiServices<T> {
 
   @Override
   public AiServices<T> toolSearchStrategy(ToolSearchStrategy strategy) {
-    throw unsupported("a search for tools", "choose the tools in a step");
+    throw unsupported("a search for tools", "choose the tools in a step, or make the kind exact");
   }
 
   @Override
   public AiServices<T> compensateOnToolErrors(boolean compensates) {
     if (compensates) {
-      throw unsupported("compensateOnToolErrors", "compensate in steps of the handler");
+      throw unsupported(
+          "compensateOnToolErrors",
+          "compensate in steps of the handler, or make the kind exact and give the tools an undo");
     }
     return this;
   }
@@ -96,16 +121,22 @@ final class AgentBuilder<T> extends AiServices<T> {
 
   @Override
   public T build() {
+    return fitting(this::wrap);
+  }
+
+  private T wrap() {
     if (isWrapped) {
-      throw unsupported("a second call of build()", "take a new builder for each service");
+      throw unsupported(
+          "a second call of build()",
+          "take a new builder for each service, or make the kind exact");
     } else if (context.retrievalAugmentor != null) {
-      throw unsupported("a retriever", "retrieve in a step or in a tool");
+      throw unsupported("a retriever", "retrieve in a step or in a tool, or make the kind exact");
     } else if (context.moderationModel != null) {
-      throw unsupported("a moderation model", "moderate in a step");
+      throw unsupported("a moderation model", "moderate in a step, or make the kind exact");
     }
     isWrapped = true;
     memory.ifPresent(it -> Memories.checked(it, steps, observer));
-    ToolSteps tools = new ToolSteps(steps, observer, context, isParallel);
+    ToolSteps tools = new ToolSteps(steps, observer, context, isParallel, handlerCode);
     tools.install(providers);
     ModelSteps calls = new ModelSteps(steps, observer, tools, guarded::withholdsText);
     StreamingChatModel streaming = context.streamingChatModel;

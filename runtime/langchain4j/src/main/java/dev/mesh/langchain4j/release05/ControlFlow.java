@@ -1,18 +1,16 @@
 package dev.mesh.langchain4j.release05;
 
+import dev.mesh.langchain4j.provider.Causes;
 import dev.mesh.protocols.MeshException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Steps;
-import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
 
 /** Keeps LangChain4j from treating a wait, a cancel and their like as the failure of a tool. */
 final class ControlFlow {
-  private static final int MAX_CAUSES = 20;
 
   /** Carries an {@link Error} past the streaming loop, which gives errors to {@code onError}. */
   static final class Shielded extends RuntimeException {
@@ -42,7 +40,7 @@ final class ControlFlow {
 
   /** Throws the cause of this failure that must reach the mesh, if there is one. */
   static void passOn(Throwable failure, Steps steps) {
-    for (Throwable cause : causesOf(failure)) {
+    for (Throwable cause : Causes.of(failure)) {
       if (cause instanceof Error error) {
         throw error;
       } else if (cause instanceof Cancelled
@@ -58,7 +56,7 @@ final class ControlFlow {
 
   /** Returns whether a failure only shows that the run has ended, as it does at a wait. */
   static boolean isEndOfRun(Throwable failure, Steps steps) {
-    if (causesOf(failure).stream().noneMatch(Error.class::isInstance)) {
+    if (Causes.of(failure).stream().noneMatch(Error.class::isInstance)) {
       return false;
     }
     try {
@@ -72,12 +70,5 @@ final class ControlFlow {
   /** Throws if the run has ended or was stopped, as an empty chunk does without other effect. */
   static void checkRunGoesOn(Steps steps) {
     steps.emit(new byte[0]);
-  }
-
-  /** Returns a failure and its causes, from the outermost on. */
-  static List<Throwable> causesOf(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-        .limit(MAX_CAUSES)
-        .toList();
   }
 }

@@ -4,6 +4,7 @@ import dev.langchain4j.guardrail.OutputGuardrailRequest;
 import dev.langchain4j.guardrail.OutputGuardrailResult;
 import dev.langchain4j.service.AiServiceContext;
 import dev.langchain4j.service.guardrail.GuardrailService;
+import dev.mesh.langchain4j.provider.StreamCollector;
 import dev.mesh.langchain4j.release05.calls.Invocation;
 import dev.mesh.workflow.Steps;
 import java.lang.reflect.Method;
@@ -58,7 +59,7 @@ final class GuardedContext extends AiServiceContext {
             StepWork.step(
                 "answer",
                 () -> {
-                  ModelSteps.emitInParts(text == null ? "" : text, steps.emitter());
+                  StreamCollector.emitInParts(text == null ? "" : text, steps.emitter());
                   return new byte[0];
                 })));
   }

@@ -1,12 +1,13 @@
 package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.guardrail.GuardrailException;
+import dev.mesh.langchain4j.provider.Causes;
 import dev.mesh.task.PermanentFailure;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The rule for the exceptions of a tool with {@link HandlerCode}. Each replay runs such a tool
+ * The rule for the exceptions of a tool with {@code HandlerCode}. Each replay runs such a tool
  * again, so the model may hear only of a failure that each replay repeats. Any other exception ends
  * the attempt, as it would in the handler itself.
  */
@@ -22,7 +23,7 @@ final class HandlerTool {
 
   static void checkRepeats(String tool, Throwable failure) {
     if (!(failure instanceof IllegalArgumentException)
-        && ControlFlow.causesOf(failure).stream().noneMatch(HandlerTool::repeats)) {
+        && Causes.of(failure).stream().noneMatch(HandlerTool::repeats)) {
       throw ControlFlow.forHandler(
           new IllegalStateException(
               "the tool '%s' has failed outside its steps, which a replay may not repeat: %s; move the work that can fail into a step, or throw a PermanentFailure to tell the model"

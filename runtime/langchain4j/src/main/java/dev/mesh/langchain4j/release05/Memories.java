@@ -23,7 +23,7 @@ final class Memories {
     Pending<byte[]> first = steps.start(StepWork.step("memory", () -> print.getBytes(UTF_8)));
     if (!new String(StepWork.await(first), UTF_8).equals(print)) {
       throw new PermanentFailure(
-          "the chat memory '%s' begins with other messages than in the first run; create it inside the handler, without a shared store, load earlier messages in a step, and build services in a fixed order"
+          "the chat memory '%s' begins with other messages than in the first run; create it inside the handler, without a shared store, load earlier messages in a step, and build services in a fixed order; or make the kind exact, and use DurableAgents.memoryStore"
               .formatted(given.id()));
     }
     observer.onMemory(given);

@@ -1,29 +1,24 @@
 package dev.mesh.langchain4j.release05;
 
-import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.model.chat.ChatModel;
 import dev.langchain4j.model.chat.ChatRequestOptions;
 import dev.langchain4j.model.chat.StreamingChatModel;
 import dev.langchain4j.model.chat.listener.ChatModelListener;
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.response.ChatResponse;
-import dev.langchain4j.model.chat.response.PartialResponse;
-import dev.langchain4j.model.chat.response.PartialResponseContext;
-import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
-import dev.langchain4j.model.chat.response.StreamingHandle;
+import dev.mesh.langchain4j.provider.ProviderClient;
+import dev.mesh.langchain4j.provider.StreamCollector;
 import dev.mesh.langchain4j.release05.calls.CallObserver;
 import dev.mesh.langchain4j.release05.calls.Changes;
 import dev.mesh.langchain4j.release05.calls.SettingHashes;
 import dev.mesh.langchain4j.release05.calls.StepState;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Steps;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -35,9 +30,6 @@ final class ModelSteps {
   private static final int RETRIES = 10;
   private static final Duration FIRST_PAUSE = Duration.ofMillis(500);
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
-
-  /** A chunk has at most 64 KiB, and a char takes at most three bytes. */
-  private static final int MAX_CHUNK_CHARS = 16_000;
 
   private interface Call {
     ChatResponse make(Consumer<String> readers) throws InterruptedException, ExecutionException;
@@ -70,15 +62,7 @@ final class ModelSteps {
     return step(
         request,
         model.listeners(),
-        readers -> {
-          Collector collector = new Collector(readers);
-          try {
-            model.chat(request, options, collector);
-            return collector.end.get();
-          } finally {
-            collector.close();
-          }
-        });
+        readers -> StreamCollector.collect(model, request, options, readers));
   }
 
   private ChatResponse step(ChatRequest request, List<ChatModelListener> listeners, Call call) {
@@ -104,7 +88,7 @@ final class ModelSteps {
     try {
       answer = StoredForms.readResponse(StepWork.await(steps.start(step)));
     } catch (RuntimeException e) {
-      throw ProviderFailure.forCaller(e);
+      throw ModelFailures.forCaller(e);
     }
     if (setting.isPresent() && answer.setting() != null) {
       observer.afterResponse(setting.get(), answer.setting());
@@ -118,74 +102,17 @@ final class ModelSteps {
 
   private ChatResponse tryOnce(Call call, boolean isWithheld) throws InterruptedException {
     Consumer<String> emitter = steps.emitter();
-    ProviderClient.IS_IN_STEP.set(true);
+    ProviderClient.IN_STEP.set(it -> it);
     try {
       return call.make(
-          isWithheld ? text -> emitter.accept("") : text -> emitInParts(text, emitter));
+          isWithheld
+              ? text -> emitter.accept("")
+              : text -> StreamCollector.emitInParts(text, emitter));
     } catch (RuntimeException | ExecutionException e) {
       ControlFlow.passOn(e, steps);
-      throw ProviderFailure.forStep(e instanceof ExecutionException ? e.getCause() : e);
+      throw ModelFailures.forStep(e instanceof ExecutionException ? e.getCause() : e);
     } finally {
-      ProviderClient.IS_IN_STEP.remove();
-    }
-  }
-
-  static void emitInParts(String text, Consumer<String> emitter) {
-    for (int from = 0; from < text.length(); from += MAX_CHUNK_CHARS) {
-      emitter.accept(text.substring(from, Math.min(text.length(), from + MAX_CHUNK_CHARS)));
-    }
-  }
-
-  /** Receives one try of a streaming call, on any thread. */
-  private static final class Collector implements StreamingChatResponseHandler {
-    final CompletableFuture<ChatResponse> end = new CompletableFuture<>();
-    private final Consumer<String> readers;
-    private volatile Optional<StreamingHandle> handle = Optional.empty();
-
-    Collector(Consumer<String> readers) {
-      this.readers = readers;
-    }
-
-    @Override
-    public void onPartialResponse(PartialResponse part, PartialResponseContext context) {
-      handle = Optional.of(context.streamingHandle());
-      onPartialResponse(part.text());
-    }
-
-    @Override
-    public void onPartialResponse(String text) {
-      try {
-        if (!end.isDone()) {
-          readers.accept(text);
-        }
-      } catch (RuntimeException | Error e) {
-        onError(e);
-      }
-    }
-
-    @Override
-    public void onCompleteResponse(ChatResponse response) {
-      if (response.finishReason() == null) {
-        onError(new IOException("the stream has ended without a finish reason"));
-      } else {
-        end.complete(response);
-      }
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      end.completeExceptionally(error);
-    }
-
-    /** Aborts a stream that still runs, as far as its provider can. */
-    void close() {
-      try {
-        if (end.cancel(false)) {
-          handle.ifPresent(StreamingHandle::cancel);
-        }
-      } catch (UnsupportedFeatureException cannotAbort) {
-        // The stream runs to its end, and nobody reads it.
-      }
+      ProviderClient.IN_STEP.remove();
     }
   }
 }

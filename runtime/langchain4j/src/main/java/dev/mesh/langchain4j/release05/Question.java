@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * of that call's steps. The mesh's own fingerprints would not do: their note is small, and calls
  * with a wait between them are matched by their order.
  */
-public final class Question {
+final class Question {
   private static final int MAX_DEPTH = 8;
   private static final Pattern IDENTITY = Pattern.compile("(?<=[\\w;])@\\p{XDigit}{5,8}(?![\\w.])");
 

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Chooses the objects that {@link ToolState} and {@link Setting} look into. */
-public final class StateObserver implements CallObserver {
+final class StateObserver implements CallObserver {
   private final Steps steps;
   private final UnaryOperator<RuntimeException> forHandler;
 
@@ -135,7 +135,7 @@ public final class StateObserver implements CallObserver {
           : Optional.of(executor);
     } catch (NoSuchFieldException e) {
       throw new PermanentFailure(
-          "a durable agent cannot have this release of LangChain4j; use the one of the manual");
+          "a durable agent cannot have this release of LangChain4j; use the one of the manual, or make the kind exact");
     }
   }
 

@@ -55,6 +55,6 @@ final class Swaps {
 
   private static WrongVersion swapped() {
     return new WrongVersion(
-        "the handler asks the same question with several prompts, memories or tools, and in another order than an earlier run; keep that order, pass the value that differs as an argument, or mark a field that only counts or caches as transient");
+        "the handler asks the same question with several prompts, memories or tools, and in another order than an earlier run; keep that order, pass the value that differs as an argument, or mark a field that only counts or caches as transient; an exact kind tells such calls apart by their ids");
   }
 }

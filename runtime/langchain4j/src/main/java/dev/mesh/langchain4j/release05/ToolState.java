@@ -2,6 +2,7 @@ package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.memory.ChatMemory;
+import dev.mesh.langchain4j.release05.Holders.Holder;
 import dev.mesh.langchain4j.release05.calls.Changes;
 import dev.mesh.langchain4j.release05.calls.Changes.Parameter;
 import dev.mesh.langchain4j.release05.calls.StepState;
@@ -180,7 +181,7 @@ final class ToolState implements StepState {
   private RuntimeException lostVariable(String path) {
     return forHandler.apply(
         new PermanentFailure(
-            "%s has set the ThreadLocal %s in its step, and the handler lacks that value; %s, or let it remove the value before it returns"
+            "%s has set the ThreadLocal %s in its step, and the handler lacks that value; %s, or let it remove the value before it returns; an exact kind watches no state"
                 .formatted(subject, path, remedy)));
   }
 
@@ -236,12 +237,12 @@ final class ToolState implements StepState {
     if (isCertain && path.startsWith(ERROR_HANDLER)) {
       throw forHandler.apply(
           new PermanentFailure(
-              "the error handler has changed its state in the step of %s, and this replay lacks that change; keep such state in afterToolExecution, which each replay calls"
+              "the error handler has changed its state in the step of %s, and this replay lacks that change; keep such state in afterToolExecution, which each replay calls, or make the kind exact"
                   .formatted(subject)));
     } else if (isCertain) {
       throw forHandler.apply(
           new PermanentFailure(
-              "%s has changed %s in its step, and this replay lacks that change; %s, or mark a field that may be lost as transient"
+              "%s has changed %s in its step, and this replay lacks that change; %s, or mark a field that may be lost as transient; an exact kind watches no state"
                   .formatted(subject, path, remedy)));
     }
     steps.warn(

@@ -29,6 +29,7 @@ import dev.mesh.langchain4j.release05.calls.StepState;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Steps;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
@@ -65,6 +66,7 @@ final class ToolSteps {
   private final AiServiceContext owner;
   private final ToolService service;
   private final boolean isParallel;
+  private final Class<? extends Annotation> handlerCode;
   private final ToolArgumentsErrorHandler onBadArguments;
   private final ToolExecutionErrorHandler onFailure;
   private final Consumer<BeforeToolExecution> beforeTool;
@@ -87,7 +89,13 @@ final class ToolSteps {
 
   private BooleanSupplier mustShield = () -> false;
 
-  ToolSteps(Steps steps, CallObserver observer, AiServiceContext owner, boolean isParallel) {
+  ToolSteps(
+      Steps steps,
+      CallObserver observer,
+      AiServiceContext owner,
+      boolean isParallel,
+      Class<? extends Annotation> handlerCode) {
+    this.handlerCode = handlerCode;
     this.steps = steps;
     this.observer = observer;
     this.owner = owner;
@@ -111,7 +119,8 @@ final class ToolSteps {
     service.toolExecutors().putAll(fixed);
     if (!service.toolExecutors().equals(fixed)) {
       throw AgentBuilder.unsupported(
-          "a release of LangChain4j that calls tools outside steps", "use the one of the manual");
+          "a release of LangChain4j that calls tools outside steps",
+          "use the one of the manual, or make the kind exact");
     }
     providers.forEach(it -> service.toolProvider(new DurableProvider(it)));
     service.argumentsErrorHandler((cause, context) -> rethrow(context));
@@ -325,8 +334,8 @@ final class ToolSteps {
     }
   }
 
-  private static boolean isMarked(AnnotatedElement element) {
-    return element.isAnnotationPresent(HandlerCode.class);
+  private boolean isMarked(AnnotatedElement element) {
+    return element.isAnnotationPresent(handlerCode);
   }
 
   private final class DurableProvider implements ToolProvider {

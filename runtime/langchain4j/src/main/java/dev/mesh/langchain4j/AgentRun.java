@@ -1,0 +1,31 @@
+package dev.mesh.langchain4j;
+
+import dev.mesh.workflow.Steps;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.WeakHashMap;
+
+/** The state that all services of one run share: the counts for ids, and the present call. */
+final class AgentRun {
+  private static final Map<Steps, AgentRun> BY_STEPS =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
+  private final Map<List<String>, Integer> counts = new HashMap<>();
+
+  /** The innermost call of a service. It holds the key of this run, so it must not outlast it. */
+  Optional<AgentCall> call = Optional.empty();
+
+  private AgentRun() {}
+
+  static AgentRun of(Steps steps) {
+    return BY_STEPS.computeIfAbsent(steps, any -> new AgentRun());
+  }
+
+  /** Returns a prefix with its next number. Each subject has its own counts, from 1. */
+  String nextId(String subject, String prefix) {
+    return prefix + counts.merge(List.of(subject, prefix), 1, Integer::sum);
+  }
+}
