@@ -54,6 +54,7 @@ final class Repairs {
     }
     state.seals.add(change.call());
     Stream.of(id, planned.plan().task())
+        .distinct()
         .forEach(it -> state.find(it).ifPresent(state.windows::withoutBacklog));
     String from =
         " from "

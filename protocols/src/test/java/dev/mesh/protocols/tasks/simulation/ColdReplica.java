@@ -88,7 +88,8 @@ final class ColdReplica implements Rows {
     LedgerBounds bounds = world.scenario.bounds();
     int longestStream = world.model.all.stream().mapToInt(it -> it.stream.events()).max().orElse(0);
     long ofTask = world.scenario.has(Feature.TAGS) ? 25 + 2 * MAX_TAGS : 25;
-    int own = world.scenario.has(Feature.REPAIRS) ? 2 : 1; // a rerun also keeps the earlier run
+    // A rerun also keeps the earlier run, and its clean-up or notification.
+    int own = world.scenario.has(Feature.REPAIRS) ? 3 : 1;
     long mostRows = 15 + ofTask * (own + bounds.lot()) + 2L * (longestHistory + longestStream);
     // A repair reads a task's row many times. That row has the headers, but not the history.
     long copies = world.scenario.has(Feature.HEADERS) ? 20 : 4;
