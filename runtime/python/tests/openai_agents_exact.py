@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import tempfile
 import unittest
@@ -10,6 +11,8 @@ from unittest import mock
 
 import agents
 import openai
+from agents.mcp import MCPUtil
+from mcp.types import Tool
 from openai.types import responses
 
 import mesh
@@ -18,6 +21,7 @@ import openai_agents_parity as parity
 from mesh.openai_agents import as_step, current_call, durable, in_handler
 from mesh.testing import WorkflowKit
 from openai_agents_cases import calling, plain, streamed
+from openai_agents_situations import Library
 from scripted_openai import Answer
 
 
@@ -70,6 +74,32 @@ class Tools(cases.Tools):
         agent = self.agent("ann", calling("pay"), Answer(status=400), tools=[tool])
         self.assertRaises(mesh.NotCompleted, self.run_handler, lambda _: plain(agent))
         self.assertEqual((keys[:1] * 2, [(keys[0], cases.Number(1))]), (keys, undone))
+
+    def test_a_task_that_completes_undoes_the_tools_whose_failures_the_model_was_told(self) -> None:
+        async def recover() -> None:
+            try:
+                raise KeyError("cache")
+            except KeyError:
+                agents.get_current_span().set_error({"message": "no cache", "data": None})
+
+        def with_undo(tool: Any) -> Any:
+            return as_step(undo=lambda was: current_call().task.step(
+                current_call().name, undone.append, (tool.name, was.has_result)))(tool)
+
+        def agent() -> Any:
+            return self.agent("ann", calling(*[it.name for it in tools]), tools=tools)
+
+        undone: list[Any] = []
+        self.retries, server = 2, Library([])
+        server.call_tool = fail = mock.AsyncMock(side_effect=OSError("down" * 2000))
+        failing = [self.tool("pay", fail), self.tool("hang", asyncio.Future, timeout=0.01),
+                   self.tool("late", asyncio.Future, timeout=0.01, timeout_error_function=lambda *_: "too late"),
+                   MCPUtil.to_function_tool(Tool(name="remote", inputSchema={}), server, False)]
+        tools = [with_undo(it) for it in (*failing, self.tool("recover", recover))]
+        told, ann = asyncio.run(plain(agent())).final_output, agent()
+        fail.reset_mock()
+        self.assertEqual((told, 2), (self.run_handler(lambda _: plain(ann)), fail.call_count))
+        self.assertCountEqual([(it.name, False) for it in failing], undone)
 
     def test_a_tool_that_starts_at_most_once_is_not_repeated_after_a_crash(self) -> None:
         async def body(task: mesh.AsyncTask) -> Any:

@@ -67,5 +67,6 @@ class _ToolSpan(View):
 
     def set_error(self, error: agents.SpanError) -> None:
         self.mesh_original.set_error(error)
-        if failure := sys.exc_info()[1]:
+        is_of_sdk = {"tool_name", "error"} <= set(error.get("data") or ())  # a tool that recovers may report, too
+        if is_of_sdk and (failure := sys.exc_info()[1]):
             self.mesh_note(failure)

@@ -22,6 +22,12 @@ from ._views import View, original_of
 _EDITS = ("create_file", "update_file", "delete_file")
 
 
+class ToolFailed(mesh.PermanentFailure):
+    """The failure of a tool's step that the model is told of. Histories have this name."""
+
+    told: Stored
+
+
 def is_handler_code(tool: agents.FunctionTool) -> bool:
     """The only public sign of Agent.as_tool() is its default schema, so one with `parameters` needs in_handler."""
     is_agent = tool.params_json_schema.get("title") == "AgentAsToolInput"
@@ -90,6 +96,14 @@ class _FunctionView(_LocalView):
 
 async def _invoke(tool: agents.FunctionTool, context: Any, arguments: str) -> tuple[Any, BaseException | None]:
     """Returns the output, and the exception if that output is only its text for the model."""
+    def time_out(context: Any, error: Any) -> Any:
+        failures.append(error)  # the SDK reports no time-out to the span
+        return describe(context, error) if describe else str(error)
+
+    describe = tool.timeout_error_function
+    if tool.timeout_seconds is not None:
+        tool = copy.copy(tool)
+        tool.timeout_error_function = time_out
     with handled_failures() as failures:
         output = await agents.tool.invoke_function_tool(function_tool=tool, context=context, arguments=str(arguments))
     return output, failures[-1] if failures else None
@@ -106,15 +120,22 @@ async def _step(call: Place, tool: agents.FunctionTool, context: Any, arguments:
     async def work() -> Stored:
         own = copy.copy(context)  # the SDK leaves notes in it, which a replay would lack
         output, failure = await _invoke(tool, own, arguments)
-        if failure and options.get("retries") and call.block.task.try_number() <= options["retries"]:
+        if not failure:
+            return stored_form(output, context.tool_call, needs_object)
+        if options.get("retries") and call.block.task.try_number() <= options["retries"]:
             if not isinstance(failure, (agents.ModelBehaviorError, *final)):
                 raise failure
-        return {**stored_form(output, context.tool_call, needs_object), **({"failed": True} if failure else {})}
+        failed = ToolFailed(f"{type(failure).__name__}: {output!s:.200}")
+        failed.told = stored_form(output, context.tool_call, needs_object)
+        raise failed
 
-    return output_in(await call.step(work, do_not_retry=final, **options), call.name)
+    try:
+        stored = await call.step(work, do_not_retry=final, **options)
+    except ToolFailed as failed:
+        stored = failed.told
+    return output_in(stored, call.name)
 
 
 async def _undo(call: Place, undo: Callable[[mesh.Undone[Any]], object], was: mesh.Undone[Stored]) -> None:
-    stored = was.result if was.result and "failed" not in was.result else {}
     with call.entered(was.key):
-        await awaited(undo(mesh.Undone(was.key, bool(stored), stored.get("output"))))
+        await awaited(undo(mesh.Undone(was.key, was.has_result, was.result and was.result["output"])))
