@@ -368,8 +368,9 @@ class Runs(Case):
         page = (Path(__file__).parents[2] / "docs/openai-agents.md").read_text(encoding="utf-8")
         recipe = re.findall(r"(?s)```python\n(.*?)```", page)[0]
         self.assertLess(recipe.count("\n"), 40)
-        self.scripts["recipe"], printed = [calling("find_order", "refund", number=7)], io.StringIO()
+        self.scripts["recipe"], printed = [calling("find_order", "refund", "refund", number=7)], io.StringIO()
         settings = {"OPENAI_BASE_URL": f"{self.server.url}/recipe/v1", "OPENAI_API_KEY": KEY}
         with mock.patch.dict(os.environ, settings), contextlib.redirect_stdout(printed):
             exec(recipe, {"__name__": "recipe"})
-        self.assertEqual("paying back order 7\norder 7 has cost 12 euros refunded, approved by Ada", printed.getvalue())
+        expected = "paying back order 7\n" * 2 + "order 7 has cost 12 euros" + " refunded, approved by Ada" * 2
+        self.assertEqual(expected, printed.getvalue())

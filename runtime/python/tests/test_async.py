@@ -279,7 +279,7 @@ class Asyncio(unittest.TestCase):
         self.assertEqual(("out of order", True), (end["error"], end["permanent"]))
 
     def test_a_forgotten_wait_swallows_no_signal(self) -> None:
-        self.assert_refused("twice at the same time",
+        self.assert_refused("twice at the same time.*name of its own",
                             lambda task: asyncio.wait([asyncio.ensure_future(task.signal("a")) for _ in range(2)]))
 
     def test_a_wait_without_await_fails_and_a_step_runs(self) -> None:

@@ -105,7 +105,7 @@ const REFUSED: [RegExp, (task: Task) => Promise<unknown>][] = [
   [/step 'outer' uses its task/, (task) => task.step("outer", () => task.step("inner", () => 1))],
   [/signal 'go' twice/, (task) => Promise.race([task.signal("go"), task.sleep(1)]).then(() => task.signal("go"))],
   [/at most once, but has 1 retries/, (task) => task.step("a", () => 1, { atMostOnce: true, retries: 1 })],
-  [/'go' twice at the same time/, (task) => Promise.all([task.signal("go"), task.signal("go")])],
+  [/'go' twice at the same time.*name of its own/, (task) => Promise.all([task.signal("go"), task.signal("go")])],
   [/not its task's/, (task) => Promise.all([untilAborted(task), tick().then(() => task.sleep(1))])],
   [/no step, child, timer or signal/, (task) => task.all([Promise.resolve() as never])],
   [/has no function/, (task) => task.step("a", Promise.resolve() as never)],

@@ -16,10 +16,10 @@ test("the manual's recipe runs", atPeer, async (t) => {
   const recipe = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/ai-sdk.md", ROOT), "utf8"))![1]!;
   assert(recipe.split("\n").length < 40);
   const input = { order: "17" };
-  const { url } = await provider(t, (it) => (turnOf(it) === 0 ? { calls: [["lookUp", input], ["askBoss", input]] } : { text: resultsIn(it).join(" ") }));
+  const { url } = await provider(t, (it) => (turnOf(it) === 0 ? { calls: [["lookUp", input], ["askBoss", input], ["askBoss", input]] } : { text: resultsIn(it).join(" ") }));
   const env = { ...process.env, OPENAI_BASE_URL: url, OPENAI_API_KEY: KEY };
   const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", recipe], { cwd: ROOT, env, signal: t.signal });
-  assert.equal(stdout, '{"order":"17","cents":4200} yes\nresult: {"order":"17","cents":4200} yes\n');
+  assert.equal(stdout, '{"order":"17","cents":4200} yes yes\nresult: {"order":"17","cents":4200} yes yes\n');
 });
 
 test("a cancel aborts the request to the provider", atPeer, async (t) => {

@@ -162,7 +162,8 @@ class _Turns:
             for signal in wait.sources:
                 if isinstance(signal, _Signal) and awaited.setdefault(signal._entry(), wait) is not wait:
                     raise self._run.refuse(f"the handler waits for the signal '{signal._name}' twice at the same time;"
-                                           " use task.all() for several, and cancel the branch that has lost a race")
+                                           " use task.all() for several, and cancel the branch that has lost a race;"
+                                           " or give each wait a signal name of its own")
 
     def choose(self) -> _Wait | None:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""

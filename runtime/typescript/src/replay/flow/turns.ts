@@ -118,7 +118,9 @@ export class Turns {
     if (!(source instanceof NextSignal) || source.number > 0) return;
     const refuse = (how: string): Error => this.flow.host.refuse(`the handler waits for the signal '${source.signal}' ${how}`);
     if (this.listeners.open.has(source.signal)) throw refuse("while its listener is open; close the listener first, or wait with task.until");
-    if (this.hasRival(source)) throw refuse("twice at the same time; use task.all for several, and the option 'timeout' or task.first in place of a race");
+    if (this.hasRival(source)) {
+      throw refuse("twice at the same time; use task.all for several, and the option 'timeout' or task.first in place of a race; or give each wait a signal name of its own");
+    }
   }
 
   hasRival(next: NextSignal): boolean {
