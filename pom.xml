@@ -211,6 +211,7 @@
               <sourceFileInclude>dev/mesh/langchain4j/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/lock/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/memory/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/pekko/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/spring/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/statemachine/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/task/*.java</sourceFileInclude>

@@ -28,6 +28,7 @@ class JavadocExamplesTest {
           "lock/Session",
           "memory/Memory",
           "memory/TypedMemory",
+          "pekko/MeshActor",
           "persistence/replicated/ReplicatedReadJournal",
           "protocols/MeshException",
           "statemachine/Replicated",

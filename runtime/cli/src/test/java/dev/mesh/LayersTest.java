@@ -77,7 +77,12 @@ class LayersTest {
           .layer("http")
           .definedBy("dev.mesh.http..", "dev.mesh.mcp..")
           .layer("peer")
-          .definedBy("dev.mesh", "dev.mesh.node", "dev.mesh.peer..", "dev.mesh.operator..")
+          .definedBy(
+              "dev.mesh",
+              "dev.mesh.node",
+              "dev.mesh.peer..",
+              "dev.mesh.operator..",
+              "dev.mesh.pekko")
           .layer("decisions")
           .definedBy("dev.mesh.decision..")
           .layer("tasks")

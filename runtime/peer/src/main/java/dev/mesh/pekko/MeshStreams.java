@@ -1,0 +1,135 @@
+package dev.mesh.pekko;
+
+import dev.mesh.Mesh;
+import dev.mesh.events.MeshEvent;
+import dev.mesh.events.MeshEvents;
+import dev.mesh.gossip.MeshGossip;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.Tasks;
+import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.TypedTask;
+import dev.mesh.workflow.Workflows;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.OverflowStrategy;
+import org.apache.pekko.stream.javadsl.Flow;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.stream.javadsl.SourceQueue;
+
+/**
+ * A flow and sources with back-pressure. Each can run many times. The watches {@link
+ * dev.mesh.memory.Memory#watch(String)} and {@link dev.mesh.decision.Decisions#watch} are sources,
+ * too.
+ */
+public final class MeshStreams {
+  private static final Duration POLL = Duration.ofSeconds(20);
+
+  private MeshStreams() {}
+
+  /** A changed entry of gossip. The value is empty if the entry was deleted. */
+  public record GossipChange(String key, Optional<Bytes> value) {}
+
+  /**
+   * Submits tasks, and emits one outcome for each, in the order of the tasks. A failed or refused
+   * task does not fail the stream. Submitted tasks go on if the stream ends.
+   *
+   * @param parallelism the most tasks that are submitted and not yet emitted
+   */
+  public static <R> Flow<TypedTask<R>, TaskOutcome<R>, NotUsed> results(
+      Mesh mesh, int parallelism) {
+    if (parallelism < 1) {
+      throw new IllegalArgumentException(
+          "the parallelism %d is too low; give 1 or more".formatted(parallelism));
+    }
+    Workflows workflows = mesh.workflows();
+    return Flow.<TypedTask<R>>create()
+        .mapAsync(
+            parallelism,
+            task ->
+                Calls.outcome(
+                    task.untyped().id(),
+                    Calls.attempt(() -> workflows.startAsync(task))
+                        .thenCompose(TaskHandle::resultAsync)));
+  }
+
+  /**
+   * Emits the pages of a task's stream, and completes after the page that has the task's end. The
+   * source fails if a read fails.
+   *
+   * @param after 0 for the beginning, or the {@code last} of a page to go on from there
+   */
+  public static Source<Tasks.StreamPage, NotUsed> taskStream(Mesh mesh, String id, long after) {
+    return Source.<Long, Tasks.StreamPage>unfoldAsync(
+            after,
+            last ->
+                mesh.tasks().stream(id, last, POLL)
+                    .thenApply(page -> Optional.of(Pair.create(page.last(), page))))
+        .takeWhile(page -> page.end().isEmpty(), true)
+        .filter(page -> !page.events().isEmpty() || page.hasGap() || page.end().isPresent());
+  }
+
+  /**
+   * Emits this peer's events. Each batch says how many events a slow reader has missed. A running
+   * source counts as a listener, and fails if the peer has too many.
+   *
+   * @param after the id of an event, such as {@link MeshEvents#latestId}; 0 for all kept events
+   */
+  public static Source<MeshEvents.Batch, NotUsed> events(Mesh mesh, long after) {
+    MeshEvents log = mesh.events();
+    // The queue holds only a wake-up, so a full queue loses nothing.
+    return Source.<Done>queue(1)
+        .watchTermination(
+            (queue, ended) -> {
+              try {
+                MeshEvents.Subscription listener = log.subscribe(event -> queue.offer(Done.done()));
+                ended.whenComplete((done, failure) -> listener.close());
+                queue.offer(Done.done());
+              } catch (IllegalStateException tooMany) {
+                queue.fail(tooMany);
+              }
+              return NotUsed.notUsed();
+            })
+        .statefulMap(() -> after, (last, wakeUp) -> read(log, last), last -> Optional.empty())
+        .filter(batch -> !batch.events().isEmpty());
+  }
+
+  private static Pair<Long, MeshEvents.Batch> read(MeshEvents log, long after) {
+    MeshEvents.Batch batch = log.after(after);
+    return Pair.create(batch.events().stream().mapToLong(MeshEvent::id).max().orElse(after), batch);
+  }
+
+  /**
+   * Emits the entries of gossip whose keys have a prefix, and then their changes. A slow reader
+   * skips to the latest change of each key. The source fails if gossip has too many subscriptions.
+   */
+  public static Source<GossipChange, NotUsed> gossip(Mesh mesh, String prefix) {
+    Objects.requireNonNull(prefix, "prefix");
+    return Source.<GossipChange>queue(1, OverflowStrategy.backpressure())
+        .watchTermination(
+            (queue, ended) -> {
+              try {
+                MeshGossip.Subscription listener = mesh.gossip().subscribe(prefix, feeding(queue));
+                ended.whenComplete((done, failure) -> listener.close());
+              } catch (IllegalStateException tooMany) {
+                queue.fail(tooMany);
+              }
+              return NotUsed.notUsed();
+            });
+  }
+
+  /** Returns a listener that blocks its own thread until the queue has room or has ended. */
+  private static MeshGossip.Listener feeding(SourceQueue<GossipChange> queue) {
+    return (key, value) -> {
+      try {
+        queue.offer(new GossipChange(key, value.map(Bytes::wrap))).toCompletableFuture().join();
+      } catch (CompletionException streamHasEnded) {
+        // The end of the stream closes the subscription.
+      }
+    };
+  }
+}
