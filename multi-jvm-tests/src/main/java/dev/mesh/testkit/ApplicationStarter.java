@@ -4,6 +4,7 @@ import dev.mesh.Mesh;
 import java.lang.reflect.Constructor;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -52,15 +53,22 @@ public final class ApplicationStarter extends AbstractExtensionId<ApplicationSta
   }
 
   private static void start(Mesh mesh) {
+    Optional<StartReport> report = StartReport.of(mesh.system().settings().config());
+    boolean hasFailed = false;
     for (String name : mesh.system().settings().config().getStringList(APPLICATIONS)) {
       try {
         Constructor<? extends MeshApplication> constructor =
             Class.forName(name).asSubclass(MeshApplication.class).getDeclaredConstructor();
         constructor.setAccessible(true);
         constructor.newInstance().start(mesh);
-      } catch (Exception e) {
+      } catch (Exception | AssertionError | LinkageError e) {
         mesh.system().log().error("The application {} has failed to start", name, e);
+        report.ifPresent(it -> it.writeFailure(name, e));
+        hasFailed = true;
       }
+    }
+    if (!hasFailed) {
+      report.ifPresent(StartReport::writeSuccess);
     }
   }
 }

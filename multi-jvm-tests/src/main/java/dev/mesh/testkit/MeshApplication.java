@@ -7,7 +7,8 @@ import dev.mesh.Mesh;
 public interface MeshApplication {
   /**
    * Starts the application at a peer that is ready. Called again whenever the peer gets a new actor
-   * system, for example after a restart or a partition. It may block.
+   * system, for example after a restart or a partition. It may block, but must return within {@link
+   * TestPeer#TIMEOUT} if the test names a {@link MeshTest#configuration}.
    */
   void start(Mesh mesh) throws Exception;
 }

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assertions;
 
 /**
  * The peers of a {@link MeshTest}, numbered from 0, and the faults that a test can cause. One
@@ -38,6 +39,7 @@ public final class MeshCluster {
   private final ProxyNetwork network;
   private final List<TestPeer> peers;
   private final List<Config> peerSettings = new ArrayList<>();
+  private final List<StartReport> startReports = new ArrayList<>();
 
   /** The peers that this object has killed or frozen. */
   private final Set<Integer> stopped = new HashSet<>();
@@ -47,10 +49,7 @@ public final class MeshCluster {
       throw new IllegalArgumentException(
           "peers = %d is not in 1 to %d".formatted(wanted.peers(), MAX_PEERS));
     }
-    Config common =
-        ConfigFactory.parseString(wanted.settings())
-            .withFallback(
-                ConfigFactory.parseMap(ApplicationStarter.settings(List.of(wanted.application()))));
+    Config common = ApplicationSettings.of(wanted);
     this.folder = Folders.createTemporary("test");
     this.network = new ProxyNetwork(wanted.peers());
     this.peers =
@@ -69,6 +68,11 @@ public final class MeshCluster {
     own.put("mesh.http.port", http);
     own.put("mesh.data-dir", folder.resolve(name).toString());
     own.put("mesh.tasks.execution-log", executions.toString());
+    if (wanted.application().length > 0) {
+      StartReport report = new StartReport(name, folder.resolve(name + ".start"));
+      startReports.add(report);
+      own.put(StartReport.SETTING, report.file().toString());
+    }
     if (wanted.pbft()) {
       own.put(TRUST_LIST, addToTrustList(name, index).toString());
     }
@@ -76,7 +80,9 @@ public final class MeshCluster {
     if (!wanted.pbft() && !common.hasPath(TRUST_LIST)) {
       addresses = addresses.withoutPath("mesh.pbft"); // the peer would warn of an unused setting
     }
-    Config settings = ConfigFactory.parseMap(own).withFallback(addresses).withFallback(common);
+    Config settings =
+        ApplicationSettings.withStarter(
+            ConfigFactory.parseMap(own).withFallback(addresses).withFallback(common));
     peerSettings.add(settings);
     if (wanted.mode() == MeshTest.Mode.ONE_JVM) {
       return new InJvmPeer(settings, unplugged -> network.setUnplugged(index, unplugged));
@@ -223,6 +229,23 @@ public final class MeshCluster {
                     ids.contains(group.path("leader").asText())
                         || group.path("hasQuorum").asBoolean())
         && client.health().equals(Optional.of("ok"));
+  }
+
+  /** Waits until the applications have started at all peers, and fails if a start has failed. */
+  void awaitApplications() {
+    await("MeshApplication.start has returned at every peer")
+        .atMost(TestPeer.TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(
+            () ->
+                startFailure().isPresent()
+                    || startReports.stream().allMatch(StartReport::isWritten));
+    startFailure().ifPresent(Assertions::fail);
+  }
+
+  /** Returns why an application has not started, at the first peer that reports a failure. */
+  Optional<String> startFailure() {
+    return startReports.stream().flatMap(it -> it.failure().stream()).findFirst();
   }
 
   /** Kills all peers, and deletes their data. */

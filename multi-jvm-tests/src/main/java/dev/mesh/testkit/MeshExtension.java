@@ -19,6 +19,9 @@ final class MeshExtension implements BeforeEachCallback, AfterEachCallback, Para
     store(context).put(MeshCluster.class, cluster);
     cluster.peers().forEach(TestPeer::start);
     cluster.awaitHealthy();
+    if (!annotation(context).configuration().isEmpty()) {
+      cluster.awaitApplications();
+    }
   }
 
   /** Returns the annotation of the test's method, or else the annotation of the nearest class. */
@@ -40,8 +43,13 @@ final class MeshExtension implements BeforeEachCallback, AfterEachCallback, Para
 
   @Override
   public void afterEach(ExtensionContext context) {
-    Optional.ofNullable(store(context).remove(MeshCluster.class, MeshCluster.class))
-        .ifPresent(MeshCluster::destroy);
+    Optional<MeshCluster> cluster =
+        Optional.ofNullable(store(context).remove(MeshCluster.class, MeshCluster.class));
+    try {
+      cluster.flatMap(MeshCluster::startFailure).ifPresent(it -> warn(context, it));
+    } finally {
+      cluster.ifPresent(MeshCluster::destroy);
+    }
     Path logs = PeerLogs.folderOf(name(context)).toAbsolutePath();
     if (Files.exists(logs)) {
       context
@@ -51,6 +59,19 @@ final class MeshExtension implements BeforeEachCallback, AfterEachCallback, Para
                   failure.addSuppressed(new AssertionError("the logs of the peers are in " + logs)),
               () -> Folders.delete(logs));
     }
+  }
+
+  /** Reports a failed start, whatever the logging is set to, and keeps the test's outcome. */
+  private static void warn(ExtensionContext context, String startFailure) {
+    System.err.printf("WARNING: in the test %s, %s", name(context), startFailure);
+    if (annotation(context).configuration().isEmpty()) {
+      System.err.println(
+          "If the application needs its settings, add configuration = \"application.conf\" to @MeshTest.");
+    }
+    context
+        .getExecutionException()
+        .filter(it -> !startFailure.equals(it.getMessage()))
+        .ifPresent(it -> it.addSuppressed(new AssertionError(startFailure)));
   }
 
   @Override

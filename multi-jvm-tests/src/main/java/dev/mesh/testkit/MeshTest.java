@@ -56,4 +56,13 @@ public @interface MeshTest {
 
   /** Additional settings for every peer, in HOCON. */
   String settings() default "";
+
+  /**
+   * The resource with the application's configuration, such as {@code "application.conf"}; empty
+   * for none. The kit's names, folders and addresses override it, and so do the {@link #settings}.
+   *
+   * <p>A test with a configuration begins once {@link MeshApplication#start} has returned at every
+   * peer, and fails if that method throws.
+   */
+  String configuration() default "";
 }

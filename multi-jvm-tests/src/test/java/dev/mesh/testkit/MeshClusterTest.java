@@ -1,6 +1,7 @@
 package dev.mesh.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -10,6 +11,7 @@ import dev.mesh.peer.settings.UnusedSettings.Situation;
 import dev.mesh.protocols.PeerId;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,6 +24,18 @@ class MeshClusterTest {
 
   @MeshTest(peers = 4, pbft = true)
   private interface WithPbft {}
+
+  @MeshTest(configuration = "none.conf")
+  private interface Misspelled {}
+
+  @Test
+  void refusesAMissingConfiguration() {
+    MeshTest test = Misspelled.class.getAnnotation(MeshTest.class);
+    assertEquals(
+        "the configuration 'none.conf' cannot be read; name a resource on the test's class path",
+        assertThrows(IllegalArgumentException.class, () -> new MeshCluster("any", test))
+            .getMessage());
+  }
 
   @ParameterizedTest
   @ValueSource(classes = {Plain.class, WithPbft.class})
