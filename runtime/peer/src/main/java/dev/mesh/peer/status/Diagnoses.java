@@ -5,6 +5,7 @@ import dev.mesh.memory.MemoryUsage;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.operations.HealthCheck;
 import dev.mesh.peer.operations.LeaderWarnings;
+import dev.mesh.peer.operations.ZoneWarning;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.TaskCounts;
@@ -34,6 +35,7 @@ public final class Diagnoses {
         .thenApply(it -> it.with(List.copyOf(MeshClock.get(system).time().warnings().values())))
         .thenApply(it -> it.with(peer.shards().obstacle().stream().toList()))
         .thenApply(it -> it.with(LeaderWarnings.of(peer.state().directory())))
+        .thenApply(it -> it.with(ZoneWarning.of(peer.state().directory()).stream().toList()))
         .thenApply(
             it ->
                 it.withCauses(
