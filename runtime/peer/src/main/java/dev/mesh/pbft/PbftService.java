@@ -159,6 +159,11 @@ public final class PbftService {
     return settings.list().replicas().contains(settings.name());
   }
 
+  /** Returns whether the latest connection was refused for a key that the trust list lacks. */
+  public boolean hasRefusedKey() {
+    return transport.hasRefusedKey();
+  }
+
   public Signatures keys() {
     return keys;
   }

@@ -1,6 +1,7 @@
 package dev.mesh.pbft.link;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -20,13 +21,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,6 +105,48 @@ class TrustListTest {
       assertHas(
           "SSLHandshakeException",
           assertThrows(RuntimeException.class, () -> handshake(honest, impostor)));
+    }
+  }
+
+  @Test
+  void bothEndsRememberARefusedKeyUntilAListedKeyConnects() throws Exception {
+    TrustList list = TrustList.parse(lines(0, 1, 2, 3));
+    PinnedTls honest = new PinnedTls(list, keys.get(0));
+    PinnedTls unlisted = new PinnedTls(list, keys.get(4));
+    assertThrows(RuntimeException.class, () -> handshake(unlisted, honest));
+    assertTrue(honest.hasRefusedKey());
+    handshake(new PinnedTls(list, keys.get(1)), honest);
+    assertFalse(honest.hasRefusedKey());
+    assertThrows(RuntimeException.class, () -> handshake(honest, unlisted));
+    assertTrue(honest.hasRefusedKey());
+  }
+
+  @Test
+  void tellsAReplicaWithANewKeyThatItNeedsARestore() {
+    TrustList list = TrustList.parse(lines(0, 1, 2, 3));
+    PeerId name = new PeerId("r0");
+    SigningKey key = keys.get(4);
+    assertHas(
+        "a new key or replica needs a backup and a restore",
+        assertThrows(IllegalArgumentException.class, () -> new Ed25519(list, name, key)));
+  }
+
+  @Test
+  @Tag("lane2")
+  void theStatusNamesARefusedKeyAsTheCauseOfMissingVotes() throws IOException {
+    String common =
+        TrustList.line("r0", "127.0.0.1:" + Ports.free(), SigningKey.in(folder).publicKey())
+            + "\n"
+            + lines(1, 2);
+    TrustList changed = TrustList.parse(common + lines(4).replaceFirst("r4", "r3"));
+    try (TestNode node = start(common + lines(3));
+        PbftTransport withNewKey =
+            new PbftTransport(changed, keys.get(4), "mesh", Optional.empty())) {
+      node.mesh();
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> assertHas("has refused a key", node.run(1, "status")));
+      assertFalse(withNewKey.hasRefusedKey());
     }
   }
 

@@ -69,7 +69,11 @@ public final class Ed25519 implements Signatures {
     Bytes probe = Bytes.utf8("probe");
     if (!isValid(self, probe, sign(probe))) {
       throw new IllegalArgumentException(
-          "the list lacks the line '%s'; add it, or put the listed key back as %s in the data folder"
+          """
+          the list lacks the line '%s'; if this peer has lost its key, put the listed key back as %s in the data folder. \
+          Add the line, at all participants, only for a new client or before the replicas first start. \
+          After that, a new key or replica needs a backup and a restore, as runtime/docs/byzantine.md shows\
+          """
               .formatted(
                   TrustList.line(self.value(), "HOST:PORT", key.publicKey()), SigningKey.FILE));
     }

@@ -211,6 +211,14 @@ public final class PbftTransport implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns whether the latest handshake has shown a key that the trust list lacks. A refused
+   * connection is tried again and again, so the answer returns to true while its cause lasts.
+   */
+  public boolean hasRefusedKey() {
+    return tls.hasRefusedKey();
+  }
+
   public void register(Bytes groupId, Receiver receiver) {
     receivers.put(groupId, receiver);
   }

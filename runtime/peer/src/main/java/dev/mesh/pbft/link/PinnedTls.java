@@ -13,6 +13,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.HexFormat;
+import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -43,6 +44,7 @@ final class PinnedTls implements X509TrustManager {
 
   private final TrustList list;
   private final SSLContext context;
+  private volatile boolean hasRefusedKey;
 
   PinnedTls(TrustList list, SigningKey key) {
     this.list = list;
@@ -89,8 +91,14 @@ final class PinnedTls implements X509TrustManager {
   }
 
   private PeerId ownerOf(Certificate certificate) throws CertificateException {
-    return list.ownerOf(SigningKey.fromX509(certificate.getPublicKey().getEncoded()))
-        .orElseThrow(() -> new CertificateException("the key is not in the trust list"));
+    Optional<PeerId> owner =
+        list.ownerOf(SigningKey.fromX509(certificate.getPublicKey().getEncoded()));
+    hasRefusedKey = owner.isEmpty();
+    return owner.orElseThrow(() -> new CertificateException("the key is not in the trust list"));
+  }
+
+  boolean hasRefusedKey() {
+    return hasRefusedKey;
   }
 
   @Override

@@ -19,11 +19,13 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The pBFT groups of which this peer holds a replica, for status and metrics. */
-public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
+public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence, boolean hasRefusedKey) {
   public static PbftOverview of(ActorSystem<?> system) {
     Peer peer = Peer.get(system);
     return new PbftOverview(
-        peer.pbft().map(PbftService::hostedGroups).orElse(List.of()), peer.evidence());
+        peer.pbft().map(PbftService::hostedGroups).orElse(List.of()),
+        peer.evidence(),
+        peer.pbft().map(PbftService::hasRefusedKey).orElse(false));
   }
 
   public SortedMap<String, PbftStatus> running() {
@@ -72,7 +74,7 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
                     "run the same build at all replicas, with a deterministic machine"));
   }
 
-  private static Optional<Finding> problem(PbftGroup group) {
+  private Optional<Finding> problem(PbftGroup group) {
     if (group.stopReason().isPresent()) {
       return Optional.of(
           new Finding(
@@ -98,12 +100,19 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
     }
     List<PeerId> absent =
         group.replicas().replicas().stream().filter(it -> !status.get().isVoting(it)).toList();
-    return absent.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            new Finding(
-                "the pBFT group '%s' lacks the votes of %s".formatted(group.name(), absent),
-                "check that they run, and that the addresses in the trust list reach them; a"
-                    + " replica with a new disk returns by itself"));
+    return absent.isEmpty() ? Optional.empty() : Optional.of(missingVotes(group, absent));
+  }
+
+  private Finding missingVotes(PbftGroup group, List<PeerId> absent) {
+    String what = "the pBFT group '%s' lacks the votes of %s".formatted(group.name(), absent);
+    return hasRefusedKey
+        ? new Finding(
+            what + ", and this peer has refused a key that is not in its trust list",
+            "check that they run with the original trust list and their listed pbft-key.pem; a new"
+                + " key needs a backup and a restore, as runtime/docs/byzantine.md shows")
+        : new Finding(
+            what,
+            "check that they run with the same trust list, and that its addresses reach them; a"
+                + " replica with a new disk returns by itself if it has its old pbft-key.pem");
   }
 }
