@@ -42,7 +42,8 @@ final class Audience {
 
   /** Says that the warnings are about a retry, because a parent may well go on from a failure. */
   private static List<String> beforeRetry(LedgerState state, TaskRecord task) {
-    String start = state.has(Behaviour.MAILBOX) ? "this matters only if you retry the task: " : "";
+    boolean isHandled = state.has(Behaviour.MAILBOX) && task.history().has(EntryKind.HANDLED);
+    String start = isHandled ? "this matters only if you retry the task: " : "";
     String stored =
         task.history().find(EntryKind.WARNINGS).map(it -> it.result().asUtf8()).orElse("");
     return ofRetry(state, task).stream()
