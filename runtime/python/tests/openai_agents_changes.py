@@ -230,7 +230,8 @@ class Overlaps(Case):
             agent = self.agent("ann", calling("slow", "fast"), tools=[function_tool(slow), self.tool("fast")])
             self.retries = 1
             task = self.start(lambda _, it=agent: plain(it, context=[]))
-            until(lambda task=task: "ann.1-2-fast" in str(list(self.client.history(task))) and "fast" in self.ran)
+            until(lambda task=task: any(it["name"] == "ann.1-2-fast" for it in self.client.history(task)))
+            until(lambda: "slow" in self.ran)
             self.restart()
             if changes:
                 self.assertRaisesRegex(mesh.NotCompleted, "were never stored", self.result, task)

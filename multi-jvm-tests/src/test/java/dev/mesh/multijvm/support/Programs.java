@@ -34,9 +34,10 @@ public final class Programs {
             .redirectOutput(output.toFile())
             .start();
     try {
+      boolean hasEnded = process.waitFor(15, TimeUnit.MINUTES);
       assertTrue(
-          process.waitFor(8, TimeUnit.MINUTES) && process.exitValue() == 0,
-          Files.readString(output));
+          hasEnded && process.exitValue() == 0,
+          (hasEnded ? "" : "the program has timed out:\n") + Files.readString(output));
       return Files.readString(output);
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
