@@ -49,7 +49,7 @@ public final class ByzantineDecisionTable {
    */
   private record Kept(String id, String proposer, int bytes, SortedSet<String> seconders) {}
 
-  private final ReplicaSet group;
+  private ReplicaSet group;
 
   /**
    * The additional data of each decision, by id, in the order in which the decisions were proposed.
@@ -63,6 +63,20 @@ public final class ByzantineDecisionTable {
 
   public ByzantineDecisionTable(ReplicaSet group) {
     this.group = group;
+  }
+
+  /** Counts the replicas of another epoch from now on. */
+  public void useReplicas(ReplicaSet replicas) {
+    group = replicas;
+  }
+
+  /**
+   * Expires the open decisions, and forgets who has reported a delivery. A key that is being
+   * replaced may have voted, and the thresholds were checked against the old f.
+   */
+  public void endEpoch() {
+    table.expireAll();
+    kept.values().forEach(it -> it.seconders().clear());
   }
 
   public DecisionAnswer apply(PeerId signer, DecisionCommand command) {

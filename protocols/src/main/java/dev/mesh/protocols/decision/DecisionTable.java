@@ -115,6 +115,11 @@ public final class DecisionTable {
     return unfinished().filter(Decision::isOpen).toList();
   }
 
+  /** Expires all open decisions now. The table has no clock, so each is dated at its deadline. */
+  void expireAll() {
+    open().forEach(it -> store(it.decided(Decision.Status.EXPIRED, it.motion().deadlineMillis())));
+  }
+
   private static boolean canExpire(Decision decision, long nowMillis) {
     return decision.motion().task().isPresent() || nowMillis >= decision.motion().deadlineMillis();
   }

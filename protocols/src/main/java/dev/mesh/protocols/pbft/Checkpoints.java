@@ -62,7 +62,7 @@ final class Checkpoints {
   Checkpoints(PbftState state, OrderedService service) {
     this.state = state;
     this.service = service;
-    this.transfer = new StateTransfer(state);
+    this.transfer = new StateTransfer(state.others, state.outbox::send);
   }
 
   /**
@@ -71,7 +71,7 @@ final class Checkpoints {
    */
   void onExecuted() {
     long sequence = state.executed;
-    if (sequence % state.limits.checkpointInterval() == 0) {
+    if (sequence % state.limits.checkpointInterval() == 0 || service.isSealed()) {
       ChunkedState taken = chunked(service.snapshot());
       ChunkedState voted = snapshots.get(sequence); // taken before a restart or a state transfer
       if (voted == null) {
@@ -123,6 +123,18 @@ final class Checkpoints {
     state.outbox.write(new DiskRecord(DiskRecord.Kind.SNAPSHOT, sequence, snapshot.content()));
   }
 
+  boolean awaitsFirstState() {
+    return !state.hasBegun() && snapshots.isEmpty();
+  }
+
+  /** Votes for a successor's first state. A replica does so only once, also across restarts. */
+  void inherit(long sequence, Bytes content) {
+    if (awaitsFirstState()) {
+      save(sequence, chunked(content));
+      vote(sequence);
+    }
+  }
+
   void keep(long sequence, Bytes content) {
     snapshots.put(sequence, chunked(content));
   }
@@ -133,8 +145,9 @@ final class Checkpoints {
 
   private void vote(long sequence) {
     if (state.mayVote) {
-      SignedVote vote =
-          state.sign(new Vote(Phase.CHECKPOINT, 0, sequence, snapshots.get(sequence).digest()));
+      ChunkedState snapshot = snapshots.get(sequence);
+      long mark = service.isFinal(snapshot.content()) ? Certificate.FINAL : 0;
+      SignedVote vote = state.sign(new Vote(Phase.CHECKPOINT, mark, sequence, snapshot.digest()));
       state.outbox.send(state.others, vote);
       state.outbox.whenDurable(() -> onVote(state.self, vote));
     }
@@ -183,7 +196,7 @@ final class Checkpoints {
       latest = stable;
     }
     long distance = stable.sequence() - state.executed;
-    if (distance <= 0 || distance > state.limits.checkpointInterval()) {
+    if (distance <= 0 || distance > state.limits.checkpointInterval() || !state.hasBegun()) {
       adopt(stable);
     }
   }
@@ -227,7 +240,7 @@ final class Checkpoints {
       state.executed = Math.min(state.executed, sequence - 1);
       voted
           .filter(it -> it.digest().equals(digest))
-          .ifPresentOrElse(it -> install(it.content()), transfer::start);
+          .ifPresentOrElse(it -> install(it.content()), () -> transfer.start(stable));
     }
   }
 

@@ -7,10 +7,12 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.Lane;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Reply;
 import dev.mesh.protocols.pbft.message.Request;
 import dev.mesh.protocols.pbft.message.RequestBatch;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,12 @@ public final class ClientTable implements OrderedService {
     Bytes snapshot();
 
     void restore(Bytes snapshot);
+
+    /** Names the replicas of an epoch, before its first command or snapshot. Changes no state. */
+    default void useReplicas(ReplicaSet replicas) {}
+
+    /** Drops the state that must not outlast the present keys. Ordered like a command. */
+    default void endEpoch() {}
   }
 
   /**
@@ -73,6 +81,14 @@ public final class ClientTable implements OrderedService {
   /** Returns the machine's part of a {@link #snapshot}. */
   public static Bytes machineSnapshotOf(Bytes snapshot) {
     return new BinaryReader(snapshot).bytes();
+  }
+
+  /** Returns a {@link #snapshot} with only the replies to these clients. */
+  public static Bytes retainClients(Bytes snapshot, Collection<PeerId> clients) {
+    BinaryReader in = new BinaryReader(snapshot);
+    Bytes state = in.bytes();
+    List<Reply> all = in.list(Reply::readFrom);
+    return snapshotOf(state, all.stream().filter(it -> clients.contains(it.lane().client())).toList());
   }
 
   @Override
@@ -124,8 +140,11 @@ public final class ClientTable implements OrderedService {
 
   @Override
   public Bytes snapshot() {
-    Bytes state = machine.snapshot();
-    Bytes table = new BinaryWriter(1024).list(replies.values(), Reply::writeTo).done();
+    return snapshotOf(machine.snapshot(), replies.values());
+  }
+
+  private static Bytes snapshotOf(Bytes state, Collection<Reply> replies) {
+    Bytes table = new BinaryWriter(1024).list(replies, Reply::writeTo).done();
     return new BinaryWriter(Integer.BYTES + state.length() + table.length())
         .bytes(state)
         .append(table)

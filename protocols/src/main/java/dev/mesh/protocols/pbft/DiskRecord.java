@@ -14,6 +14,9 @@ import dev.mesh.protocols.pbft.message.PbftMessage;
 public record DiskRecord(Kind kind, long sequence, Bytes content) {
   static final long PERMANENT = Long.MAX_VALUE;
 
+  /** Marks a replica that must never run again, and deletes its log and its snapshots. */
+  public static final DiskRecord TOMBSTONE = new DiskRecord(Kind.STABLE, PERMANENT, Bytes.EMPTY);
+
   /**
    * The kinds of records. Their order is part of the binary form. Records are restored in this
    * order.

@@ -24,6 +24,19 @@ public interface OrderedService {
   void restore(Bytes snapshot);
 
   /**
+   * Returns whether the service has ended its epoch. The replica then takes a final checkpoint at
+   * once, and delivers no further batch.
+   */
+  default boolean isSealed() {
+    return false;
+  }
+
+  /** Returns whether the service was sealed when it made this snapshot. */
+  default boolean isFinal(Bytes snapshot) {
+    return false;
+  }
+
+  /**
    * Returns why the service could not read a command, if it has met such a command in a batch after
    * {@code sequence}. This is not part of the state: another build may read the command.
    */

@@ -45,6 +45,7 @@ import java.util.OptionalLong;
  *   <li>Votes are on disk before they are sent: {@link DurableOutbox}. Recovery from a lost disk:
  *       {@link Amnesia}.
  *   <li>Lost messages, and replicas that lag: {@link Retransmission}.
+ *   <li>The end of an epoch: {@link OrderedService#isSealed}. The next one: {@link #successor}.
  * </ul>
  */
 public final class Pbft {
@@ -81,6 +82,31 @@ public final class Pbft {
     this.collector = new NewViewCollector(state);
     this.viewChanges = new ViewChanges(state, normalCase, checkpoints, collector);
     this.retransmission = new Retransmission(state, checkpoints, viewChanges);
+  }
+
+  /**
+   * Returns a replica that continues an earlier epoch. The replica orders nothing and stays in its
+   * view until 2f + 1 replicas have voted for one first state; see {@link #inherit}.
+   */
+  public static Pbft successor(ReplicaSet group, Limits limits, Signatures keys, OrderedService service) {
+    Pbft replica = new Pbft(group, limits, keys, service);
+    replica.state.isSuccessor = true;
+    return replica;
+  }
+
+  /** Votes for the state that the earlier epoch has left, as this epoch's first checkpoint. */
+  public List<PbftEffect> inherit(long sequence, Bytes snapshot) {
+    checkpoints.inherit(sequence, snapshot);
+    return finishStep();
+  }
+
+  /** Returns whether this replica still has a use for {@link #inherit}. */
+  public boolean awaitsFirstState() {
+    return checkpoints.awaitsFirstState();
+  }
+
+  public boolean hasBegun() {
+    return state.hasBegun();
   }
 
   /**
@@ -217,10 +243,14 @@ public final class Pbft {
       report();
     }
     viewChanges.announceIfReady();
-    while (state.committedAt(state.executed + 1).isPresent()) {
+    while (!service.isSealed() && state.committedAt(state.executed + 1).isPresent()) {
       execute(state.committedAt(state.executed + 1).orElseThrow());
     }
-    normalCase.proposeWaiting(fillUpTo);
+    if (service.isSealed()) {
+      state.pool.clear(); // no primary can have these requests executed, so no timer must run
+    } else {
+      normalCase.proposeWaiting(fillUpTo);
+    }
     return state.outbox.drain();
   }
 
@@ -258,6 +288,11 @@ public final class Pbft {
   /** Returns the stable checkpoint; empty before the first one, and while its state is fetched. */
   public Optional<StableCheckpoint> stableCheckpoint() {
     return checkpoints.stable();
+  }
+
+  /** Returns a chunk or the manifest of a checkpoint, if this replica has it. */
+  public Optional<Bytes> checkpointPart(Fetch fetch) {
+    return checkpoints.part(fetch);
   }
 
   public PbftStatus status() {

@@ -44,8 +44,8 @@ public final class PbftClient<C> {
     }
   }
 
-  private final ReplicaSet group;
-  private final Signatures keys;
+  private ReplicaSet group;
+  private Signatures keys;
   private final Map<Lane, Pending<C>> pending = new LinkedHashMap<>();
   private final BitSet busyLanes = new BitSet();
   private final Map<PeerId, Long> views = new HashMap<>();
@@ -77,6 +77,23 @@ public final class PbftClient<C> {
     Request request = Request.sign(group.groupId(), keys, lane, nextNumber++, command);
     pending.put(request.lane(), new Pending<>(call, request));
     return new PbftEffect.Send(List.of(group.primary(view)), request);
+  }
+
+  /**
+   * Turns to the replicas of a later epoch, and forgets the replies so far. Open requests are signed
+   * again with the same lane and number, so that a request that has run does not run again.
+   */
+  public List<PbftEffect.Send> redirect(ReplicaSet nextGroup, Signatures nextKeys) {
+    group = nextGroup;
+    keys = nextKeys;
+    views.clear();
+    view = 0;
+    pending.replaceAll((lane, open) -> new Pending<>(open.call, signAgain(open.request)));
+    return pending.values().stream().map(open -> new PbftEffect.Send(group.replicas(), open.request)).toList();
+  }
+
+  private Request signAgain(Request old) {
+    return Request.sign(group.groupId(), keys, old.lane().index(), old.number(), old.command());
   }
 
   public Optional<Answered<C>> onReply(PeerId replica, Reply reply) {

@@ -46,6 +46,9 @@ final class PbftState {
   /** False while this replica recovers from the loss of its disk. */
   boolean mayVote = true;
 
+  /** Whether the group begins with the final state of an earlier epoch. */
+  boolean isSuccessor;
+
   /** The first proof against each replica that has equivocated. */
   private final Map<PeerId, Equivocation> proofs = new HashMap<>();
 
@@ -69,8 +72,13 @@ final class PbftState {
     return stable.sequence();
   }
 
+  /** Returns false until a successor's first checkpoint is stable. */
+  boolean hasBegun() {
+    return !isSuccessor || lowWatermark() > 0;
+  }
+
   boolean isWithinWatermarks(long sequence) {
-    return sequence > lowWatermark() && sequence <= lowWatermark() + limits.window();
+    return hasBegun() && sequence > lowWatermark() && sequence <= lowWatermark() + limits.window();
   }
 
   Slot slot(long sequence) {

@@ -145,6 +145,12 @@ final class RequestPool {
     return RequestBatch.of(batch);
   }
 
+  void clear() {
+    backlogs.clear();
+    unproposed.clear();
+    turns.clear();
+  }
+
   int unproposedCount() {
     return unproposed.size();
   }

@@ -26,8 +26,6 @@ final class Retransmission {
 
   private static final int SLOTS_PER_TICK = 64;
 
-  static final int CHUNKS_PER_TICK = 64;
-
   private final PbftState state;
   private final Checkpoints checkpoints;
   private final ViewChanges viewChanges;
@@ -58,7 +56,7 @@ final class Retransmission {
       return;
     }
     Consumer<PbftMessage> send = message -> state.outbox.send(from, message);
-    if (report.recovery().isPresent() && state.mayVote) {
+    if (report.recovery().isPresent() && state.mayVote && state.hasBegun()) {
       send.accept(
           new RecoveryAnswer(
               report.recovery().get().nonce(), state.lowWatermark(), state.wantedView));
@@ -98,7 +96,7 @@ final class Retransmission {
   }
 
   void onFetch(PeerId from, Fetch fetch) {
-    if (fetches.merge(from, 1, Integer::sum) <= CHUNKS_PER_TICK) {
+    if (fetches.merge(from, 1, Integer::sum) <= StateTransfer.CHUNKS_PER_TICK) {
       checkpoints
           .part(fetch)
           .or(() -> state.batch(fetch.sequence(), fetch.digest()).map(RequestBatch::bytes))

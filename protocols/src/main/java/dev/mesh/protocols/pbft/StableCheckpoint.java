@@ -17,6 +17,11 @@ import dev.mesh.protocols.pbft.message.Vote;
  * @param content the snapshot of the {@link OrderedService}
  */
 public record StableCheckpoint(Certificate certificate, Bytes content) {
+  /** Returns the digest on which replicas vote for a snapshot. */
+  public static Bytes digestOf(Bytes content, Limits limits) {
+    return ChunkedState.of(content, limits.chunkBytes()).digest();
+  }
+
   public long sequence() {
     return certificate.sequence();
   }
@@ -26,8 +31,7 @@ public record StableCheckpoint(Certificate certificate, Bytes content) {
    * The other f signatures may come from faulty replicas, and need not be valid.
    */
   public boolean isProven(ReplicaSet group, Limits limits, PublicKeys keys) {
-    Bytes digest = ChunkedState.of(content, limits.chunkBytes()).digest();
-    Vote vote = new Vote(Phase.CHECKPOINT, 0, sequence(), digest);
+    Vote vote = new Vote(Phase.CHECKPOINT, 0, sequence(), digestOf(content, limits));
     return certificate.signatures().entrySet().stream()
             .map(it -> new SignedVote(vote, it.getKey(), it.getValue()))
             .filter(it -> group.contains(it.signer()) && it.isGenuine(group.groupId(), keys))

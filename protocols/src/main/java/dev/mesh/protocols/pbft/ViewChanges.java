@@ -59,7 +59,7 @@ final class ViewChanges {
     if (!state.isActive) {
       inactiveTicks++;
       waitedTicks = inactiveTicks;
-    } else if (state.executed >= state.lowWatermark()) {
+    } else if (state.hasBegun() && state.executed >= state.lowWatermark()) {
       waitedTicks = state.pool.tick();
     }
     if (waitedTicks >= Pbft.TIMEOUT_TICKS << doublings || state.isProvenFaulty(state.primary())) {
@@ -82,13 +82,16 @@ final class ViewChanges {
    * is correct.
    */
   void onWanted(PeerId from, long view) {
-    if (view > wantedByOthers.getOrDefault(from, 0L)) {
+    if (state.hasBegun() && view > wantedByOthers.getOrDefault(from, 0L)) {
       wantedByOthers.put(from, view);
       want(wantedBy(state.group.weakQuorum()));
     }
   }
 
   private void want(long view) {
+    if (!state.hasBegun()) {
+      return;
+    }
     if (view > state.wantedView) {
       state.wantedView = view;
       saveView();

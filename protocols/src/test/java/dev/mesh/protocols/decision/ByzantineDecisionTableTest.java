@@ -69,6 +69,27 @@ class ByzantineDecisionTableTest {
   }
 
   @Test
+  void theEndOfAnEpochExpiresOpenDecisions() {
+    after("a", new DecisionCommand.Vote(id, "a", true, 1));
+    decisions.endEpoch();
+    assertInstanceOf(DecisionAnswer.Refused.class, apply("b", new DecisionCommand.Vote(id, "b", true, 1)));
+    assertEquals(Decision.Status.EXPIRED, decisions.table().all().get(0).status());
+  }
+
+  @Test
+  void onlyTheReplicasOfTheNewEpochReportADelivery() {
+    List.of("a", "b").forEach(voter -> after(voter, new DecisionCommand.Vote(id, voter, true, 1)));
+    DecisionCommand done = ByzantineDecisionTable.delivered(id, "done");
+    after("d", done);
+    decisions.endEpoch();
+    decisions.useReplicas(new ReplicaSet(Bytes.EMPTY, Stream.of("a", "b", "c", "e").map(PeerId::new).toList()));
+    List.of("d", "a").forEach(replica -> decisions.apply(new PeerId(replica), done));
+    assertEquals(1, decisions.table().undelivered().size());
+    decisions.apply(new PeerId("e"), done);
+    assertEquals(List.of(), decisions.table().undelivered());
+  }
+
+  @Test
   void oneReplicaCannotSuppressADelivery() {
     after("c", new DecisionCommand.Expire(id, 100));
     List.of("a", "b").forEach(voter -> after(voter, new DecisionCommand.Vote(id, voter, true, 1)));

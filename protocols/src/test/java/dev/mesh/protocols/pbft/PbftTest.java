@@ -290,7 +290,7 @@ class PbftTest {
     backup.tick(2);
     IntStream.range(0, 1000).forEach(any -> backup.from(1, wants(0), new Fetch(1, A.digest())));
     assertEquals(1, backup.sent(CertifiedBatch.class).size());
-    assertEquals(Retransmission.CHUNKS_PER_TICK, backup.sent(Chunk.class).size());
+    assertEquals(StateTransfer.CHUNKS_PER_TICK, backup.sent(Chunk.class).size());
   }
 
   // ---- the client

@@ -19,6 +19,9 @@ public record Certificate(Vote vote, SortedMap<PeerId, Bytes> signatures) implem
   public static final Certificate START =
       new Certificate(new Vote(Phase.CHECKPOINT, 0, 0, Bytes.EMPTY), new TreeMap<>());
 
+  /** The view in the votes for an epoch's final checkpoint. Other checkpoints have view 0. */
+  public static final long FINAL = 1;
+
   public Certificate {
     signatures = Collections.unmodifiableSortedMap(signatures);
   }
@@ -27,6 +30,11 @@ public record Certificate(Vote vote, SortedMap<PeerId, Bytes> signatures) implem
     SortedMap<PeerId, Bytes> signatures = new TreeMap<>();
     votes.forEach(signed -> signatures.put(signed.signer(), signed.signature()));
     return new Certificate(vote, signatures);
+  }
+
+  /** Returns whether this certificate is for the checkpoint that ends an epoch. */
+  public boolean isFinal() {
+    return vote.phase() == Phase.CHECKPOINT && vote.view() == FINAL;
   }
 
   public long sequence() {

@@ -15,7 +15,7 @@ public record Equivocation(Bytes groupId, SignedVote first, SignedVote second)
     return first.signer();
   }
 
-  public boolean isProven(Signatures keys) {
+  public boolean isProven(PublicKeys keys) {
     return first.signer().equals(second.signer())
         && first.vote().contradicts(second.vote())
         && first.isGenuine(groupId, keys)

@@ -25,7 +25,8 @@ public final class PbftCodec {
           new Kind<>(RecoveryAnswer.class, RecoveryAnswer::readFrom),
           new Kind<>(Fetch.class, Fetch::readFrom),
           new Kind<>(Chunk.class, Chunk::readFrom),
-          new Kind<>(Equivocation.class, Equivocation::readFrom));
+          new Kind<>(Equivocation.class, Equivocation::readFrom),
+          new Kind<>(Notice.class, Notice::readFrom));
 
   private static final List<?> TYPES = KINDS.stream().map(Kind::type).toList();
   private static final Bytes PROTOCOL = Bytes.utf8("mesh-pbft-1");

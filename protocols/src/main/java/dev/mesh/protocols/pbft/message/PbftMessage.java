@@ -19,7 +19,8 @@ public sealed interface PbftMessage
         RecoveryAnswer,
         Fetch,
         Chunk,
-        Equivocation {
+        Equivocation,
+        Notice {
 
   /** Writes the fields. {@link PbftCodec} adds the kind of the message. */
   void writeTo(BinaryWriter out);

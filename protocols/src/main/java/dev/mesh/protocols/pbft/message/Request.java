@@ -14,6 +14,22 @@ public record Request(Lane lane, long number, Bytes command, Bytes signature)
     implements PbftMessage {
   private static final int FIXED_BYTES = 24;
 
+  /** A lane that no command can use, so that no command is taken for a seal. */
+  private static final int SEAL_LANE = -1;
+
+  /**
+   * Returns the request that ends a group's epoch.
+   *
+   * @param decision the final checkpoint of the same epoch's control group
+   */
+  public static Request seal(Bytes groupId, Signatures keys, Certificate decision) {
+    return sign(groupId, keys, SEAL_LANE, 0, PbftCodec.encode(decision));
+  }
+
+  public boolean isSeal() {
+    return lane.index() == SEAL_LANE;
+  }
+
   public static Request sign(Bytes groupId, Signatures keys, int lane, long number, Bytes command) {
     Request unsigned = new Request(new Lane(keys.self(), lane), number, command, Bytes.EMPTY);
     return new Request(unsigned.lane, number, command, keys.sign(unsigned.signedContent(groupId)));

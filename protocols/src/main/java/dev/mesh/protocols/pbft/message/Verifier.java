@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -17,12 +18,35 @@ public final class Verifier {
 
   private final ReplicaSet group;
   private final Limits limits;
-  private final Signatures keys;
+  private final PublicKeys keys;
 
-  public Verifier(ReplicaSet group, Limits limits, Signatures keys) {
+  /** The verifier of the control group; empty if no request can seal this group. */
+  private final Optional<Verifier> control;
+
+  public Verifier(ReplicaSet group, Limits limits, PublicKeys keys) {
+    this(group, limits, keys, Optional.empty());
+  }
+
+  private Verifier(ReplicaSet group, Limits limits, PublicKeys keys, Optional<Verifier> control) {
+    this.control = control;
     this.group = group;
     this.limits = limits;
     this.keys = keys;
+  }
+
+  /** Returns a verifier that also accepts seals, if they prove a decision of this control group. */
+  public Verifier withSealsOf(ReplicaSet controlGroup) {
+    return new Verifier(group, limits, keys, Optional.of(new Verifier(controlGroup, limits, keys)));
+  }
+
+  /**
+   * Checks the proof that this group has ended its epoch.
+   *
+   * @throws InvalidMessageException unless 2f + 1 replicas have signed it as their final checkpoint
+   */
+  public void checkFinal(PbftMessage proof) {
+    require(proof instanceof Certificate it && it.isFinal(), "a proof is not a final checkpoint");
+    checkCertificate((Certificate) proof, Phase.CHECKPOINT);
   }
 
   /**
@@ -34,6 +58,7 @@ public final class Verifier {
     require(
         message instanceof Request || group.contains(from),
         "a client has sent a replica's message");
+    require(!(message instanceof Notice), "a notice was sent to a group");
     if (message instanceof Request it) {
       checkRequest(it);
     } else if (message instanceof Reply it) {
@@ -64,9 +89,13 @@ public final class Verifier {
 
   private void checkRequest(Request request) {
     Lane lane = request.lane();
+    if (request.isSeal() && control.isPresent()) {
+      control.get().checkFinal(PbftCodec.decode(request.command()));
+    } else {
     require(
         lane.index() >= 0 && lane.index() < Limits.LANES,
         "a request is outside its client's lanes");
+    }
     require(request.command().length() <= Limits.MAX_COMMAND_BYTES, "a request is too large");
     require(
         keys.isValid(lane.client(), request.signedContent(group.groupId()), request.signature()),
