@@ -276,6 +276,7 @@ final class Checkpoints {
     for (Request request : state.pool.all()) {
       service
           .lastReply(request.lane())
+          .filter(reply -> reply.covers(request) || reply.number() < request.number())
           .ifPresent(reply -> state.pool.onExecuted(reply.lane(), reply.number()));
     }
   }

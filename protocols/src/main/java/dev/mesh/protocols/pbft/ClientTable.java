@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Executes each request once, and keeps the last reply of each {@link Lane}. The replies are part
@@ -83,12 +84,12 @@ public final class ClientTable implements OrderedService {
     return new BinaryReader(snapshot).bytes();
   }
 
-  /** Returns a {@link #snapshot} with only the replies to these clients. */
-  public static Bytes retainClients(Bytes snapshot, Collection<PeerId> clients) {
+  /** Returns a {@link #snapshot} in which each reply is replaced, or dropped. */
+  public static Bytes mapReplies(Bytes snapshot, Function<Reply, Optional<Reply>> change) {
     BinaryReader in = new BinaryReader(snapshot);
     Bytes state = in.bytes();
     List<Reply> all = in.list(Reply::readFrom);
-    return snapshotOf(state, all.stream().filter(it -> clients.contains(it.lane().client())).toList());
+    return snapshotOf(state, all.stream().map(change).flatMap(Optional::stream).toList());
   }
 
   @Override
@@ -96,7 +97,7 @@ public final class ClientTable implements OrderedService {
     List<Reply> fresh = new ArrayList<>();
     for (Request request : batch.requests()) {
       Reply last = replies.get(request.lane());
-      if (last == null || request.number() > last.number()) {
+      if (last == null || !last.covers(request)) {
         Bytes answer =
             request.command().equals(BARRIER)
                 ? new BinaryWriter(Long.BYTES).i64(sequence).done()

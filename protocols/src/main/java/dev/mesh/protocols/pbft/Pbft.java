@@ -88,7 +88,8 @@ public final class Pbft {
    * Returns a replica that continues an earlier epoch. The replica orders nothing and stays in its
    * view until 2f + 1 replicas have voted for one first state; see {@link #inherit}.
    */
-  public static Pbft successor(ReplicaSet group, Limits limits, Signatures keys, OrderedService service) {
+  public static Pbft successor(
+      ReplicaSet group, Limits limits, Signatures keys, OrderedService service) {
     Pbft replica = new Pbft(group, limits, keys, service);
     replica.state.isSuccessor = true;
     return replica;
@@ -191,7 +192,7 @@ public final class Pbft {
   /** Queues a new request. A client that repeats its last request gets the same reply again. */
   private void propose(PeerId from, Request request) {
     Optional<Reply> last = service.lastReply(request.lane());
-    if (last.isEmpty() || request.number() > last.get().number()) {
+    if (last.isEmpty() || !last.get().covers(request)) {
       state.pool.add(from, request);
     } else if (request.number() == last.get().number() && from.equals(request.lane().client())) {
       reply(last.get());

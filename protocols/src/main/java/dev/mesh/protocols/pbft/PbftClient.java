@@ -80,8 +80,8 @@ public final class PbftClient<C> {
   }
 
   /**
-   * Turns to the replicas of a later epoch, and forgets the replies so far. Open requests are signed
-   * again with the same lane and number, so that a request that has run does not run again.
+   * Turns to the replicas of a later epoch, and forgets the replies so far. Open requests are
+   * signed again with the same lane and number, so that a request that has run does not run again.
    */
   public List<PbftEffect.Send> redirect(ReplicaSet nextGroup, Signatures nextKeys) {
     group = nextGroup;
@@ -89,7 +89,9 @@ public final class PbftClient<C> {
     views.clear();
     view = 0;
     pending.replaceAll((lane, open) -> new Pending<>(open.call, signAgain(open.request)));
-    return pending.values().stream().map(open -> new PbftEffect.Send(group.replicas(), open.request)).toList();
+    return pending.values().stream()
+        .map(open -> new PbftEffect.Send(group.replicas(), open.request))
+        .toList();
   }
 
   private Request signAgain(Request old) {

@@ -72,7 +72,8 @@ class ByzantineDecisionTableTest {
   void theEndOfAnEpochExpiresOpenDecisions() {
     after("a", new DecisionCommand.Vote(id, "a", true, 1));
     decisions.endEpoch();
-    assertInstanceOf(DecisionAnswer.Refused.class, apply("b", new DecisionCommand.Vote(id, "b", true, 1)));
+    assertInstanceOf(
+        DecisionAnswer.Refused.class, apply("b", new DecisionCommand.Vote(id, "b", true, 1)));
     assertEquals(Decision.Status.EXPIRED, decisions.table().all().get(0).status());
   }
 
@@ -82,7 +83,8 @@ class ByzantineDecisionTableTest {
     DecisionCommand done = ByzantineDecisionTable.delivered(id, "done");
     after("d", done);
     decisions.endEpoch();
-    decisions.useReplicas(new ReplicaSet(Bytes.EMPTY, Stream.of("a", "b", "c", "e").map(PeerId::new).toList()));
+    decisions.useReplicas(
+        new ReplicaSet(Bytes.EMPTY, Stream.of("a", "b", "c", "e").map(PeerId::new).toList()));
     List.of("d", "a").forEach(replica -> decisions.apply(new PeerId(replica), done));
     assertEquals(1, decisions.table().undelivered().size());
     decisions.apply(new PeerId("e"), done);

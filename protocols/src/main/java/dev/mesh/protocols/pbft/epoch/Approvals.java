@@ -43,7 +43,8 @@ final class Approvals implements OrderedService {
     }
 
     static Stance fromBytes(Bytes bytes) {
-      return BinaryReader.readWhole(bytes, in -> new Stance(in.optional(Change::readFrom), in.flag()));
+      return BinaryReader.readWhole(
+          bytes, in -> new Stance(in.optional(Change::readFrom), in.flag()));
     }
   }
 
@@ -72,7 +73,9 @@ final class Approvals implements OrderedService {
     @Override
     public Bytes snapshot() {
       return new BinaryWriter(512)
-          .list(stances.entrySet(), (it, out) -> out.text(it.getKey().value()).bytes(it.getValue().toBytes()))
+          .list(
+              stances.entrySet(),
+              (it, out) -> out.text(it.getKey().value()).bytes(it.getValue().toBytes()))
           .done();
     }
 

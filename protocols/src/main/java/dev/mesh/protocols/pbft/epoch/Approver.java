@@ -22,7 +22,12 @@ final class Approver {
   private Optional<Readiness> readiness;
   private boolean isSendDue = true;
 
-  private Approver(GroupContext context, Ledger ledger, EpochReplica replica, Approvals approvals, long firstNumber) {
+  private Approver(
+      GroupContext context,
+      Ledger ledger,
+      EpochReplica replica,
+      Approvals approvals,
+      long firstNumber) {
     this.context = context;
     this.ledger = ledger;
     this.replica = replica;
@@ -43,7 +48,9 @@ final class Approver {
 
   /** Approves a change in place of any earlier one. An empty change withdraws. */
   void choose(Optional<Change> change) {
-    if (!change.equals(own())) {
+    boolean mayHaveForgotten =
+        pledge.number() == 0 && context.host.lostDiskNonce(epoch.roster()).isPresent();
+    if (mayHaveForgotten || !change.equals(own())) {
       readiness = change.map(it -> new Readiness(epoch, it, context.host));
       declare(new Stance(change, false));
     }
@@ -78,16 +85,23 @@ final class Approver {
   }
 
   void finishStep() {
-    replica.finalCheckpoint().ifPresent(it -> ledger.add(new Link(Approvals.decisionIn(it.content()), it.certificate())));
+    replica
+        .finalCheckpoint()
+        .ifPresent(
+            it -> ledger.add(new Link(Approvals.decisionIn(it.content()), it.certificate())));
     if (isOrdered()) {
       update(pledge.ordered());
     }
-    if (isSendDue && ledger.isDurable() && !approvals.isSealed() && ledger.pledge().equals(pledge)) {
+    if (isSendDue
+        && ledger.isDurable()
+        && !approvals.isSealed()
+        && ledger.pledge().equals(pledge)) {
       isSendDue = false;
       readiness.map(Readiness::offer).ifPresent(context::add);
       if (orderedNumber() < pledge.number()) {
         Bytes command = pledge.stance().toBytes();
-        Request request = Request.sign(replica.id, replica.keys, Approvals.LANE, pledge.number(), command);
+        Request request =
+            Request.sign(replica.id, replica.keys, Approvals.LANE, pledge.number(), command);
         context.send(replica.id, epoch.roster().replicas(), request);
       }
     }

@@ -29,7 +29,8 @@ public final class Chain {
     if (!link.follows(current(), limits, keys)) {
       return Optional.empty();
     }
-    return Optional.of(new Chain(append(epochs, current().after(link.change())), append(links, link)));
+    return Optional.of(
+        new Chain(append(epochs, current().after(link.change())), append(links, link)));
   }
 
   private static <T> List<T> append(List<T> list, T last) {
@@ -64,6 +65,8 @@ public final class Chain {
   /** Returns whether an entry has a key that was replaced or removed, or is another name's. */
   boolean reusesKey(Roster.Entry entry) {
     return !current().roster().has(entry.name(), entry.key())
-        && epochs.stream().flatMap(it -> it.roster().entries().stream()).anyMatch(it -> it.key().equals(entry.key()));
+        && epochs.stream()
+            .flatMap(it -> it.roster().entries().stream())
+            .anyMatch(it -> it.key().equals(entry.key()));
   }
 }

@@ -1,6 +1,5 @@
 package dev.mesh.protocols.pbft.epoch;
 
-
 /** Thrown for an approval or a withdrawal that a participant cannot make. Nothing has changed. */
 public final class ChangeRefusedException extends RuntimeException {
   private static final long serialVersionUID = 1L;

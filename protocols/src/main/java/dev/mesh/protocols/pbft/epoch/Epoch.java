@@ -21,7 +21,8 @@ public final class Epoch {
   private final SortedSet<String> groups;
   private final Function<String, Bytes> groupIds;
 
-  private Epoch(long number, Bytes id, Roster roster, Set<String> groups, Function<String, Bytes> groupIds) {
+  private Epoch(
+      long number, Bytes id, Roster roster, Set<String> groups, Function<String, Bytes> groupIds) {
     this.number = number;
     this.id = id;
     this.roster = roster;
@@ -43,12 +44,14 @@ public final class Epoch {
   }
 
   Epoch after(Change change) {
-    return of(change.epoch(), derive(id, "epoch", change.toBytes()), change.roster(), change.groups());
+    return of(
+        change.epoch(), derive(id, "epoch", change.toBytes()), change.roster(), change.groups());
   }
 
   /** Returns a digest that is valid only for this id and purpose. */
   static Bytes derive(Bytes id, String purpose, Bytes content) {
-    return Digests.of(new BinaryWriter(128).text("mesh-pbft " + purpose).bytes(id).bytes(content).done());
+    return Digests.of(
+        new BinaryWriter(128).text("mesh-pbft " + purpose).bytes(id).bytes(content).done());
   }
 
   public long number() {

@@ -35,7 +35,8 @@ final class EpochReplica {
   }
 
   /** Starts from the disk. Returns empty if this participant is no replica, or has retired. */
-  static Optional<EpochReplica> start(GroupContext context, Chain chain, Epoch epoch, OrderedService service) {
+  static Optional<EpochReplica> start(
+      GroupContext context, Chain chain, Epoch epoch, OrderedService service) {
     Optional<Signatures> keys = context.replicaKeys(epoch.roster());
     List<DiskRecord> disk = context.read(epoch);
     if (keys.isEmpty() || disk.contains(DiskRecord.TOMBSTONE)) {
@@ -54,7 +55,8 @@ final class EpochReplica {
     OptionalLong nonce = context.host.lostDiskNonce(epoch.roster());
     boolean hasRecovered =
         nonce.isPresent()
-            && chain.before(epoch).stream().anyMatch(it -> has(context.read(it), DiskRecord.Kind.RECOVERED));
+            && chain.before(epoch).stream()
+                .anyMatch(it -> has(context.read(it), DiskRecord.Kind.RECOVERED));
     return hasRecovered ? OptionalLong.empty() : nonce;
   }
 

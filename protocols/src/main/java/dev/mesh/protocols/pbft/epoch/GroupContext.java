@@ -77,7 +77,9 @@ final class GroupContext {
   }
 
   void writeTombstone(Epoch epoch) {
-    add(new EpochEffect.Persist(epoch.groupId(name), TOMBSTONE_WRITE, List.of(DiskRecord.TOMBSTONE)));
+    add(
+        new EpochEffect.Persist(
+            epoch.groupId(name), TOMBSTONE_WRITE, List.of(DiskRecord.TOMBSTONE)));
   }
 
   /** Frees the disk space of an epoch that nobody needs any more. */

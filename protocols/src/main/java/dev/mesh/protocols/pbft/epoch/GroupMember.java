@@ -50,8 +50,13 @@ public final class GroupMember<C> implements EpochCore {
    * @param firstRequestNumber greater than the numbers of all earlier requests under this name
    * @param onAnswer takes a call with the answer on which f + 1 replicas agree
    */
-  public GroupMember(String name, Limits limits, Host host, ClientTable.Machine machine,
-      long firstRequestNumber, BiConsumer<C, Bytes> onAnswer) {
+  public GroupMember(
+      String name,
+      Limits limits,
+      Host host,
+      ClientTable.Machine machine,
+      long firstRequestNumber,
+      BiConsumer<C, Bytes> onAnswer) {
     this.context = new GroupContext(name, limits, host);
     this.machine = machine;
     this.nextRequestNumber = firstRequestNumber;
@@ -77,7 +82,10 @@ public final class GroupMember<C> implements EpochCore {
         moveReplica(chain);
       }
     }
-    if (current.number() >= known && replica.isEmpty() && !isStopped && mandate.groups().contains(context.name)) {
+    if (current.number() >= known
+        && replica.isEmpty()
+        && !isStopped
+        && mandate.groups().contains(context.name)) {
       replica = startReplica(chain, current);
     }
   }
@@ -90,7 +98,9 @@ public final class GroupMember<C> implements EpochCore {
     Optional<Signatures> keys = context.host.signatures(chain.current().roster());
     ReplicaSet group = chain.current().replicaSet(context.name);
     boolean hasStayed =
-        chain.epochs().stream().filter(it -> it.number() > known).allMatch(it -> it.roster().names().contains(context.host.self()));
+        chain.epochs().stream()
+            .filter(it -> it.number() > known)
+            .allMatch(it -> it.roster().names().contains(context.host.self()));
     if (client.isPresent() && keys.isPresent() && hasStayed) {
       client.get().redirect(group, keys.get()).forEach(this::send);
     } else {
@@ -114,7 +124,9 @@ public final class GroupMember<C> implements EpochCore {
     Optional<EpochReplica> outgoing =
         replica.filter(it -> it.pbft.hasBegun()).isPresent()
             ? Optional.empty()
-            : running.filter(it -> it.id.equals(previous.groupId(context.name))).or(() -> startReplica(chain, previous));
+            : running
+                .filter(it -> it.id.equals(previous.groupId(context.name)))
+                .or(() -> startReplica(chain, previous));
     if (outgoing.isPresent() || replica.isPresent()) {
       handOver = Optional.of(new HandOver(context, chain, outgoing, replica));
       handOver.get().start();
@@ -122,7 +134,8 @@ public final class GroupMember<C> implements EpochCore {
   }
 
   private Optional<EpochReplica> startReplica(Chain chain, Epoch of) {
-    return EpochReplica.start(context, chain, of, new SealableTable(machine, of.replicaSet(context.name)));
+    return EpochReplica.start(
+        context, chain, of, new SealableTable(machine, of.replicaSet(context.name)));
   }
 
   private void dropReplicas() {
@@ -135,7 +148,9 @@ public final class GroupMember<C> implements EpochCore {
   public List<EpochEffect> onMessages(Bytes id, PeerId from, List<? extends PbftMessage> messages) {
     for (PbftMessage message : messages) {
       if (message instanceof Reply reply && id.equals(groupId)) {
-        client.flatMap(it -> it.onReply(from, reply)).ifPresent(it -> onAnswer.accept(it.call(), it.answer()));
+        client
+            .flatMap(it -> it.onReply(from, reply))
+            .ifPresent(it -> onAnswer.accept(it.call(), it.answer()));
       }
     }
     return step(
@@ -231,6 +246,8 @@ public final class GroupMember<C> implements EpochCore {
 
   /** Returns the stable checkpoint in {@link #epoch}, unless that checkpoint ends the epoch. */
   public Optional<StableCheckpoint> stableCheckpoint() {
-    return replica.flatMap(it -> it.pbft.stableCheckpoint()).filter(it -> !it.certificate().isFinal());
+    return replica
+        .flatMap(it -> it.pbft.stableCheckpoint())
+        .filter(it -> !it.certificate().isFinal());
   }
 }

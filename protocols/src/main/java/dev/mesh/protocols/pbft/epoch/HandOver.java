@@ -9,6 +9,7 @@ import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.Chunk;
 import dev.mesh.protocols.pbft.message.Fetch;
 import dev.mesh.protocols.pbft.message.PbftMessage;
+import dev.mesh.protocols.pbft.message.Reply;
 import dev.mesh.protocols.pbft.message.Request;
 import dev.mesh.protocols.pbft.message.StatusReport;
 import dev.mesh.protocols.pbft.message.Verifier;
@@ -24,8 +25,8 @@ import java.util.Set;
  * replica, an incoming replica, or both.
  *
  * <ol>
- *   <li>Seal: each outgoing replica requests the seal. The usual timer replaces a primary that holds
- *       the request back. The seal's batch becomes the final checkpoint.
+ *   <li>Seal: each outgoing replica requests the seal. The usual timer replaces a primary that
+ *       holds the request back. The seal's batch becomes the final checkpoint.
  *   <li>Transfer: the outgoing replicas send that checkpoint's certificate at each tick. A newcomer
  *       fetches the state from them.
  *   <li>Begin: the incoming replicas vote for the state as their first checkpoint. Once that
@@ -58,7 +59,11 @@ final class HandOver {
   private boolean hasAnnouncedFinal;
   private Retirement retirement = Retirement.DUE;
 
-  HandOver(GroupContext context, Chain chain, Optional<EpochReplica> outgoing, Optional<EpochReplica> incoming) {
+  HandOver(
+      GroupContext context,
+      Chain chain,
+      Optional<EpochReplica> outgoing,
+      Optional<EpochReplica> incoming) {
     this.context = context;
     this.previous = chain.previous().orElseThrow();
     this.current = chain.current();
@@ -71,7 +76,8 @@ final class HandOver {
 
   void start() {
     Verifier verifier = context.verifier(previous);
-    context.add(new EpochEffect.Listen(id, (from, key, message) -> admits(verifier, from, key, message)));
+    context.add(
+        new EpochEffect.Listen(id, (from, key, message) -> admits(verifier, from, key, message)));
     outgoing.ifPresent(any -> context.listen(previous, current));
     outgoing.ifPresent(this::announce);
   }
@@ -120,7 +126,9 @@ final class HandOver {
     } else if (message instanceof Fetch it) {
       onFetch(from, it);
     } else if (message instanceof Chunk it) {
-      transfer.onChunk(from, it).ifPresent(state -> inherit(new StableCheckpoint(fetching.orElseThrow(), state)));
+      transfer
+          .onChunk(from, it)
+          .ifPresent(state -> inherit(new StableCheckpoint(fetching.orElseThrow(), state)));
     }
   }
 
@@ -135,7 +143,9 @@ final class HandOver {
 
   private void onFetch(PeerId from, Fetch fetch) {
     if (fetches.merge(from, 1, Integer::sum) <= StateTransfer.CHUNKS_PER_TICK) {
-      outgoing.flatMap(it -> it.pbft.checkpointPart(fetch)).ifPresent(part -> send(from, new Chunk(fetch.digest(), part)));
+      outgoing
+          .flatMap(it -> it.pbft.checkpointPart(fetch))
+          .ifPresent(part -> send(from, new Chunk(fetch.digest(), part)));
     }
   }
 
@@ -143,10 +153,20 @@ final class HandOver {
     return incoming.filter(it -> it.pbft.awaitsFirstState()).isPresent();
   }
 
-  /** Passes on the state with the replies to all remaining clients, so that no request runs twice. */
+  /**
+   * Passes on the state with the replies to all remaining clients, so that no request runs twice.
+   */
   private void inherit(StableCheckpoint last) {
-    Bytes state = ClientTable.retainClients(FinalSnapshot.contentOf(last.content()), current.roster().names());
+    Bytes state = ClientTable.mapReplies(FinalSnapshot.contentOf(last.content()), this::carryOver);
     incoming.orElseThrow().inherit(last.sequence(), state);
+  }
+
+  private Optional<Reply> carryOver(Reply reply) {
+    PeerId client = reply.lane().client();
+    return current
+        .roster()
+        .keyOf(client)
+        .map(key -> previous.roster().has(client, key) ? reply : reply.toFormerKey());
   }
 
   void onPersisted(Bytes groupId, long number) {
@@ -185,7 +205,9 @@ final class HandOver {
   }
 
   private boolean canRetire() {
-    return incoming.map(EpochReplica::isEstablished).orElseGet(() -> established.size() >= current.roster().quorum());
+    return incoming
+        .map(EpochReplica::isEstablished)
+        .orElseGet(() -> established.size() >= current.roster().quorum());
   }
 
   private void stopOutgoing() {

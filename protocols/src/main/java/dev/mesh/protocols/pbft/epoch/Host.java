@@ -15,7 +15,9 @@ public interface Host {
 
   PublicKeys publicKeys(Roster roster);
 
-  /** Returns the keys for signing, if this participant holds the key that is listed for its name. */
+  /**
+   * Returns the keys for signing, if this participant holds the key that is listed for its name.
+   */
   Optional<Signatures> signatures(Roster roster);
 
   /** Returns a new random number if this participant's listed key is older than its disk. */

@@ -20,7 +20,9 @@ final class Ledger {
     this.pledge = Pledge.none(anchor);
     for (DiskRecord stored : context.host.read(Succession.NEWS)) {
       BinaryReader in = new BinaryReader(stored.content());
-      in.list(Link::readFrom).stream().filter(it -> it.change().epoch() > anchor.number()).forEach(this::restore);
+      in.list(Link::readFrom).stream()
+          .filter(it -> it.change().epoch() > anchor.number())
+          .forEach(this::restore);
       Pledge last = Pledge.readFrom(in);
       in.end();
       if (last.epoch() > pledge.epoch()) {

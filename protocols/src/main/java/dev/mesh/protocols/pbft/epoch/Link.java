@@ -24,7 +24,8 @@ public record Link(Change change, Certificate certificate) {
       return false;
     }
     try {
-      new Verifier(epoch.replicaSet(Epoch.CONTROL), limits, keys.apply(epoch.roster())).checkFinal(certificate);
+      new Verifier(epoch.replicaSet(Epoch.CONTROL), limits, keys.apply(epoch.roster()))
+          .checkFinal(certificate);
       return true;
     } catch (InvalidMessageException e) {
       return false;

@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A replica's own stance, with a promise: while an approval may count, the replica votes only in the
- * groups which that approval names. So a group that a decided change does not name has never had a
- * quorum, and loses nothing when it begins empty. A pledge is on disk before its stance is sent.
+ * A replica's own stance, with a promise: while an approval may count, the replica votes only in
+ * the groups which that approval names. So a group that a decided change does not name has never
+ * had a quorum, and loses nothing when it begins empty. A pledge is on disk before its stance is
+ * sent.
  *
  * @param number the number of the request that carries the stance; 0 before the first one
  * @param groups the groups common to all approvals that may count; absent if there is no approval
@@ -25,7 +26,8 @@ record Pledge(long epoch, long number, Stance stance, Optional<List<String>> gro
 
   /** Returns the pledge for a later stance. The earlier promises still hold. */
   Pledge followedBy(long nextNumber, Stance next) {
-    Optional<List<String>> common = next.change().map(it -> it.groups().stream().filter(this::allows).toList());
+    Optional<List<String>> common =
+        next.change().map(it -> it.groups().stream().filter(this::allows).toList());
     return new Pledge(epoch, nextNumber, next, common.or(() -> groups));
   }
 
@@ -39,6 +41,7 @@ record Pledge(long epoch, long number, Stance stance, Optional<List<String>> gro
   }
 
   static Pledge readFrom(BinaryReader in) {
-    return new Pledge(in.i64(), in.i64(), Stance.fromBytes(in.bytes()), in.optional(BinaryReader::texts));
+    return new Pledge(
+        in.i64(), in.i64(), Stance.fromBytes(in.bytes()), in.optional(BinaryReader::texts));
   }
 }

@@ -37,7 +37,10 @@ final class Readiness {
   }
 
   EpochEffect offer() {
-    return new EpochEffect.Send(Succession.NEWS, change.roster().replicas(), new Notice(Notice.Kind.OFFER, change.toBytes()));
+    return new EpochEffect.Send(
+        Succession.NEWS,
+        change.roster().replicas(),
+        new Notice(Notice.Kind.OFFER, change.toBytes()));
   }
 
   void onReady(PeerId from, Bytes signature) {

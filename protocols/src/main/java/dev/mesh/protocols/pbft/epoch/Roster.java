@@ -7,7 +7,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,12 +24,13 @@ public record Roster(List<Entry> entries) {
   public Roster {
     entries = entries.stream().sorted(Comparator.comparing(Entry::name)).toList();
     ReplicaSet.checkSize((int) entries.stream().filter(it -> it.address().isPresent()).count());
-    Set<PeerId> names = new HashSet<>();
-    Set<Bytes> keys = new HashSet<>();
+    Set<PeerId> names = new LinkedHashSet<>();
+    Set<Bytes> keys = new LinkedHashSet<>();
     for (Entry it : entries) {
       if (!names.add(it.name()) || !keys.add(it.key())) {
         throw new IllegalArgumentException(
-            "the name or the key of '%s' appears twice; give each participant its own".formatted(it.name()));
+            "the name or the key of '%s' appears twice; give each participant its own"
+                .formatted(it.name()));
       }
     }
   }
@@ -60,12 +61,14 @@ public record Roster(List<Entry> entries) {
   }
 
   public void writeTo(BinaryWriter out) {
-    out.list(entries, (it, to) -> to.text(it.name().value()).optionalText(it.address()).bytes(it.key()));
+    out.list(
+        entries, (it, to) -> to.text(it.name().value()).optionalText(it.address()).bytes(it.key()));
   }
 
   public static Roster readFrom(BinaryReader in) {
     try {
-      return new Roster(in.list(it -> new Entry(new PeerId(it.text()), it.optionalText(), it.bytes().compact())));
+      return new Roster(
+          in.list(it -> new Entry(new PeerId(it.text()), it.optionalText(), it.bytes().compact())));
     } catch (IllegalArgumentException e) {
       throw new MalformedException(String.valueOf(e.getMessage()));
     }

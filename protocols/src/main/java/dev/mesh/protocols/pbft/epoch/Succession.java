@@ -58,8 +58,8 @@ public final class Succession implements EpochCore {
   /**
    * Reads the stored chain.
    *
-   * @param anchor the epoch that the operator has named; the same at each start, or a later one than
-   *     all stored epochs
+   * @param anchor the epoch that the operator has named; the same at each start, or a later one
+   *     than all stored epochs
    * @throws IllegalArgumentException if the stored chain does not follow from the anchor
    */
   public Succession(Epoch anchor, Limits limits, Host host, long firstRequestNumber) {
@@ -77,15 +77,16 @@ public final class Succession implements EpochCore {
   }
 
   /**
-   * Admits notices over any connection, because the receiver may not know the sender's key yet. So a
-   * malformed notice is no evidence against a name.
+   * Admits notices over any connection, because the receiver may not know the sender's key yet. So
+   * a malformed notice is no evidence against a name.
    */
   private static boolean isReadableNotice(PbftMessage message) {
     try {
       return message instanceof Notice it
           && switch (it.kind()) {
             case EPOCH -> BinaryReader.readWhole(it.content(), BinaryReader::i64) >= 0;
-            case LINK -> BinaryReader.readWhole(it.content(), Link::readFrom).certificate().isFinal();
+            case LINK ->
+                BinaryReader.readWhole(it.content(), Link::readFrom).certificate().isFinal();
             case OFFER -> BinaryReader.readWhole(it.content(), Change::readFrom).epoch() > 0;
             case READY -> true;
           };
@@ -101,8 +102,11 @@ public final class Succession implements EpochCore {
     approver = Approver.start(context, ledger, firstRequestNumber);
     approver.ifPresent(any -> context.listen(epoch, epoch));
     wasOrIsReplica =
-        approver.isPresent() || chain.previous().map(Epoch::roster).flatMap(context::replicaKeys).isPresent();
-    chain.linkAfter(epoch.number() - 1).ifPresent(it -> context.send(NEWS, neighbours(), it.toNotice()));
+        approver.isPresent()
+            || chain.previous().map(Epoch::roster).flatMap(context::replicaKeys).isPresent();
+    chain
+        .linkAfter(epoch.number() - 1)
+        .ifPresent(it -> context.send(NEWS, neighbours(), it.toNotice()));
     announce(neighbours());
   }
 
@@ -130,19 +134,23 @@ public final class Succession implements EpochCore {
   public List<EpochEffect> approve(Roster roster) {
     Epoch epoch = chain.current();
     if (roster.equals(epoch.roster())) {
-      throw new ChangeRefusedException(Reason.UNCHANGED,
-          "this list is in force already, as epoch %s; it needs no approval".formatted(epoch.number()));
+      throw new ChangeRefusedException(
+          Reason.UNCHANGED,
+          "this list is in force already, as epoch %s; it needs no approval"
+              .formatted(epoch.number()));
     }
     Approver own = requireApprover();
     Change change = new Change(epoch.number() + 1, roster, joined);
     checkContent(change);
     if (!pendingGroups().isEmpty()) {
-      throw new ChangeRefusedException(Reason.UNFINISHED,
+      throw new ChangeRefusedException(
+          Reason.UNFINISHED,
           "the groups %s have not reached epoch %s at this peer; join them, and try again when they have"
               .formatted(pendingGroups(), epoch.number()));
     } else if (epoch.number() == 0 && own.replica.pbft.status().tolerance(Set.of()) < 0) {
       // Earlier releases have no control group, so the pledge could not even be withdrawn.
-      throw new ChangeRefusedException(Reason.NO_QUORUM,
+      throw new ChangeRefusedException(
+          Reason.NO_QUORUM,
           "fewer than %s replicas can vote on a change; start or upgrade the others, and try again"
               .formatted(epoch.roster().quorum()));
     }
@@ -151,13 +159,19 @@ public final class Succession implements EpochCore {
   }
 
   private void checkContent(Change change) {
-    List<PeerId> reusing = change.roster().entries().stream().filter(chain::reusesKey).map(Roster.Entry::name).toList();
+    List<PeerId> reusing =
+        change.roster().entries().stream()
+            .filter(chain::reusesKey)
+            .map(Roster.Entry::name)
+            .toList();
     int bytes = new Approvals.Stance(Optional.of(change), true).toBytes().length();
     if (!reusing.isEmpty()) {
-      throw new ChangeRefusedException(Reason.RETIRED_KEY,
+      throw new ChangeRefusedException(
+          Reason.RETIRED_KEY,
           "the keys of %s are retired, or belong to other names; make new keys".formatted(reusing));
     } else if (bytes > Limits.MAX_COMMAND_BYTES) {
-      throw new ChangeRefusedException(Reason.TOO_LARGE,
+      throw new ChangeRefusedException(
+          Reason.TOO_LARGE,
           "the list and the names of the groups have %s bytes, and a change takes up to %s; use a backup and a restore"
               .formatted(bytes, Limits.MAX_COMMAND_BYTES));
     }
@@ -176,7 +190,8 @@ public final class Succession implements EpochCore {
 
   private Approver requireApprover() {
     if (approver.isEmpty()) {
-      throw new ChangeRefusedException(Reason.NOT_A_REPLICA,
+      throw new ChangeRefusedException(
+          Reason.NOT_A_REPLICA,
           "this peer is no replica in epoch %s; ask one of %s"
               .formatted(chain.current().number(), chain.current().roster().replicas()));
     }
@@ -272,7 +287,9 @@ public final class Succession implements EpochCore {
     if (ledger.isDurable() && isMandateDue) {
       isMandateDue = false;
       Optional<Roster> candidate = approver.flatMap(Approver::own).map(Change::roster);
-      context.add(new EpochEffect.Publish(new Mandate(chain, select(joined, ledger.pledge()::allows), candidate)));
+      context.add(
+          new EpochEffect.Publish(
+              new Mandate(chain, select(joined, ledger.pledge()::allows), candidate)));
     }
     approver.ifPresent(Approver::finishStep);
     return context.drain();

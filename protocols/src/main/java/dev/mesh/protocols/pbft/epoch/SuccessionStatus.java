@@ -16,5 +16,11 @@ import java.util.Set;
  *     participant needs no key of an earlier epoch
  * @param heldGroups the groups that were joined after the approval, and so have no replica here yet
  */
-public record SuccessionStatus(Epoch epoch, Map<PeerId, Change> approvals, Optional<Change> own,
-    boolean isOwnOrdered, Set<PeerId> ready, Set<String> pendingGroups, Set<String> heldGroups) {}
+public record SuccessionStatus(
+    Epoch epoch,
+    Map<PeerId, Change> approvals,
+    Optional<Change> own,
+    boolean isOwnOrdered,
+    Set<PeerId> ready,
+    Set<String> pendingGroups,
+    Set<String> heldGroups) {}

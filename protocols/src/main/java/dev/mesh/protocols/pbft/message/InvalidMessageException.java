@@ -1,6 +1,5 @@
 package dev.mesh.protocols.pbft.message;
 
-
 /** Thrown for a message that no correct participant would send. */
 public final class InvalidMessageException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -92,9 +92,9 @@ public final class Verifier {
     if (request.isSeal() && control.isPresent()) {
       control.get().checkFinal(PbftCodec.decode(request.command()));
     } else {
-    require(
-        lane.index() >= 0 && lane.index() < Limits.LANES,
-        "a request is outside its client's lanes");
+      require(
+          lane.index() >= 0 && lane.index() < Limits.LANES,
+          "a request is outside its client's lanes");
     }
     require(request.command().length() <= Limits.MAX_COMMAND_BYTES, "a request is too large");
     require(

@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Participants with one group, whose messages and writes take no time. A key is a word, and the first
- * letter of that word is the name of its owner.
+ * Participants with one group, whose messages and writes take no time. A key is a word, and the
+ * first letter of that word is the name of its owner.
  */
 final class InstantNetwork {
   static final Limits LIMITS = new Limits(4, 16);
@@ -38,8 +38,15 @@ final class InstantNetwork {
 
   /** Returns these replicas, and the client z. */
   static Roster roster(String keys) {
-    return new Roster(Stream.of((keys + " z").split(" "))
-        .map(it -> new Roster.Entry(nameOf(it), Optional.of("host:1").filter(any -> !it.equals("z")), Bytes.utf8(it))).toList());
+    return new Roster(
+        Stream.of((keys + " z").split(" "))
+            .map(
+                it ->
+                    new Roster.Entry(
+                        nameOf(it),
+                        Optional.of("host:1").filter(any -> !it.equals("z")),
+                        Bytes.utf8(it)))
+            .toList());
   }
 
   private static PeerId nameOf(String key) {
@@ -54,7 +61,8 @@ final class InstantNetwork {
 
     @Override
     public boolean isValid(PeerId signer, Bytes content, Bytes signature) {
-      return roster.names().contains(signer) && new Keys(signer, roster).sign(content).equals(signature);
+      return roster.names().contains(signer)
+          && new Keys(signer, roster).sign(content).equals(signature);
     }
   }
 
@@ -96,7 +104,9 @@ final class InstantNetwork {
       this.hasLostDisk = hasLostDisk;
       long first = ++starts * 1000;
       succession = new Succession(FIRST, LIMITS, this, first);
-      member = new GroupMember<>(GROUP, LIMITS, this, new Journal(), first, (call, it) -> answers.add(it.asUtf8()));
+      member =
+          new GroupMember<>(
+              GROUP, LIMITS, this, new Journal(), first, (call, it) -> answers.add(it.asUtf8()));
     }
 
     void control(Function<Succession, List<EpochEffect>> input) {
@@ -116,7 +126,8 @@ final class InstantNetwork {
     private void carryOut(EpochCore core, List<EpochEffect> effects) {
       for (EpochEffect effect : effects) {
         if (effect instanceof EpochEffect.Send it) {
-          nodes.values().stream().filter(to -> it.to().contains(to.self()) && !isLost.test(it))
+          nodes.values().stream()
+              .filter(to -> it.to().contains(to.self()) && !isLost.test(it))
               .forEach(to -> due.add(() -> to.receive(key, it.id(), it.message())));
         } else if (effect instanceof EpochEffect.Persist it) {
           it.records().forEach(record -> write(read(it.id()), record));
@@ -155,7 +166,9 @@ final class InstantNetwork {
 
     @Override
     public Optional<Signatures> signatures(Roster roster) {
-      return roster.has(self(), Bytes.utf8(key)) ? Optional.of(new Keys(self(), roster)) : Optional.empty();
+      return roster.has(self(), Bytes.utf8(key))
+          ? Optional.of(new Keys(self(), roster))
+          : Optional.empty();
     }
 
     @Override
@@ -171,7 +184,8 @@ final class InstantNetwork {
 
   private static void write(List<DiskRecord> records, DiskRecord next) {
     records.removeIf(old -> old.kind() == next.kind() && old.sequence() == next.sequence());
-    records.removeIf(old -> next.kind() == DiskRecord.Kind.STABLE && old.sequence() < next.sequence());
+    records.removeIf(
+        old -> next.kind() == DiskRecord.Kind.STABLE && old.sequence() < next.sequence());
     records.add(next);
   }
 
@@ -181,7 +195,12 @@ final class InstantNetwork {
 
   /** Starts or restarts the owners of these keys. */
   void start(String keys) {
-    Stream.of(keys.split(" ")).forEach(key -> start(new Node(key, nodes.containsKey(key) ? node(key).disk : new HashMap<>(), false)));
+    Stream.of(keys.split(" "))
+        .forEach(
+            key ->
+                start(
+                    new Node(
+                        key, nodes.containsKey(key) ? node(key).disk : new HashMap<>(), false)));
   }
 
   private void start(Node node) {
@@ -199,7 +218,8 @@ final class InstantNetwork {
   }
 
   void approve(String approvers, String replicas) {
-    Stream.of(approvers.split(" ")).forEach(key -> node(key).control(it -> it.approve(roster(replicas))));
+    Stream.of(approvers.split(" "))
+        .forEach(key -> node(key).control(it -> it.approve(roster(replicas))));
   }
 
   void tick(int count) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.DiskRecord;
@@ -39,7 +40,8 @@ class SuccessionTest {
   }
 
   private Reason refusal(String approver, String replicas) {
-    return assertThrows(ChangeRefusedException.class, () -> net.approve(approver, replicas)).reason();
+    return assertThrows(ChangeRefusedException.class, () -> net.approve(approver, replicas))
+        .reason();
   }
 
   @Test
@@ -77,6 +79,26 @@ class SuccessionTest {
     net.node("z").propose("2");
     assertEquals(List.of("1", "12"), net.node("z").answers);
     assertEquals(Reason.RETIRED_KEY, refusal("c", "a b c d"));
+  }
+
+  @Test
+  void aNewKeyFreesTheLaneWhoseNumbersAThiefHasUsedUp() {
+    Bytes id = FIRST.groupId(GROUP);
+    Keys stolen = new Keys(new PeerId("d"), FIRST.roster());
+    net.node("a").receive("d", id, Request.sign(id, stolen, 0, Long.MAX_VALUE, Bytes.utf8("x")));
+    net.start("d2");
+    net.approve("a b c", "a b c d2");
+    net.node("d2").propose("1");
+    assertEquals(List.of("x1"), net.node("d2").answers);
+  }
+
+  @Test
+  void aWithdrawalAfterALostDiskWaitsForTheGroup() {
+    net.approve("d", "a b c e");
+    net.isLost = any -> true;
+    net.loseDisk("d");
+    net.node("d").control(Succession::withdraw);
+    assertFalse(status("d").isOwnOrdered());
   }
 
   @Test
@@ -153,8 +175,10 @@ class SuccessionTest {
   void aCertificateProvesOnlyItsOwnChangeAndSealsOnlyItsOwnEpoch() {
     net.approve("a b c", "b c d e");
     Link link = net.node("a").succession.chain().links().get(0);
-    Link forged = new Link(new Change(1, roster("a b c e"), link.change().groups()), link.certificate());
-    assertEquals(Optional.empty(), Chain.from(FIRST).extend(forged, LIMITS, net.node("a")::publicKeys));
+    Link forged =
+        new Link(new Change(1, roster("a b c e"), link.change().groups()), link.certificate());
+    assertEquals(
+        Optional.empty(), Chain.from(FIRST).extend(forged, LIMITS, net.node("a")::publicKeys));
     Epoch next = status("b").epoch();
     Bytes id = next.groupId(GROUP);
     Request seal = Request.seal(id, new Keys(new PeerId("c"), next.roster()), link.certificate());
