@@ -15,7 +15,7 @@ final class Approver {
   final EpochReplica replica;
   final Approvals approvals;
   private final GroupContext context;
-  private final Ledger ledger;
+  private final ChainStore store;
   private final Epoch epoch;
   private final long firstNumber;
   private Pledge pledge;
@@ -24,26 +24,26 @@ final class Approver {
 
   private Approver(
       GroupContext context,
-      Ledger ledger,
+      ChainStore store,
       EpochReplica replica,
       Approvals approvals,
       long firstNumber) {
     this.context = context;
-    this.ledger = ledger;
+    this.store = store;
     this.replica = replica;
     this.approvals = approvals;
     this.firstNumber = firstNumber;
-    this.epoch = ledger.chain().current();
-    this.pledge = ledger.pledge();
+    this.epoch = store.chain().current();
+    this.pledge = store.pledge();
     this.readiness = own().map(it -> new Readiness(epoch, it, context.host));
   }
 
-  /** Starts in the ledger's latest epoch. Returns empty if this participant is no replica there. */
-  static Optional<Approver> start(GroupContext context, Ledger ledger, long firstNumber) {
-    Chain chain = ledger.chain();
+  /** Starts in the store's latest epoch. Returns empty if this participant is no replica there. */
+  static Optional<Approver> start(GroupContext context, ChainStore store, long firstNumber) {
+    Chain chain = store.chain();
     Approvals approvals = new Approvals(chain.current());
     return EpochReplica.start(context, chain, chain.current(), approvals)
-        .map(replica -> new Approver(context, ledger, replica, approvals, firstNumber));
+        .map(replica -> new Approver(context, store, replica, approvals, firstNumber));
   }
 
   /** Approves a change in place of any earlier one. An empty change withdraws. */
@@ -65,7 +65,7 @@ final class Approver {
 
   private void update(Pledge next) {
     pledge = next;
-    ledger.update(next);
+    store.update(next);
   }
 
   void onReady(PeerId from, Bytes signature) {
@@ -87,15 +87,11 @@ final class Approver {
   void finishStep() {
     replica
         .finalCheckpoint()
-        .ifPresent(
-            it -> ledger.add(new Link(Approvals.decisionIn(it.content()), it.certificate())));
+        .ifPresent(it -> store.add(new Link(Approvals.decisionIn(it.content()), it.certificate())));
     if (isOrdered()) {
       update(pledge.ordered());
     }
-    if (isSendDue
-        && ledger.isDurable()
-        && !approvals.isSealed()
-        && ledger.pledge().equals(pledge)) {
+    if (isSendDue && store.isDurable() && !approvals.isSealed() && store.pledge().equals(pledge)) {
       isSendDue = false;
       readiness.map(Readiness::offer).ifPresent(context::add);
       if (orderedNumber() < pledge.number()) {

@@ -42,12 +42,12 @@ public final class Succession implements EpochCore {
   private static final int ANNOUNCE_TICKS = 3;
 
   private final GroupContext context;
-  private final Ledger ledger;
+  private final ChainStore store;
   private final long firstRequestNumber;
   private final SortedSet<String> joined = new TreeSet<>();
   private final Set<String> handedOver = new HashSet<>();
 
-  /** The part of the ledger's chain that is known to be on disk. */
+  /** The part of the store's chain that is known to be on disk. */
   private Chain chain;
 
   private Optional<Approver> approver = Optional.empty();
@@ -64,9 +64,9 @@ public final class Succession implements EpochCore {
    */
   public Succession(Epoch anchor, Limits limits, Host host, long firstRequestNumber) {
     this.context = new GroupContext(Epoch.CONTROL, limits, host);
-    this.ledger = new Ledger(context, anchor);
+    this.store = new ChainStore(context, anchor);
     this.firstRequestNumber = firstRequestNumber;
-    this.chain = ledger.chain();
+    this.chain = store.chain();
   }
 
   /** Starts in the latest stored epoch. Must be the first input. */
@@ -99,7 +99,7 @@ public final class Succession implements EpochCore {
     Epoch epoch = chain.current();
     handedOver.clear();
     chain.before(epoch).forEach(context::discard);
-    approver = Approver.start(context, ledger, firstRequestNumber);
+    approver = Approver.start(context, store, firstRequestNumber);
     approver.ifPresent(any -> context.listen(epoch, epoch));
     wasOrIsReplica =
         approver.isPresent()
@@ -212,7 +212,7 @@ public final class Succession implements EpochCore {
     BinaryReader in = new BinaryReader(notice.content().compact());
     switch (notice.kind()) {
       case EPOCH -> onAnnounced(from, in.i64());
-      case LINK -> ledger.add(Link.readFrom(in));
+      case LINK -> store.add(Link.readFrom(in));
       case OFFER -> onOffer(from, Change.readFrom(in));
       case READY -> approver.ifPresent(it -> it.onReady(from, notice.content()));
     }
@@ -249,7 +249,7 @@ public final class Succession implements EpochCore {
   @Override
   public List<EpochEffect> onPersisted(Bytes id, long number) {
     if (id.equals(NEWS)) {
-      ledger.onPersisted(number);
+      store.onPersisted(number);
       isMandateDue = true;
     } else {
       approver.ifPresent(it -> it.replica.onPersisted(id, number));
@@ -279,17 +279,17 @@ public final class Succession implements EpochCore {
   }
 
   private List<EpochEffect> finishStep() {
-    if (ledger.isDurable() && ledger.chain().current().number() > chain.current().number()) {
+    if (store.isDurable() && store.chain().current().number() > chain.current().number()) {
       context.unlisten(chain.current());
-      chain = ledger.chain();
+      chain = store.chain();
       enterEpoch();
     }
-    if (ledger.isDurable() && isMandateDue) {
+    if (store.isDurable() && isMandateDue) {
       isMandateDue = false;
       Optional<Roster> candidate = approver.flatMap(Approver::own).map(Change::roster);
       context.add(
           new EpochEffect.Publish(
-              new Mandate(chain, select(joined, ledger.pledge()::allows), candidate)));
+              new Mandate(chain, select(joined, store.pledge()::allows), candidate)));
     }
     approver.ifPresent(Approver::finishStep);
     return context.drain();
@@ -315,6 +315,6 @@ public final class Succession implements EpochCore {
         approver.map(Approver::isOrdered).orElse(true),
         approver.map(Approver::ready).orElse(Set.of()),
         pendingGroups(),
-        select(joined, it -> !ledger.pledge().allows(it)));
+        select(joined, it -> !store.pledge().allows(it)));
   }
 }

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** A participant's {@link Chain} and {@link Pledge}, which are stored in one record. */
-final class Ledger {
+final class ChainStore {
   private final GroupContext context;
   private Chain chain;
   private Pledge pledge;
   private long written;
   private long persisted;
 
-  Ledger(GroupContext context, Epoch anchor) {
+  ChainStore(GroupContext context, Epoch anchor) {
     this.context = context;
     this.chain = Chain.from(anchor);
     this.pledge = Pledge.none(anchor);
