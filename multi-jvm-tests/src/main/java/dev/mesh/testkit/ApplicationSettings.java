@@ -27,18 +27,21 @@ final class ApplicationSettings {
 
   static Config of(MeshTest test) {
     return ConfigFactory.parseString(test.settings())
-        .withFallback(
-            test.configuration().isEmpty() ? ConfigFactory.empty() : read(test.configuration()))
+        .withFallback(read(test.configuration(), IGNORED))
         .withFallback(
             ConfigFactory.parseMap(ApplicationStarter.settings(List.of(test.application()))));
   }
 
-  private static Config read(String resource) {
+  /** Reads a resource without some of its keys. An empty name gives an empty configuration. */
+  static Config read(String resource, List<String> ignored) {
+    if (resource.isEmpty()) {
+      return ConfigFactory.empty();
+    }
     try {
       Config config =
           ConfigFactory.parseResourcesAnySyntax(
               resource, ConfigParseOptions.defaults().setAllowMissing(false));
-      for (String path : IGNORED) {
+      for (String path : ignored) {
         config = config.withoutPath(path);
       }
       return config;

@@ -6,12 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
 import dev.mesh.events.PeerMode;
-import dev.mesh.multijvm.support.MeshNodeSpec;
-import dev.mesh.multijvm.support.MultiNodeRun;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Task;
@@ -19,7 +15,8 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
-import java.nio.file.Files;
+import dev.mesh.testkit.MeshNodeSpec;
+import dev.mesh.testkit.MultiNodeRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -39,11 +36,21 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class MeshFormsIT {
   private static final List<String> ROLES = List.of("a", "b", "c");
-  private static final Duration RUN_TIMEOUT = Duration.ofMinutes(9);
+  private static final String SETTINGS =
+      """
+      mesh.manage-cluster = on
+      # Few slots, so that all peers get tasks.
+      mesh.tasks.slots = 2
+      pekko.cluster {
+        downing-provider-class = "dev.mesh.node.MeshDowningProvider"
+        run-coordinated-shutdown-when-down = off
+        down-removal-margin = 1s
+      }
+      """;
 
   @Test
   void theMajorityKeepsWorkingAndTheMinorityRejoins(@TempDir Path folder) {
-    MultiNodeRun.run(MeshFormsIT.class, Peer.class, ROLES, folder, RUN_TIMEOUT);
+    MultiNodeRun.of(Peer.class, ROLES).settings(SETTINGS).run(folder);
   }
 
   /** One of the three peers. Peer "c" is cut off. */
@@ -60,45 +67,7 @@ class MeshFormsIT {
 
     private final CompletableFuture<Void> released = new CompletableFuture<>();
 
-    /** A file that exists once the old system of "c" has disconnected from the test conductor. */
-    private final Path disconnected;
-
     private Mesh mesh;
-
-    private Peer(Path data) {
-      super(new Roles(ROLES, config(data)));
-      disconnected = data.resolveSibling("disconnected");
-    }
-
-    public static void main(String[] args) {
-      main(() -> new Peer(Path.of(args[0])));
-    }
-
-    private static Config config(Path data) {
-      return ConfigFactory.parseString(
-          """
-          mesh {
-            expect = 3
-            manage-cluster = on
-            data-dir = "%s"
-            # Few slots, so that all peers get tasks.
-            tasks.slots = 2
-          }
-          pekko {
-            loggers = ["org.apache.pekko.event.slf4j.Slf4jLogger"]
-            loglevel = INFO
-            actor.provider = cluster
-            remote.artery.transport = tcp
-            remote.artery.advanced.maximum-frame-size = 1 MiB
-            # The multi-node testkit is only available in an older version.
-            fail-mixed-versions = off
-            cluster.downing-provider-class = "dev.mesh.node.MeshDowningProvider"
-            cluster.run-coordinated-shutdown-when-down = off
-            cluster.down-removal-margin = 1s
-          }
-          """
-              .formatted(data));
-    }
 
     @Override
     protected void test() throws Exception {
@@ -118,13 +87,11 @@ class MeshFormsIT {
       barrier("parted");
       if (is("a")) {
         heal("c");
-        awaitDisconnection("c");
-        Files.createFile(disconnected);
-      }
-      // No barrier here: "c" disconnects from the test conductor for a moment.
-      if (is("c")) {
+      } else if (is("c")) {
         get(mesh.mustBeReplaced());
-        replaceSystem(disconnected);
+      }
+      restart("c", () -> {});
+      if (is("c")) {
         joinMesh();
         readTasksOfTheMajority();
       }
@@ -137,7 +104,7 @@ class MeshFormsIT {
     }
 
     private void joinMesh() throws Exception {
-      mesh = get(Mesh.get(typedSystem()).ready());
+      mesh = get(mesh().ready());
       mesh.tasks()
           .handle(
               KIND,

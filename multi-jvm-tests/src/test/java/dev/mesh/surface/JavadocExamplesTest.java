@@ -36,6 +36,7 @@ class JavadocExamplesTest {
           "task/Task",
           "task/Tasks",
           "task/schedule/Schedules",
+          "testkit/MeshNodeSpec",
           "testkit/MeshTest",
           "testkit/workflow/WorkflowKit");
   private static final List<String> MODULES =

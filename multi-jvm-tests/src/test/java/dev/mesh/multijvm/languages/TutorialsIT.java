@@ -6,8 +6,8 @@ import static dev.mesh.multijvm.support.Programs.shell;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.multijvm.support.Languages;
 import dev.mesh.multijvm.support.Programs;
@@ -16,7 +16,9 @@ import dev.mesh.testkit.MeshTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -59,7 +61,7 @@ class TutorialsIT {
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void java(MeshCluster cluster) throws Exception {
-    create("java", "java");
+    create("java", "tutorial-java");
     assertPageQuotes("src/main/java/orders/Orders.java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
@@ -69,7 +71,7 @@ class TutorialsIT {
 
   @Test
   void spring() throws Exception {
-    create("spring", "java");
+    create("spring", "tutorial-java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
     int http = Ports.free();
@@ -85,17 +87,84 @@ class TutorialsIT {
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void springClientOnBoot4(MeshCluster cluster) throws Exception {
-    create("spring-client --boot 4", "java");
+    create("spring-client --boot 4", "tutorial-java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
     Files.writeString(project.resolve("application.properties"), "server.port=0");
     assertSurvivesAKill(cluster.urls(), maven + script(), maven + named("mvn -q spring-boot:run"));
   }
 
+  @Test
+  void pekko() throws Exception {
+    create("pekko", "multi-node");
+    assertPageQuotesParts("java", "src/test/java/orders/PartitionTest.java");
+    assertPageQuotesParts("xml", "pom.xml");
+    String maven = mavenWithoutTheMesh();
+    assertHas("Tests run: 2, Failures: 0", shell(project, maven + "mvn test -Dtest=OrdersTest"));
+    int http = Ports.free();
+    String start =
+        "MESH_SKIP_ARCHIVE=1 JDK_JAVA_OPTIONS='-Dmesh.replication.call-timeout=1m -Dmesh.http.port=%d -Dpekko.remote.artery.canonical.port=%d' ./start"
+            .formatted(http, Ports.free());
+    for (int run = 1; run <= 2; run++) { // the orders keep their items after a kill
+      try (Terminal member = new Terminal(project, maven + start)) {
+        assertHas("result=%d]".formatted(run), member.awaitOutput("clerk: (.*)\n"));
+        assertHas("Completed[id=ada.milk", member.awaitOutput("stream: (.*)\n"));
+        member.awaitOutput("event: ");
+        assertEquals(2 + run, addItem(http));
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void pekkoPassesItsMultiNodeTest() throws Exception {
+    create("pekko", "multi-node");
+    assertHas(
+        "Tests run: 3, Failures: 0", shell(project, mavenWithoutTheMesh() + shown("mvn test")));
+  }
+
+  @Test
+  @Tag("long")
+  void clusterBootstrapFormsAMeshOfThree() throws Exception {
+    create("pekko", "cluster-bootstrap");
+    Path pom = project.resolve("pom.xml");
+    String end = "\n  </dependencies>";
+    Files.writeString(pom, Files.readString(pom).replace(end, blocks("xml").get(0) + end));
+    String http = portPrefix();
+    Map<String, String> ports = Map.of("707", http, "760", portPrefix(), "762", portPrefix());
+    Files.writeString(
+        project.resolve("src/main/resources/bootstrap.conf"),
+        Pattern.compile("707|760|762")
+                .matcher(blocks("hocon").get(0))
+                .replaceAll(it -> ports.get(it.group()))
+            + "mesh.replication { call-timeout = 1m, election-timeout = 3s }\n"
+            + "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 1m");
+    String start = " JDK_JAVA_OPTIONS=-Dconfig.resource=bootstrap.conf ./start";
+    assertHas("N=1" + start, page);
+    String maven = mavenWithoutTheMesh();
+    List<Terminal> members = new ArrayList<>();
+    try {
+      for (int n = 1; n <= 3; n++) {
+        members.add(new Terminal(project, maven + "MESH_SKIP_ARCHIVE=1 N=" + n + start));
+        members.get(0).awaitOutput(" INFO ");
+      }
+      for (Terminal member : members) {
+        assertHas("Completed[id=ada.milk", member.awaitOutput("stream: (.*)\n"));
+      }
+      String peers = mesh(0, "peers", "--mesh", "http://127.0.0.1:" + http + 1);
+      for (int n = 1; n <= 3; n++) {
+        assertHas("member-" + n, peers);
+        assertEquals(2 + n, addItem(Integer.parseInt(http + n)));
+      }
+    } finally {
+      members.forEach(Terminal::close);
+    }
+  }
+
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void python(MeshCluster cluster) throws Exception {
     Languages.assumePython();
-    create("python", "python");
+    create("python", "tutorial-python");
     assertPageQuotes("orders.py");
     shell(folder, Runtimes.OLDEST_PYTHON.orDefault() + "python3 -m venv --without-pip bare");
     String python = "unset PYTHONPATH; source ../bare/bin/activate\n";
@@ -106,7 +175,7 @@ class TutorialsIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void typeScript(MeshCluster cluster) throws Exception {
     Languages.assumeNode();
-    create("typescript", "typescript");
+    create("typescript", "tutorial-typescript");
     assertPageQuotes("src/orders.ts");
     String node = Runtimes.OLDEST_NODE.orDefault() + "unset NODE_PATH\n";
     shell(project, node + shown("npm install") + " --prefer-offline --no-audit");
@@ -119,7 +188,7 @@ class TutorialsIT {
   @Tag("long")
   void threePeersSurviveTheLossOfOneAndKeepTheirData() throws Exception {
     Languages.assumePython();
-    create("python", "python");
+    create("python", "tutorial-python");
     String dev =
         "exec '%s/bin/mesh' dev --http %d --port %d"
             .formatted(unpacked, threePorts(), threePorts());
@@ -142,20 +211,32 @@ class TutorialsIT {
     }
   }
 
-  private void create(String template, String tutorial) throws Exception {
+  private void create(String template, String pageName) throws Exception {
     project = folder.resolve("my 1st (shop)");
     shell(unpacked, "bin/mesh new $1 \"$2\"", template, project);
-    page = Files.readString(Path.of("../runtime/docs/tutorial-%s.md".formatted(tutorial)));
+    page = Files.readString(Path.of("../runtime/docs/%s.md".formatted(pageName)));
   }
 
   private void assertPageQuotes(String file) throws IOException {
     String source = Files.readString(project.resolve(file));
-    Matcher block = Pattern.compile("(?s)```\\w+\n(.*?)```").matcher(page);
-    assertTrue(block.find());
-    do {
-      String code = block.group(1);
+    for (String code : blocks("\\w+")) {
       assertHas(file.endsWith(".java") ? code.replaceAll("(?m)^(?=.)", "  ") : code, source);
-    } while (block.find());
+    }
+  }
+
+  /** Ignores the indentation, and the last brace of a class whose end the page leaves out. */
+  private void assertPageQuotesParts(String language, String file) throws IOException {
+    String source = Files.readString(project.resolve(file)).replaceAll("(?m)^ +", "");
+    for (String code : blocks(language)) {
+      assertHas(code.replaceAll("(?m)^ +|^}\n\\z", ""), source);
+    }
+  }
+
+  private List<String> blocks(String language) {
+    Matcher block = Pattern.compile("(?s)```" + language + "\n(.*?)```").matcher(page);
+    List<String> blocks = block.results().map(it -> it.group(1)).toList();
+    assertFalse(blocks.isEmpty());
+    return blocks;
   }
 
   /** Returns a command, after checking that the page and the project both show it. */
@@ -207,6 +288,14 @@ class TutorialsIT {
         .untilAsserted(() -> mesh(0, "history", "order-1", "pack~1", "--mesh", urls));
   }
 
+  /** Adds an item in the Pekko application, and returns the item's position. */
+  private static int addItem(int port) throws IOException {
+    String payload = "--payload={\"order\": \"ada\", \"name\": \"sugar\"}";
+    String url = "--mesh=http://127.0.0.1:" + port;
+    String task = mesh(0, "submit", "--kind=add-item", payload, url, "--wait", "2m", "--json");
+    return Console.MAPPER.readTree(task).findPath("result").asInt();
+  }
+
   private static String submit(String urls, String option) {
     String payload = "--payload={\"customer\": \"Ada\", \"parcels\": 6}";
     return mesh(0, "submit", "--kind=order", "--id=order-1", payload, "--mesh", urls, option);
@@ -230,6 +319,15 @@ class TutorialsIT {
     export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS -XX:TieredStopAtLevel=1" # also for forked JVMs
     """
         .formatted(repository);
+  }
+
+  /** Returns digits that make a free port with each of the last digits 1 to 3. */
+  private static String portPrefix() {
+    int first;
+    do {
+      first = threePorts();
+    } while (first % 10 != 1);
+    return Integer.toString(first / 10);
   }
 
   /** Returns the first of three free ports in a row. */

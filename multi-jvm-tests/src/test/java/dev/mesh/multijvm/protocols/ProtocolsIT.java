@@ -2,7 +2,7 @@ package dev.mesh.multijvm.protocols;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.mesh.multijvm.support.MultiNodeRun;
+import dev.mesh.testkit.MultiNodeRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,10 @@ class ProtocolsIT {
   static void launch() throws IOException {
     PbftSpec.writeTrustList(folder);
     try {
-      MultiNodeRun.run(ProtocolsIT.class, Node.class, Node.ROLES, folder, Duration.ofMinutes(9));
+      MultiNodeRun.of(Node.class, Node.ROLES)
+          .settings(Node.settings(folder))
+          .timeout(Duration.ofMinutes(9))
+          .run(folder);
     } catch (AssertionError e) {
       failure = Optional.of(e);
     }

@@ -19,7 +19,7 @@ record NewProject(Template template, Path folder, SpringBoot boot) {
       throw CliException.wrongUsage("the folder's name is empty; give one like orders");
     }
     folder = folder.toAbsolutePath();
-    if ((template == Template.JAVA || template.isSpring()) && folder.toString().contains("%")) {
+    if (template.usesMaven() && folder.toString().contains("%")) {
       throw CliException.wrongUsage(
           "Maven would misread '%s' as a URL; choose a path without a percent sign"
               .formatted(folder));

@@ -17,6 +17,7 @@ enum Template {
   JAVA,
   SPRING,
   SPRING_CLIENT,
+  PEKKO,
   PYTHON,
   TYPESCRIPT;
 
@@ -40,7 +41,7 @@ enum Template {
       }
     }
     throw CliException.wrongUsage(
-        "there is no template '%s'; choose java, spring, spring-client, python or typescript"
+        "there is no template '%s'; choose java, spring, spring-client, pekko, python or typescript"
             .formatted(name));
   }
 
@@ -53,12 +54,16 @@ enum Template {
     return this == SPRING || this == SPRING_CLIENT;
   }
 
+  boolean usesMaven() {
+    return sources().contains("pom.xml");
+  }
+
   /** Returns the contents of all files, by their paths in the project. */
   Map<String, byte[]> files(Libraries libraries, SpringBoot boot) throws IOException {
     Map<String, byte[]> files =
         new TreeMap<>(
             switch (this) {
-              case JAVA, SPRING, SPRING_CLIENT -> libraries.mavenRepository();
+              case JAVA, SPRING, SPRING_CLIENT, PEKKO -> libraries.mavenRepository();
               case PYTHON -> libraries.python();
               case TYPESCRIPT -> libraries.typeScript();
             });
@@ -67,7 +72,7 @@ enum Template {
     }
     files.put(README, nextSteps().getBytes(UTF_8));
     files.put(".gitignore", resource("gitignore")); // Maven would leave out the name with the dot
-    if (files.containsKey("pom.xml")) {
+    if (usesMaven()) {
       files.put(".mvn/jvm.config", resource("jvm.config"));
       files.put(SCRIPT, resource(SCRIPT));
     }
@@ -81,10 +86,14 @@ enum Template {
   private List<String> sources() {
     return switch (this) {
       case JAVA -> MAVEN_FILES;
-      case SPRING, SPRING_CLIENT ->
-          Stream.concat(
-                  MAVEN_FILES.stream(), Stream.of("src/main/resources/application.properties"))
-              .toList();
+      case SPRING, SPRING_CLIENT -> mavenFilesAnd("src/main/resources/application.properties");
+      case PEKKO ->
+          mavenFilesAnd(
+              "src/main/java/orders/Clerk.java",
+              "src/main/java/orders/Order.java",
+              "src/main/resources/application.conf",
+              "src/main/resources/logback.xml",
+              "src/test/java/orders/PartitionTest.java");
       case PYTHON -> List.of("orders.py", "test_orders.py");
       case TYPESCRIPT ->
           List.of(
@@ -94,6 +103,10 @@ enum Template {
               "src/orders.ts",
               "src/orders.test.ts");
     };
+  }
+
+  private static List<String> mavenFilesAnd(String... more) {
+    return Stream.concat(MAVEN_FILES.stream(), Stream.of(more)).toList();
   }
 
   /** The template of the client starter has only the files that differ from those of the peer's. */

@@ -69,6 +69,7 @@ class NewProjectTest {
     assertRefused("choose 3.5 or 4", () -> SpringBoot.named("2.7"));
     assertRefused("is empty", () -> new NewProject(Template.JAVA, Path.of("")));
     assertRefused("percent sign", () -> new NewProject(Template.SPRING, folder.resolve("100%")));
+    assertRefused("percent sign", () -> new NewProject(Template.PEKKO, folder.resolve("100%")));
     assertRefused("without a colon", () -> new NewProject(Template.JAVA, folder.resolve("a:b")));
   }
 

@@ -1,0 +1,84 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>com.example</groupId>
+  <artifactId>orders</artifactId>
+  <version>1.0-SNAPSHOT</version>
+
+  <properties>
+    <mesh.version>@VERSION@</mesh.version>
+    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.parameters>true</maven.compiler.parameters>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- Without these options, JDK 24 and later warn of libraries. .mvn/jvm.config has them for Maven's own JVM and for ./start. -->
+    <jvm.options>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</jvm.options>
+    <!-- Only the tests have the multi-node testkit, which is older than the rest of Pekko. -->
+    <argLine>${jvm.options} -Dpekko.fail-mixed-versions=off</argLine>
+  </properties>
+
+  <!-- The mesh's libraries are in no public registry, so this project has copies of them. -->
+  <repositories>
+    <repository>
+      <id>mesh-vendor</id>
+      <url>file://${project.basedir}/vendor</url>
+    </repository>
+  </repositories>
+
+  <!-- Keeps the multi-node testkit from bringing older modules of Pekko. -->
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>org.apache.pekko</groupId>
+        <artifactId>pekko-bom_2.13</artifactId>
+        <version>1.7.0</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
+  <dependencies>
+    <!-- The peer with its page and routes. mesh-runtime is the peer alone. -->
+    <dependency>
+      <groupId>dev.mesh</groupId>
+      <artifactId>mesh-server</artifactId>
+      <version>${mesh.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <version>1.5.38</version>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <version>5.14.5</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.mesh</groupId>
+      <artifactId>mesh-testkit</artifactId>
+      <version>${mesh.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- The mesh brings a newer Netty. -->
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-multi-node-testkit_2.13</artifactId>
+      <version>1.4.0</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version></plugin>
+      <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.0</version></plugin>
+    </plugins>
+  </build>
+</project>
