@@ -6,6 +6,7 @@ import asyncio
 import dataclasses
 import json
 import random
+import sys
 import threading
 import unittest
 from decimal import Decimal
@@ -135,6 +136,10 @@ class Import:
 
 
 class DrawnImports(unittest.TestCase):
+    def setUp(self) -> None:
+        self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())
+        sys.setswitchinterval(1e-5)  # so that a run often ends in the middle of a save
+
     def test_no_page_is_lost_and_none_is_loaded_again_after_its_save(self) -> None:
         for seed in range(FIRST, FIRST + COUNT // 2):
             with self.subTest(seed=seed):

@@ -113,7 +113,7 @@ class _Rest:
 
     def __await__(self) -> Generator[Any, None, None]:
         if flow := self._flow:
-            sending = flow.history.unsent.send_ahead()
+            sending = flow.history.unsent.send_ahead_or_leave()
             if flow.run.is_on_handler_loop():
                 sending = flow.host.perform(sending)
             with _sparing(flow):

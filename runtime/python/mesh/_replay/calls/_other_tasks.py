@@ -45,7 +45,7 @@ class _OtherTask:
                 if not self._is_open():
                     return False
                 own._checkpoints.save(True)
-                own._flow.run.block(own._flow.history.unsent.send_ahead())
+                own._flow.run.block(own._flow.history.unsent.send_ahead_or_leave())
             try:
                 self._client.cancel(self._id, if_open=True)
             except MeshError as error:

@@ -88,7 +88,7 @@ class Task(_BaseTask):
         """
         self._checkpoints.save(value)
         with _sparing(self._flow):
-            self._flow.run.block(self._flow.history.unsent.send_ahead())
+            self._flow.run.block(self._flow.history.unsent.send_ahead_or_leave())
 
     @overload
     def step(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],

@@ -110,6 +110,12 @@ class _UnsentRequests:
         except MeshError as error:
             raise self._run.refuse(str(error)) from error
 
+    async def send_ahead_or_leave(self) -> None:
+        """Sends like send_ahead(). Raises _Left if the run has ended, because its requests may be lost then."""
+        await self.send_ahead()
+        if self._is_closed:
+            raise _Left()
+
     def add_policy(self, policy: _Request) -> None:
         with self._lock:
             self._add_ahead(policy, self.POLICY_LINGER)
