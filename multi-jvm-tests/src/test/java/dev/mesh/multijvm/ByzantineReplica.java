@@ -3,6 +3,7 @@ package dev.mesh.multijvm;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.pbft.PbftSettings;
+import dev.mesh.pbft.link.Contacts;
 import dev.mesh.pbft.link.Ed25519;
 import dev.mesh.pbft.link.PbftTransport;
 import dev.mesh.pbft.link.SigningKey;
@@ -17,11 +18,13 @@ import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Reply;
 import dev.mesh.protocols.pbft.message.Request;
 import dev.mesh.protocols.pbft.message.RequestBatch;
+import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.protocols.pbft.message.SignedVote;
 import dev.mesh.protocols.pbft.message.StatusReport;
 import dev.mesh.protocols.pbft.message.Vote;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -31,7 +34,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ByzantineReplica implements PbftTransport.Receiver {
   private final ReplicaSet group;
-  private final Ed25519 keys;
+  private final Signatures keys;
   private final PbftTransport transport;
   private final AtomicLong committed = new AtomicLong();
 
@@ -39,8 +42,12 @@ public final class ByzantineReplica implements PbftTransport.Receiver {
     PbftSettings settings = PbftSettings.of(config).orElseThrow();
     SigningKey key = SigningKey.in(Path.of(config.getString("mesh.data-dir")));
     group = settings.list().group(settings.meshName(), PbftIT.GROUP);
-    keys = new Ed25519(settings.list(), settings.name(), key);
-    transport = new PbftTransport(settings.list(), key, settings.meshName(), settings.localHost());
+    keys = new Ed25519(settings.list()).signingAs(settings.name(), key);
+    transport =
+        new PbftTransport(
+            Contacts.of(settings.list(), settings.name(), key),
+            settings.meshName(),
+            settings.localHost());
   }
 
   /** Takes the settings of the replaced peer as its argument. */
@@ -52,8 +59,8 @@ public final class ByzantineReplica implements PbftTransport.Receiver {
   }
 
   @Override
-  public PbftMessage verify(PeerId from, Bytes message) {
-    return PbftCodec.decode(message);
+  public Optional<PbftMessage> verify(PeerId from, Bytes key, Bytes message) {
+    return Optional.of(PbftCodec.decode(message));
   }
 
   @Override
@@ -89,6 +96,7 @@ public final class ByzantineReplica implements PbftTransport.Receiver {
   }
 
   private void send(PeerId to, PbftMessage message) {
-    transport.send(group.groupId(), List.of(new PbftEffect.Send(List.of(to), message)));
+    transport.send(
+        group.groupId(), List.of(new PbftEffect.Send(List.of(to), message)), any -> true);
   }
 }

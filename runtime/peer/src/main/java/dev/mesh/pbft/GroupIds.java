@@ -9,7 +9,8 @@ import dev.mesh.protocols.pbft.message.ReplicaSet;
 import java.util.Optional;
 
 /**
- * Everything but a group's name that goes into the group's id, and so into each signature.
+ * Everything but a group's name that goes into the group's id in epoch 0, and so into each
+ * signature.
  *
  * @param list the trust list, of which only the replicas count
  * @param backupDigest the digest of the backup from which the groups have started, so that replicas

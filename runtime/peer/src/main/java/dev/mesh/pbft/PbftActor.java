@@ -1,30 +1,22 @@
 package dev.mesh.pbft;
 
-import dev.mesh.pbft.link.PbftTransport;
 import dev.mesh.persistence.OpenCalls;
-import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.pbft.ClientTable;
-import dev.mesh.protocols.pbft.Pbft;
-import dev.mesh.protocols.pbft.PbftClient;
-import dev.mesh.protocols.pbft.PbftEffect;
 import dev.mesh.protocols.pbft.PbftStatus;
 import dev.mesh.protocols.pbft.StableCheckpoint;
+import dev.mesh.protocols.pbft.epoch.Epoch;
+import dev.mesh.protocols.pbft.epoch.EpochEffect;
+import dev.mesh.protocols.pbft.epoch.GroupMember;
+import dev.mesh.protocols.pbft.epoch.Mandate;
 import dev.mesh.protocols.pbft.message.Limits;
-import dev.mesh.protocols.pbft.message.PbftMessage;
-import dev.mesh.protocols.pbft.message.Reply;
-import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Function;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -34,53 +26,35 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Hosts a group's {@link PbftClient}, and its {@link Pbft} replica if this participant has one. If
+ * Hosts a group's {@link GroupMember}: the client, and the replica if this participant has one. If
  * the disk or a snapshot fails, the actor stops, and counts as a faulty replica until the peer
  * restarts. A replica that needs another build stops alone, and the client goes on.
  */
 final class PbftActor extends AbstractBehavior<PbftActor.Command> {
-  sealed interface Command {}
+  sealed interface Command permits CoreDriver.Input, Follow, Propose, AwaitCheckpoint, Due {}
+
+  record Follow(Mandate mandate) implements Command {}
 
   record Propose(Bytes command, OpenCalls.Call<Bytes> replyTo) implements Command {}
 
+  /** A stable checkpoint, with the epoch whose replicas have signed it. */
+  record Checkpoint(Epoch epoch, StableCheckpoint stable) {}
+
   /** Asks for the first stable checkpoint that the replica has at or above this sequence number. */
-  record AwaitCheckpoint(long sequence, OpenCalls.Call<StableCheckpoint> replyTo)
-      implements Command {}
-
-  private record Received(PeerId from, List<PbftMessage> messages, Runnable onDone)
-      implements Command {}
-
-  private record Persisted(long number, Optional<Throwable> failure) implements Command {}
+  record AwaitCheckpoint(long sequence, OpenCalls.Call<Checkpoint> replyTo) implements Command {}
 
   private enum Due implements Command {
     REPLICA_TICK,
-    CLIENT_TICK,
-    FLUSH
+    CLIENT_TICK
   }
 
-  private record Inbox(PbftGroup group, ActorRef<Command> actor) implements PbftTransport.Receiver {
-    @Override
-    public PbftMessage verify(PeerId from, Bytes message) {
-      return group.verify(from, message);
-    }
-
-    @Override
-    public void receive(PeerId from, List<PbftMessage> messages, Runnable onDone) {
-      actor.tell(new Received(from, messages, onDone));
-    }
-  }
+  private record View(long epoch, long number, PeerId primary) {}
 
   private final PbftGroup group;
   private final PbftService service;
-  private final ActorRef<Command> self;
   private final TimerScheduler<Command> timers;
-  private final Duration tick;
-  private final ReplicaDisk disk;
-
-  private final PbftClient<OpenCalls.Call<Bytes>> client;
-
-  /** Empty if this participant is only a client, or if its replica has stopped. */
-  private Optional<Pbft> replica;
+  private final GroupMember<OpenCalls.Call<Bytes>> core;
+  private final CoreDriver driver;
 
   /**
    * The calls that wait until the client has a free lane, that is, room for another open request.
@@ -91,8 +65,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   /** The calls that wait for a stable checkpoint. A call is dropped when it times out. */
   private final List<AwaitCheckpoint> awaitedCheckpoints = new ArrayList<>();
 
-  /** The outgoing messages, which are sent as one batch when the actor processes the next FLUSH. */
-  private final List<PbftEffect.Send> unsent = new ArrayList<>();
+  private Optional<View> lastView = Optional.empty();
 
   static Behavior<Command> create(PbftGroup group, ClientTable.Machine machine) {
     return Behaviors.setup(
@@ -105,44 +78,24 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
       PbftGroup group,
       ClientTable.Machine machine) {
     super(context);
+    context.setLoggerName(PbftActor.class);
     this.group = group;
     this.service = group.service;
-    this.self = context.getSelf();
     this.timers = timers;
-    this.tick = service.settings.viewChangeTimeout().dividedBy(Pbft.TIMEOUT_TICKS);
-    this.disk = new ReplicaDisk(service.store, group.replicas().groupId());
-    this.client = new PbftClient<>(group.replicas(), service.keys, service.firstRequestNumber);
-    this.replica =
-        group.isReplica()
-            ? Optional.of(
-                new Pbft(group.replicas(), Limits.USUAL, service.keys, new ClientTable(machine)))
-            : Optional.empty();
-    replica.ifPresent(this::start);
-    service.transport.register(group.replicas().groupId(), new Inbox(group, self));
+    this.core =
+        new GroupMember<>(
+            group.name(),
+            Limits.USUAL,
+            service.host,
+            machine,
+            service.firstRequestNumber,
+            OpenCalls.Call::complete);
+    this.driver =
+        new CoreDriver(service, group.name(), core, context.getSelf()::tell, this::carryOut);
+    timers.startTimerWithFixedDelay(Due.REPLICA_TICK, service.settings.tick());
   }
 
-  private void start(Pbft core) {
-    OptionalLong nonce =
-        service.hasLostDisk ? OptionalLong.of(new SecureRandom().nextLong()) : OptionalLong.empty();
-    timers.startTimerWithFixedDelay(Due.REPLICA_TICK, tick);
-    step(any -> core.start(disk.read(), nonce));
-    group.updateStatus(replica.map(Pbft::status));
-  }
-
-  /** Passes an input to the replica, if one runs. */
-  private void step(Function<Pbft, List<PbftEffect>> input) {
-    try {
-      replica.map(input).ifPresent(this::carryOut);
-    } catch (UnreadableCommandException e) {
-      stopReplica(String.valueOf(e.getMessage()));
-    } catch (MalformedException e) {
-      stopReplica("it cannot read the pBFT group's state (" + e.getMessage() + ")");
-    }
-  }
-
-  private void stopReplica(String reason) {
-    replica = Optional.empty();
-    timers.cancel(Due.REPLICA_TICK);
+  private void onStopped(String reason) {
     group.onStopped(reason);
     getContext()
         .getLog()
@@ -156,67 +109,75 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Received.class, this::onReceived)
-        .onMessage(Persisted.class, this::onPersisted)
+        .onMessage(CoreDriver.Input.class, this::onInput)
+        .onMessage(Follow.class, this::onFollow)
         .onMessage(Propose.class, this::onPropose)
         .onMessage(AwaitCheckpoint.class, this::onAwaitCheckpoint)
-        .onMessageEquals(Due.FLUSH, this::onFlush)
         .onMessageEquals(Due.REPLICA_TICK, this::onReplicaTick)
         .onMessageEquals(Due.CLIENT_TICK, this::onClientTick)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
 
-  private Behavior<Command> onReceived(Received received) {
-    step(core -> core.onMessages(received.from(), received.messages()));
-    for (PbftMessage message : received.messages()) {
-      if (message instanceof Reply reply) {
-        client.onReply(received.from(), reply).ifPresent(it -> it.call().complete(it.answer()));
-      }
-    }
-    received.onDone().run();
+  private Behavior<Command> onInput(CoreDriver.Input input) {
+    driver.onInput(input);
     return startQueuedCalls(Deque::removeFirst);
   }
 
-  private Behavior<Command> onPersisted(Persisted persisted) {
-    if (persisted.failure().isPresent()) {
-      throw new IllegalStateException(
-          "the pBFT replica '%s' cannot write".formatted(group.name()), persisted.failure().get());
-    }
-    step(core -> core.onPersisted(persisted.number()));
-    return this;
+  private Behavior<Command> onFollow(Follow follow) {
+    driver.updateReaders(follow.mandate().chain());
+    driver.carryOut(core.onMandate(follow.mandate()));
+    updateStatus();
+    return startQueuedCalls(Deque::removeFirst);
   }
 
   private Behavior<Command> onReplicaTick() {
-    step(Pbft::onTick);
-    if (replica.isEmpty()) {
-      return this;
+    driver.carryOut(core.onTick());
+    updateStatus();
+    return answerCheckpoints();
+  }
+
+  private void updateStatus() {
+    Optional<PbftStatus> status = core.status();
+    group.updateStatus(status);
+    Optional<View> view =
+        status.flatMap(
+            it ->
+                it.primary()
+                    .map(
+                        primary ->
+                            new View(
+                                core.epoch().orElseThrow().number(), it.own().view(), primary)));
+    if (view.isPresent() && !view.equals(lastView)) {
+      if (lastView.isPresent() && view.get().number() > 0) {
+        announce(view.get());
+      }
+      lastView = view;
     }
-    PbftStatus status = replica.get().status();
-    if (status.primary().isPresent()
-        && !status.primary().equals(group.status().flatMap(PbftStatus::primary))) {
-      getContext()
-          .getLog()
-          .info(
-              "The pBFT group '{}' is in view {}, with the primary {}",
-              group.name(),
-              status.own().view(),
-              status.primary().get());
-    }
-    group.updateStatus(Optional.of(status));
-    return handOverCheckpoint();
+  }
+
+  private void announce(View view) {
+    getContext()
+        .getLog()
+        .info(
+            "The pBFT group '{}' is in view {}, with the primary {}",
+            group.name(),
+            view.number(),
+            view.primary());
+    service.listeners.forEach(
+        it -> it.onViewChanged(group.name(), view.epoch(), view.number(), view.primary()));
   }
 
   private Behavior<Command> onAwaitCheckpoint(AwaitCheckpoint awaited) {
     awaitedCheckpoints.add(awaited);
-    return handOverCheckpoint();
+    return answerCheckpoints();
   }
 
-  private Behavior<Command> handOverCheckpoint() {
+  private Behavior<Command> answerCheckpoints() {
     for (AwaitCheckpoint awaited : awaitedCheckpoints) {
-      replica
-          .flatMap(Pbft::stableCheckpoint)
+      core.stableCheckpoint()
           .filter(stable -> stable.sequence() >= awaited.sequence())
+          .map(stable -> new Checkpoint(core.epoch().orElseThrow(), stable))
           .ifPresent(awaited.replyTo()::complete);
     }
     awaitedCheckpoints.removeIf(awaited -> awaited.replyTo().isDone());
@@ -226,15 +187,15 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   private Behavior<Command> onPropose(Propose propose) {
     queued.add(propose);
     if (!timers.isTimerActive(Due.CLIENT_TICK)) {
-      timers.startTimerWithFixedDelay(Due.CLIENT_TICK, tick.dividedBy(2));
+      timers.startTimerWithFixedDelay(Due.CLIENT_TICK, service.settings.tick().dividedBy(2));
     }
     return startQueuedCalls(Deque::removeFirst);
   }
 
   private Behavior<Command> onClientTick() {
-    client.onTick(OpenCalls.Call::isDone).forEach(this::send);
+    driver.carryOut(core.onClientTick(OpenCalls.Call::isDone));
     queued.removeIf(it -> it.replyTo().isDone());
-    if (client.isIdle() && queued.isEmpty()) {
+    if (core.isIdle() && queued.isEmpty()) {
       timers.cancel(Due.CLIENT_TICK);
     }
     // The lanes of calls that have timed out go to the newest calls. The oldest ones would time out
@@ -243,30 +204,24 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   }
 
   private Behavior<Command> startQueuedCalls(Function<Deque<Propose>, Propose> take) {
-    while (!queued.isEmpty() && client.hasFreeLane()) {
+    while (!queued.isEmpty() && core.hasFreeLane()) {
       Propose next = take.apply(queued);
       if (next.replyTo().beginAttempt()) {
-        send(client.propose(next.command(), next.replyTo()));
+        driver.carryOut(core.propose(next.command(), next.replyTo()));
       }
     }
     return this;
   }
 
-  private void carryOut(List<PbftEffect> effects) {
-    for (PbftEffect effect : effects) {
-      if (effect instanceof PbftEffect.Send it) {
-        send(it);
-      } else if (effect instanceof PbftEffect.Persist it) {
-        disk.write(
-            it.records(),
-            failure -> self.tell(new Persisted(it.number(), Optional.ofNullable(failure))));
-      } else if (effect instanceof PbftEffect.Accuse it) {
-        group.accuse(it.proof());
-      } else if (effect instanceof PbftEffect.Diverged it) {
-        onDiverged(it.sequence());
-      } else {
-        throw new IllegalStateException("no rule for " + effect);
-      }
+  private void carryOut(EpochEffect effect) {
+    if (effect instanceof EpochEffect.HandedOver it) {
+      service.trustActor.accept(new TrustActor.HandedOver(it.group(), it.epoch()));
+    } else if (effect instanceof EpochEffect.Stopped it) {
+      onStopped(it.reason());
+    } else if (effect instanceof EpochEffect.Diverged it) {
+      onDiverged(it.sequence());
+    } else {
+      throw new IllegalStateException("no rule for " + effect);
     }
   }
 
@@ -281,26 +236,8 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
             sequence);
   }
 
-  private void send(PbftEffect.Send send) {
-    if (unsent.isEmpty()) {
-      self.tell(Due.FLUSH);
-    }
-    unsent.add(send);
-  }
-
-  private Behavior<Command> onFlush() {
-    service.transport.send(group.replicas().groupId(), unsent);
-    List<PbftMessage> own =
-        unsent.stream()
-            .filter(it -> it.to().contains(group.self()))
-            .map(PbftEffect.Send::message)
-            .toList();
-    unsent.clear();
-    return own.isEmpty() ? this : onReceived(new Received(group.self(), own, () -> {}));
-  }
-
   private Behavior<Command> onPostStop(PostStop signal) {
-    service.transport.unregister(group.replicas().groupId());
+    driver.close();
     group.updateStatus(Optional.empty());
     return this;
   }

@@ -9,6 +9,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.ClientTable;
 import dev.mesh.protocols.pbft.StableCheckpoint;
+import dev.mesh.protocols.pbft.epoch.Epoch;
 import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.InvalidMessageException;
 import dev.mesh.protocols.pbft.message.Limits;
@@ -28,11 +29,13 @@ import java.util.Optional;
  *
  * <p>A backup lists the replicas' keys, and {@link #read} checks the signatures against those. A
  * forger could list keys of its own, so {@link #checkSignedBy} compares them with the old trust
- * list. Backups of the first format have neither keys nor signatures.
+ * list. Backups of the first format have neither keys nor signatures. A backup from after a change
+ * of the list names its epoch, and counts only with the keys of that epoch.
  */
 public final class PbftBackup {
   private static final int UNSIGNED = 1;
   private static final int SIGNED = 2;
+  private static final int LATER_EPOCH = 3;
 
   /** The snapshot of a group's machine after the batch with this sequence number. */
   public record Group(String name, long sequence, Bytes snapshot) {}
@@ -55,12 +58,13 @@ public final class PbftBackup {
       this.replicas = in.list(it -> new PeerId(it.text()));
       this.keys = Map.of();
       this.groups = in.list(it -> new Group(it.text(), it.i64(), it.bytes()));
-    } else if (version == SIGNED) {
-      GroupIds ids = GroupIds.readFrom(in);
-      PublicKeys signers = Ed25519.publicKeysOf(ids.list());
-      this.replicas = ids.list().replicas();
-      this.keys = ids.list().replicaKeys();
-      this.groups = in.list(it -> proven(it.text(), StableCheckpoint.readFrom(it), ids, signers));
+    } else if (version == SIGNED || version == LATER_EPOCH) {
+      Anchor anchor = version == SIGNED ? Anchor.first(GroupIds.readFrom(in)) : Anchor.readFrom(in);
+      PublicKeys signers = Ed25519.publicKeysOf(anchor.list());
+      this.replicas = anchor.list().replicas();
+      this.keys = anchor.list().replicaKeys();
+      this.groups =
+          in.list(it -> proven(it.text(), StableCheckpoint.readFrom(it), anchor.epoch(), signers));
     } else {
       throw new IllegalArgumentException(
           "it has the format %d; use the build that wrote it".formatted(version));
@@ -69,8 +73,8 @@ public final class PbftBackup {
   }
 
   private static Group proven(
-      String name, StableCheckpoint stable, GroupIds ids, PublicKeys signers) {
-    ReplicaSet group = ids.replicaSet(name);
+      String name, StableCheckpoint stable, Epoch epoch, PublicKeys signers) {
+    ReplicaSet group = epoch.replicaSet(name);
     if (!stable.isProven(group, Limits.USUAL, signers)) {
       throw new IllegalArgumentException(
           "fewer than %d replicas have signed its state of the pBFT group '%s'; use another backup"
@@ -80,9 +84,13 @@ public final class PbftBackup {
   }
 
   /** Makes a backup from the stable checkpoints of groups, given by the groups' names. */
-  static PbftBackup of(GroupIds ids, List<Map.Entry<String, StableCheckpoint>> checkpoints) {
-    BinaryWriter out = new BinaryWriter(1024).u8(SIGNED);
-    ids.writeTo(out);
+  static PbftBackup of(Anchor anchor, List<Map.Entry<String, StableCheckpoint>> checkpoints) {
+    BinaryWriter out = new BinaryWriter(1024);
+    if (anchor.epoch().number() == 0) {
+      new GroupIds(anchor.list(), anchor.meshName(), anchor.backupDigest()).writeTo(out.u8(SIGNED));
+    } else {
+      out.u8(LATER_EPOCH).append(anchor.toBytes());
+    }
     out.list(checkpoints, (it, to) -> it.getValue().writeTo(to.text(it.getKey())));
     return new PbftBackup(out.done());
   }

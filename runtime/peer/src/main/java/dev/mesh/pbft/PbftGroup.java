@@ -1,7 +1,5 @@
 package dev.mesh.pbft;
 
-import dev.mesh.events.Offence;
-import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogException.Reason;
@@ -11,23 +9,14 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.pbft.ClientTable;
 import dev.mesh.protocols.pbft.PbftStatus;
-import dev.mesh.protocols.pbft.StableCheckpoint;
-import dev.mesh.protocols.pbft.message.Equivocation;
-import dev.mesh.protocols.pbft.message.InvalidMessageException;
+import dev.mesh.protocols.pbft.epoch.Mandate;
 import dev.mesh.protocols.pbft.message.Limits;
-import dev.mesh.protocols.pbft.message.PbftCodec;
-import dev.mesh.protocols.pbft.message.PbftMessage;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
-import dev.mesh.protocols.pbft.message.Verifier;
-import dev.mesh.protocols.pbft.message.Vote;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
-import org.apache.pekko.actor.typed.DispatcherSelector;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** This participant's access to one pBFT group. Thread-safe; nothing here blocks. */
 public final class PbftGroup {
@@ -36,8 +25,6 @@ public final class PbftGroup {
 
   final PbftService service;
   private final String name;
-  private final ReplicaSet replicas;
-  private final Verifier verifier;
   private final OpenCalls calls;
   private final SealGate seal;
   private final Consumer<PbftActor.Command> actor;
@@ -49,16 +36,13 @@ public final class PbftGroup {
   PbftGroup(PbftService service, String name, ClientTable.Machine machine) {
     this.service = service;
     this.name = name;
-    this.replicas = service.replicaSet(name);
-    this.verifier = new Verifier(replicas, Limits.USUAL, service.keys);
     this.calls = OpenCalls.get(service.system);
     this.seal = SealGate.get(service.system);
-    this.actor =
-        service.parent.spawn(
-            Behaviors.supervise(PbftActor.create(this, machine))
-                .onFailure(SupervisorStrategy.stop()),
-            "pbft-" + name.replace('/', ':'),
-            DispatcherSelector.fromConfig(EventLoop.DISPATCHER));
+    this.actor = service.spawn(PbftActor.create(this, machine), name.replace('/', ':'));
+  }
+
+  void follow(Mandate mandate) {
+    actor.accept(new PbftActor.Follow(mandate));
   }
 
   public String name() {
@@ -66,15 +50,20 @@ public final class PbftGroup {
   }
 
   public ReplicaSet replicas() {
-    return replicas;
+    return service.replicaSet(name);
   }
 
   public PeerId self() {
-    return service.keys.self();
+    return service.host.self();
   }
 
   public boolean isReplica() {
-    return replicas.contains(self());
+    return service.isReplica();
+  }
+
+  /** Returns whether the replica waits, because the group was joined while an approval stands. */
+  public boolean isHeld() {
+    return service.view().progress().heldGroups().contains(name);
   }
 
   /** Returns the group as this participant's replica sees it; empty while no replica runs here. */
@@ -138,6 +127,11 @@ public final class PbftGroup {
           Reason.TOO_LARGE,
           "the request has %d bytes; pBFT takes up to %d"
               .formatted(command.length(), Limits.MAX_COMMAND_BYTES));
+    } else if (service.isRetired()) {
+      return refuse(
+          Reason.UNAVAILABLE,
+          "this peer's key has left the trust list of pBFT; call one of %s"
+              .formatted(service.participants()));
     } else if (!room.tryAcquire(bytes)) {
       return refuse(
           Reason.OVERLOADED,
@@ -164,7 +158,7 @@ public final class PbftGroup {
    * Returns a stable checkpoint that includes every command that was acknowledged before this call.
    * Sends barriers, one after the other, until the group reaches its next checkpoint.
    */
-  CompletionStage<StableCheckpoint> nextCheckpoint() {
+  CompletionStage<PbftActor.Checkpoint> nextCheckpoint() {
     int interval = Limits.USUAL.checkpointInterval();
     return barrier()
         .thenCompose(sequence -> advance(sequence, sequence + Math.floorMod(-sequence, interval)));
@@ -174,14 +168,14 @@ public final class PbftGroup {
     return read(ClientTable.BARRIER).thenApply(ClientTable::sequenceOf);
   }
 
-  private CompletionStage<StableCheckpoint> advance(long reached, long checkpoint) {
+  private CompletionStage<PbftActor.Checkpoint> advance(long reached, long checkpoint) {
     return reached < checkpoint
         ? barrier().thenCompose(sequence -> advance(sequence, checkpoint))
         : awaitStable(checkpoint);
   }
 
-  private CompletionStage<StableCheckpoint> awaitStable(long sequence) {
-    OpenCalls.Call<StableCheckpoint> call =
+  private CompletionStage<PbftActor.Checkpoint> awaitStable(long sequence) {
+    OpenCalls.Call<PbftActor.Checkpoint> call =
         calls.open(
             service.settings.callTimeout(),
             (why, uncertain) ->
@@ -204,31 +198,5 @@ public final class PbftGroup {
             why + ", and the command may still be applied; 'mesh status' shows the pBFT replicas")
         : new ReplicatedLogException(
             Reason.UNAVAILABLE, why + ", and the command was not sent; try again");
-  }
-
-  /** Checks a message. An invalid message is kept as evidence against its sender. */
-  PbftMessage verify(PeerId from, Bytes bytes) {
-    try {
-      PbftMessage message = PbftCodec.decode(bytes);
-      verifier.check(from, message);
-      return message;
-    } catch (InvalidMessageException e) {
-      service.onOffence.accept(
-          new Offence(
-              Offence.Kind.FORGERY,
-              from,
-              "in pBFT group '%s', %s".formatted(name, e.getMessage()),
-              bytes));
-      throw e;
-    }
-  }
-
-  void accuse(Equivocation proof) {
-    Vote vote = proof.first().vote();
-    String detail =
-        "in pBFT group '%s', two different votes of kind %s for number %d in view %d"
-            .formatted(name, vote.phase(), vote.sequence(), vote.view());
-    service.onOffence.accept(
-        new Offence(Offence.Kind.EQUIVOCATION, proof.accused(), detail, proof.toBytes()));
   }
 }

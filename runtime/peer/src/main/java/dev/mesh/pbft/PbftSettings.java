@@ -5,6 +5,7 @@ import dev.mesh.failures.Failures;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.Pbft;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +58,10 @@ public record PbftSettings(
                 "replication.call-timeout", Duration.ofMillis(100), Duration.ofMinutes(1))));
   }
 
+  Duration tick() {
+    return viewChangeTimeout.dividedBy(Pbft.TIMEOUT_TICKS);
+  }
+
   private static TrustList read(String file) {
     try {
       return TrustList.parse(Files.readString(Path.of(file)));
@@ -76,9 +81,19 @@ public record PbftSettings(
               .map(listFile::resolveSibling)
               .map(PbftSettings::readOldList)
               .ifPresent(backup::checkSignedBy);
-          backup.checkRestoreWith(list);
+          Anchor.namedIn(list)
+              .ifPresentOrElse(
+                  it -> checkStartedFrom(it, backup), () -> backup.checkRestoreWith(list));
         });
     return named;
+  }
+
+  private static void checkStartedFrom(Anchor named, PbftBackup backup) {
+    if (!named.backupDigest().equals(Optional.of(backup.digest()))) {
+      throw new IllegalArgumentException(
+          "the line '%s' describes groups that do not start from this backup; remove that line for a restore, and the line '%s' otherwise"
+              .formatted(TrustList.EPOCH, TrustList.RESTORE));
+    }
   }
 
   private static TrustList readOldList(Path file) {

@@ -16,7 +16,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.Equivocation;
-import dev.mesh.protocols.pbft.message.Signatures;
+import dev.mesh.protocols.pbft.message.PublicKeys;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationRecorder;
 import java.time.Duration;
@@ -85,7 +85,7 @@ public final class EvidenceLog {
   }
 
   /** Begins to check the proofs of equivocation that arrive by gossip. */
-  void checkProofsWith(Signatures keys) {
+  void checkProofsWith(PublicKeys keys) {
     gossip.subscribe(
         PREFIX,
         (key, value) ->
@@ -95,7 +95,7 @@ public final class EvidenceLog {
                 .ifPresent(this::adopt));
   }
 
-  private static boolean isProven(Offence offence, Signatures keys) {
+  private static boolean isProven(Offence offence, PublicKeys keys) {
     try {
       Equivocation proof = Equivocation.fromBytes(offence.proof());
       return offence.kind() == Offence.Kind.EQUIVOCATION

@@ -100,8 +100,8 @@ class PbftBackupTest {
 
   @Test
   void refusesAnUnknownFormatAndMalformedContent() throws IOException {
-    write(new BinaryWriter(1).u8(3).done());
-    assertRefused("has the format 3", newKeys, "");
+    write(new BinaryWriter(1).u8(4).done());
+    assertRefused("has the format 4", newKeys, "");
     write(signed(oldKeys, 3).slice(0, 100));
     assertRefused("is malformed", newKeys, "");
   }
@@ -127,7 +127,9 @@ class PbftBackupTest {
     List<SignedVote> votes =
         IntStream.range(0, signers)
             .mapToObj(
-                i -> vote.sign(groupId, new Ed25519(list, list.replicas().get(i), keys.get(i))))
+                i ->
+                    vote.sign(
+                        groupId, new Ed25519(list).signingAs(list.replicas().get(i), keys.get(i))))
             .toList();
     StableCheckpoint stable = new StableCheckpoint(Certificate.of(vote, votes), snapshot);
     BinaryWriter out = new BinaryWriter(1024).u8(2);

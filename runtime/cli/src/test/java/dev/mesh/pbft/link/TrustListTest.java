@@ -15,6 +15,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
+import dev.mesh.protocols.pbft.message.Signatures;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
@@ -79,10 +80,10 @@ class TrustListTest {
     TrustList list = TrustList.parse(lines(0, 1, 2, 3));
     PeerId signer = new PeerId("r0");
     Bytes content = Bytes.utf8("content");
-    Ed25519 fast = new Ed25519(list, signer, keys.get(0));
+    Signatures fast = new Ed25519(list).signingAs(signer, keys.get(0));
     Bytes signature = fast.sign(content);
-    for (Ed25519 provider :
-        List.of(fast, new Ed25519(list, signer, keys.get(0), Ed25519.jdkProvider()))) {
+    for (Signatures provider :
+        List.of(fast, new Ed25519(list, Ed25519.jdkProvider()).signingAs(signer, keys.get(0)))) {
       assertEquals(signature, provider.sign(content));
       assertTrue(provider.isValid(signer, content, signature));
       assertFalse(provider.isValid(signer, Bytes.utf8("other"), signature));
@@ -94,11 +95,11 @@ class TrustListTest {
   @Test
   void tlsConnectsOnlyTheOwnersOfListedKeys() throws Exception {
     TrustList list = TrustList.parse(lines(0, 1, 2, 3));
-    PinnedTls honest = new PinnedTls(list, keys.get(0));
-    assertEquals(new PeerId("r1"), handshake(new PinnedTls(list, keys.get(1)), honest));
+    End honest = End.of(list, keys.get(0));
+    assertEquals(new PeerId("r1"), handshake(End.of(list, keys.get(1)), honest));
     for (SigningKey key :
         List.of(keys.get(4), new SigningKey(keys.get(4).privateKey(), keys.get(1).publicKey()))) {
-      PinnedTls impostor = new PinnedTls(list, key);
+      End impostor = End.of(list, key);
       assertHas(
           "SSLHandshakeException",
           assertThrows(RuntimeException.class, () -> handshake(impostor, honest)));
@@ -111,24 +112,24 @@ class TrustListTest {
   @Test
   void bothEndsRememberARefusedKeyUntilAListedKeyConnects() throws Exception {
     TrustList list = TrustList.parse(lines(0, 1, 2, 3));
-    PinnedTls honest = new PinnedTls(list, keys.get(0));
-    PinnedTls unlisted = new PinnedTls(list, keys.get(4));
+    End honest = End.of(list, keys.get(0));
+    End unlisted = End.of(list, keys.get(4));
     assertThrows(RuntimeException.class, () -> handshake(unlisted, honest));
-    assertTrue(honest.hasRefusedKey());
-    handshake(new PinnedTls(list, keys.get(1)), honest);
-    assertFalse(honest.hasRefusedKey());
+    assertTrue(honest.tls().hasRefusedKey());
+    handshake(End.of(list, keys.get(1)), honest);
+    assertFalse(honest.tls().hasRefusedKey());
     assertThrows(RuntimeException.class, () -> handshake(honest, unlisted));
-    assertTrue(honest.hasRefusedKey());
+    assertTrue(honest.tls().hasRefusedKey());
   }
 
   @Test
-  void tellsAReplicaWithANewKeyThatItNeedsARestore() {
+  void tellsAReplicaWithANewKeyThatItNeedsAnApproval() {
     TrustList list = TrustList.parse(lines(0, 1, 2, 3));
     PeerId name = new PeerId("r0");
     SigningKey key = keys.get(4);
     assertHas(
-        "a new key or replica needs a backup and a restore",
-        assertThrows(IllegalArgumentException.class, () -> new Ed25519(list, name, key)));
+        "run 'mesh trust approve' at the replicas",
+        assertThrows(IllegalArgumentException.class, () -> new Ed25519(list).signingAs(name, key)));
   }
 
   @Test
@@ -141,7 +142,8 @@ class TrustListTest {
     TrustList changed = TrustList.parse(common + lines(4).replaceFirst("r4", "r3"));
     try (TestNode node = start(common + lines(3));
         PbftTransport withNewKey =
-            new PbftTransport(changed, keys.get(4), "mesh", Optional.empty())) {
+            new PbftTransport(
+                Contacts.of(changed, new PeerId("r3"), keys.get(4)), "mesh", Optional.empty())) {
       node.mesh();
       await()
           .atMost(Duration.ofMinutes(1))
@@ -150,17 +152,49 @@ class TrustListTest {
     }
   }
 
-  private static PeerId handshake(PinnedTls dialer, PinnedTls listener) throws Exception {
-    SSLEngine accepted = listener.newEngine(false);
+  @Test
+  void connectsWithEarlierReleasesWhichNameNoKeysInTheHandshake() throws Exception {
+    TrustList list = TrustList.parse(lines(0, 1, 2, 3));
+    End dialer = End.of(list, keys.get(1));
+    End listener = End.of(list, keys.get(0));
+    Contacts.Ends asked = new Contacts.Ends(dialer.key(), new PeerId("r0"), listener.key());
+
+    SSLEngine oldListener = listener.tls().newEngine(Optional.empty());
+    oldListener.setHandshakeApplicationProtocolSelector(null);
+    SSLEngine dialing = dialer.tls().newEngine(Optional.of(asked));
+    connect(dialing, oldListener);
+    assertEquals(asked, dialer.tls().endsOf(dialing));
+
+    SSLEngine oldDialer = dialer.tls().newEngine(Optional.empty());
+    oldDialer.setUseClientMode(true);
+    SSLEngine accepted = listener.tls().newEngine(Optional.empty());
+    connect(oldDialer, accepted);
+    assertEquals(new PeerId("r1"), listener.tls().endsOf(accepted).other());
+  }
+
+  private record End(PinnedTls tls, Bytes key) {
+    static End of(TrustList list, SigningKey key) {
+      return new End(
+          new PinnedTls(() -> Contacts.of(list, new PeerId("self"), key)), key.publicKey());
+    }
+  }
+
+  private static PeerId handshake(End dialer, End listener) throws Exception {
+    SSLEngine accepted = listener.tls().newEngine(Optional.empty());
+    Contacts.Ends asked = new Contacts.Ends(dialer.key(), new PeerId("other"), listener.key());
+    connect(dialer.tls().newEngine(Optional.of(asked)), accepted);
+    return listener.tls().endsOf(accepted).other();
+  }
+
+  private static void connect(SSLEngine dialing, SSLEngine accepted) {
     EmbeddedChannel server = new EmbeddedChannel(new SslHandler(accepted));
-    EmbeddedChannel client = new EmbeddedChannel(new SslHandler(dialer.newEngine(true)));
+    EmbeddedChannel client = new EmbeddedChannel(new SslHandler(dialing));
     while (!client.outboundMessages().isEmpty()) {
       server.writeInbound(client.outboundMessages().remove());
       while (!server.outboundMessages().isEmpty()) {
         client.writeInbound(server.outboundMessages().remove());
       }
     }
-    return listener.peerOf(accepted);
   }
 
   @Test

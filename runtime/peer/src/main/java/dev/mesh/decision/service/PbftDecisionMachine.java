@@ -41,6 +41,16 @@ final class PbftDecisionMachine implements ClientTable.Machine {
   }
 
   @Override
+  public synchronized void useReplicas(ReplicaSet group) {
+    decisions.useReplicas(group);
+  }
+
+  @Override
+  public synchronized void endEpoch() {
+    decisions.endEpoch();
+  }
+
+  @Override
   public synchronized Bytes snapshot() {
     return decisions.toBytes();
   }

@@ -67,6 +67,9 @@ final class PbftProtocol implements VotingProtocol {
   }
 
   private void finishDecisions() {
+    if (!group.isReplica()) {
+      return; // a former replica keeps an outdated copy
+    }
     // The clock need not have settled, because f + 1 replicas must agree on an expiry.
     machine
         .read(it -> expiry.overdue(it.table(), clock.millis(), MeshClock.monotonicMillis()))
@@ -133,7 +136,7 @@ final class PbftProtocol implements VotingProtocol {
 
   private CompletionStage<DecisionAnswer> findNearby(String id) {
     DecisionAnswer local = machine.read(it -> it.table().find(id));
-    return local instanceof DecisionAnswer.Found
+    return group.isReplica() && local instanceof DecisionAnswer.Found
         ? CompletableFuture.completedStage(local)
         : find(id);
   }
@@ -177,6 +180,6 @@ final class PbftProtocol implements VotingProtocol {
   }
 
   List<Decision> localCopies() {
-    return machine.read(it -> it.table().all());
+    return group.isReplica() ? machine.read(it -> it.table().all()) : List.of();
   }
 }

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * as the JDK. Uses the JDK's provider if Conscrypt, an optional dependency, is missing or does not
  * run on this platform. Thread-safe.
  */
-public final class Ed25519 implements Signatures {
+public final class Ed25519 implements PublicKeys {
   private static final Logger LOG = LoggerFactory.getLogger(Ed25519.class);
   private static final int SIGNATURE_BYTES = 64;
 
@@ -37,9 +37,24 @@ public final class Ed25519 implements Signatures {
 
   private record Genuine(PeerId signer, Bytes content, Bytes signature) {}
 
-  private final PeerId self;
+  /** Holds the provider, so that it is chosen, and its warning logged, once and only on demand. */
+  private static final class Fastest {
+    static final Provider PROVIDER = fastestProvider();
+  }
+
+  private record Signer(PeerId self, PrivateKey key, Ed25519 all) implements Signatures {
+    @Override
+    public Bytes sign(Bytes content) {
+      return all.sign(key, content);
+    }
+
+    @Override
+    public boolean isValid(PeerId signer, Bytes content, Bytes signature) {
+      return all.isValid(signer, content, signature);
+    }
+  }
+
   private final Provider provider;
-  private final PrivateKey privateKey;
   private final Map<PeerId, PublicKey> publicKeys;
 
   /**
@@ -49,46 +64,71 @@ public final class Ed25519 implements Signatures {
   private final Genuine[] remembered = new Genuine[REMEMBERED];
 
   /**
-   * @throws IllegalArgumentException if the list does not have this key under this name
+   * @throws IllegalArgumentException if a key is invalid
    */
-  public Ed25519(TrustList list, PeerId self, SigningKey key) {
-    this(list, self, key, fastestProvider());
+  public Ed25519(TrustList list) {
+    this(list, Fastest.PROVIDER);
   }
 
-  Ed25519(TrustList list, PeerId self, SigningKey key, Provider provider) {
-    this.self = self;
+  Ed25519(TrustList list, Provider provider) {
     this.provider = provider;
-    try {
-      KeyFactory factory = KeyFactory.getInstance(SigningKey.ALGORITHM, provider);
-      this.privateKey =
-          factory.generatePrivate(new PKCS8EncodedKeySpec(key.privateKey().toArray()));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalArgumentException("a key is invalid: " + Failures.describe(e), e);
-    }
     this.publicKeys = decodeKeys(list, provider);
-    Bytes probe = Bytes.utf8("probe");
-    if (!isValid(self, probe, sign(probe))) {
-      throw new IllegalArgumentException(
-          """
-          the list lacks the line '%s'; if this peer has lost its key, put the listed key back as %s in the data folder. \
-          Add the line, at all participants, only for a new client or before the replicas first start. \
-          After that, a new key or replica needs a backup and a restore, as runtime/docs/byzantine.md shows\
-          """
-              .formatted(
-                  TrustList.line(self.value(), "HOST:PORT", key.publicKey()), SigningKey.FILE));
-    }
   }
 
   /**
-   * Returns a list's keys, for checking a few signatures without a private key.
+   * Adds a participant's private key to the list's public keys.
+   *
+   * @throws IllegalArgumentException if the list does not have this key under this name
+   */
+  public Signatures signingAs(PeerId self, SigningKey key) {
+    try {
+      PrivateKey own =
+          KeyFactory.getInstance(SigningKey.ALGORITHM, provider)
+              .generatePrivate(new PKCS8EncodedKeySpec(key.privateKey().toArray()));
+      Bytes probe = Bytes.utf8("probe");
+      if (!isValid(self, probe, sign(own, probe))) {
+        throw unlisted(self, key);
+      }
+      return new Signer(self, own, this);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException("a key is invalid: " + Failures.describe(e), e);
+    }
+  }
+
+  /** Returns the error for a participant whose key is not in its list. */
+  public static IllegalArgumentException unlisted(PeerId self, SigningKey key) {
+    return new IllegalArgumentException(
+        """
+        the list lacks the line '%s'; if you have a copy of this peer's listed key, put it back as %s in the data folder. \
+        If the replicas have never run, add the line at all participants. \
+        Otherwise put the line into the list that 'mesh trust list' prints, start this peer with that list, \
+        and run 'mesh trust approve' at the replicas, as runtime/docs/byzantine.md shows\
+        """
+            .formatted(
+                TrustList.line(self.value(), "HOST:PORT", key.publicKey()), SigningKey.FILE));
+  }
+
+  /**
+   * Returns a list's keys, for checking a few signatures without loading Conscrypt.
    *
    * @throws IllegalArgumentException if a key is invalid
    */
   public static PublicKeys publicKeysOf(TrustList list) {
-    Provider jdk = jdkProvider();
-    Map<PeerId, PublicKey> keys = decodeKeys(list, jdk);
-    return (signer, content, signature) ->
-        keys.containsKey(signer) && verify(jdk, keys.get(signer), content, signature.toArray());
+    return new Ed25519(list, jdkProvider());
+  }
+
+  /** Throws {@link IllegalArgumentException} unless each key is a point of the curve. */
+  public static void checkKeys(TrustList list) {
+    for (Map.Entry<PeerId, PublicKey> it : decodeKeys(list, jdkProvider()).entrySet()) {
+      try {
+        Signature.getInstance(SigningKey.ALGORITHM, jdkProvider()).initVerify(it.getValue());
+      } catch (GeneralSecurityException e) {
+        throw new IllegalArgumentException(
+            "the key of '%s' is no Ed25519 key; copy its line again from 'mesh keys trust'"
+                .formatted(it.getKey()),
+            e);
+      }
+    }
   }
 
   private static Map<PeerId, PublicKey> decodeKeys(TrustList list, Provider provider) {
@@ -123,13 +163,7 @@ public final class Ed25519 implements Signatures {
     return Security.getProviders("Signature." + SigningKey.ALGORITHM)[0];
   }
 
-  @Override
-  public PeerId self() {
-    return self;
-  }
-
-  @Override
-  public Bytes sign(Bytes content) {
+  private Bytes sign(PrivateKey privateKey, Bytes content) {
     try {
       Signature signer = Signature.getInstance(SigningKey.ALGORITHM, provider);
       signer.initSign(privateKey);

@@ -1,7 +1,6 @@
 package dev.mesh.pbft.link;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.PbftMessage;
 import io.netty.buffer.ByteBuf;
@@ -46,27 +45,23 @@ final class PbftConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   private final PbftTransport transport;
-  private final Optional<PeerId> dialed;
+  private final Greeting greeting;
   private final Map<PbftTransport.Receiver, Arrived> arrived = new HashMap<>();
   private final AtomicLong waitingBytes = new AtomicLong();
-  private PeerId peer; // null before the handshake, and after a failure
+  private Contacts.Ends ends; // null before the handshake, and after a failure
   private boolean isGreeted;
 
-  PbftConnection(PbftTransport transport, Optional<PeerId> dialed) {
+  PbftConnection(PbftTransport transport, Greeting greeting) {
     this.transport = transport;
-    this.dialed = dialed;
+    this.greeting = greeting;
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
     if (event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
-      peer = transport.tls.peerOf(context.pipeline().get(SslHandler.class).engine());
-      if (!dialed.orElse(peer).equals(peer)) {
-        throw new IOException(
-            "%s answers at the address of %s".formatted(peer, dialed.orElseThrow()));
-      }
+      ends = transport.tls.endsOf(context.pipeline().get(SslHandler.class).engine());
       greet(context);
-      transport.onAuthenticated(peer, context.channel());
+      transport.onAuthenticated(ends, context.channel());
     } else if (event instanceof IdleStateEvent idle && idle.state() == IdleState.READER_IDLE) {
       context.close();
     } else if (event instanceof IdleStateEvent && context.channel().isWritable()) {
@@ -76,26 +71,29 @@ final class PbftConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   private void greet(ChannelHandlerContext context) {
     context.writeAndFlush(
-        Unpooled.wrappedBuffer(PbftTransport.frame(transport.greeting, Bytes.EMPTY)));
+        Unpooled.wrappedBuffer(PbftTransport.frame(greeting.sent(), Bytes.EMPTY)));
   }
 
   @Override
   protected void channelRead0(ChannelHandlerContext context, ByteBuf buffer) throws IOException {
-    if (peer == null) {
+    if (ends == null) {
       return;
     }
     Bytes frame = Bytes.wrap(ByteBufUtil.getBytes(buffer));
-    if (!isGreeted && !frame.equals(transport.greeting)) {
-      transport.warnOfOtherList(peer);
+    if (!isGreeted && !greeting.accepts(frame)) {
+      transport.warnOfOtherList(ends.other());
       throw new IOException("the greeting differs");
     }
     isGreeted = true;
     PbftTransport.Receiver receiver = transport.receivers.get(frame.slice(0, Digests.BYTES));
-    if (receiver != null) {
-      PbftMessage message =
-          receiver.verify(peer, frame.slice(Digests.BYTES, frame.length() - Digests.BYTES));
+    if (receiver == null) {
+      return;
+    }
+    Bytes body = frame.slice(Digests.BYTES, frame.length() - Digests.BYTES);
+    Optional<PbftMessage> message = receiver.verify(ends.other(), ends.otherKey(), body);
+    if (message.isPresent()) {
       Arrived next = arrived.computeIfAbsent(receiver, any -> new Arrived());
-      next.messages.add(message);
+      next.messages.add(message.get());
       next.bytes += OVERHEAD_BYTES + frame.length();
       waitingBytes.addAndGet(OVERHEAD_BYTES + frame.length());
       adjustReading(context);
@@ -106,7 +104,7 @@ final class PbftConnection extends SimpleChannelInboundHandler<ByteBuf> {
   public void channelReadComplete(ChannelHandlerContext context) {
     arrived.forEach(
         (receiver, it) ->
-            receiver.receive(peer, it.messages, () -> onProcessed(context, it.bytes)));
+            receiver.receive(ends.other(), it.messages, () -> onProcessed(context, it.bytes)));
     arrived.clear();
   }
 
@@ -125,7 +123,7 @@ final class PbftConnection extends SimpleChannelInboundHandler<ByteBuf> {
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     LOG.debug("Closing the pBFT connection with {}", context.channel().remoteAddress(), cause);
     arrived.clear();
-    peer = null;
+    ends = null;
     context.close();
   }
 }

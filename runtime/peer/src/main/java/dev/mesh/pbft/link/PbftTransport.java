@@ -5,9 +5,7 @@ import dev.mesh.libraries.NettyLoops;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.discovery.Hello;
 import dev.mesh.protocols.pbft.PbftEffect;
-import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.PbftCodec;
 import dev.mesh.protocols.pbft.message.PbftMessage;
 import dev.mesh.security.ConnectionLimiter;
@@ -40,13 +38,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The connections of one participant: one to each replica. A replica also has one connection from
- * each client. Messages are lost while there is no connection, or while the other side reads too
- * slowly. Thread-safe.
+ * each client. {@link Contacts} says which keys take part. Messages are lost while there is no
+ * connection, or while the other side reads too slowly. Thread-safe.
  *
  * <p>Signatures are checked on the threads that read from the sockets. So no replica's actor waits
  * for that work, and no queue of unchecked messages can grow.
@@ -54,6 +55,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings(
     "FutureReturnValueIgnored") // writes may be lost, and listeners learn of closed channels
 public final class PbftTransport implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PbftTransport.class);
   private static final int MAX_FRAME_BYTES = 8 << 20;
   private static final int MAX_THREADS = 4;
   private static final int REDIAL_MILLIS = 500;
@@ -63,12 +65,13 @@ public final class PbftTransport implements AutoCloseable {
   /** The receiver of a group's messages. Its methods must not block. */
   public interface Receiver {
     /**
-     * Checks a message.
+     * Checks a message that has arrived on a connection with this key. Returns empty if the key has
+     * no say in the group.
      *
      * @throws dev.mesh.protocols.pbft.message.InvalidMessageException if no correct participant
      *     sends such a message
      */
-    PbftMessage verify(PeerId from, Bytes message);
+    Optional<PbftMessage> verify(PeerId from, Bytes key, Bytes message);
 
     /**
      * Takes checked messages. The receiver must run {@code onDone} after processing them; otherwise
@@ -77,22 +80,35 @@ public final class PbftTransport implements AutoCloseable {
     void receive(PeerId from, List<PbftMessage> messages, Runnable onDone);
   }
 
-  final PinnedTls tls;
-
   /**
-   * The first frame of each connection. Participants with different trust lists must not
-   * communicate, because they would treat each other's messages as forged. Nor must those with
-   * different protocol versions, because their states could differ.
+   * An attempt to connect. One that has reached the other side lasts at least a second, so that the
+   * refused handshakes of newcomers do not use up the allowance of {@link ConnectionLimiter}.
    */
-  final Bytes greeting;
+  private record Attempt(ChannelFuture connected, long startNanos) {
+    boolean isOver() {
+      return connected.isDone()
+          && (!connected.isSuccess()
+              || (!connected.channel().isOpen()
+                  && System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(1)));
+    }
+  }
 
+  final PinnedTls tls;
   final Map<Bytes, Receiver> receivers = new ConcurrentHashMap<>();
-  private final Map<PeerId, Channel> channels = new ConcurrentHashMap<>();
+  private final Map<Contacts.Ends, Channel> channels = new ConcurrentHashMap<>();
   private final Set<PeerId> warnedAbout = ConcurrentHashMap.newKeySet();
   private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
   private final EventLoopGroup threads;
   private final Optional<String> localHost;
-  private volatile Optional<Channel> server = Optional.empty();
+  private final String meshName;
+  private final Object portLock = new Object();
+  private final Map<InetSocketAddress, Channel> servers = new ConcurrentHashMap<>();
+  private final Set<InetSocketAddress> unusable = ConcurrentHashMap.newKeySet();
+
+  /** The latest attempt of each dial. Used by the dialer's thread. */
+  private final Map<Contacts.Dial, Attempt> attempts = new HashMap<>();
+
+  private volatile Contacts contacts;
 
   /** Opens connections on a separate thread, because the look-up of a host name may block. */
   private final ScheduledExecutorService dialer =
@@ -105,68 +121,117 @@ public final class PbftTransport implements AutoCloseable {
    *     in the trust list is used
    * @throws IllegalArgumentException if the port cannot be opened
    */
-  public PbftTransport(
-      TrustList list, SigningKey key, String meshName, Optional<String> localHost) {
-    this.tls = new PinnedTls(list, key);
-    this.greeting =
-        Digests.of(
-            new BinaryWriter(512)
-                .text(meshName)
-                .texts(list.identities())
-                .i32(Hello.PROTOCOL_VERSION)
-                .done());
+  public PbftTransport(Contacts first, String meshName, Optional<String> localHost) {
+    this.contacts = first;
+    this.tls = new PinnedTls(() -> contacts);
+    this.meshName = meshName;
     this.localHost = localHost;
     int count = Math.max(1, Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors() / 2));
     this.threads = NettyLoops.create(count, new DefaultThreadFactory("mesh-pbft", true));
-    TrustList.Participant self =
-        list.participants().get(list.ownerOf(key.publicKey()).orElseThrow());
-    self.address().ifPresent(this::listen);
-    for (TrustList.Participant other : list.participants().values()) {
-      if (self.address().isEmpty() || other.name().compareTo(self.name()) < 0) {
-        other.address().ifPresent(address -> dialAfter(0, other.name(), address));
+    List<String> failures = ownAddresses().stream().flatMap(it -> listen(it).stream()).toList();
+    if (servers.isEmpty() && !failures.isEmpty()) {
+      close();
+      throw new IllegalArgumentException(failures.get(0));
+    }
+    dialer.execute(this::adjustRepeatedly);
+  }
+
+  /** Opens and closes ports and connections to fit new contacts. Does not block. */
+  public synchronized void updateContacts(Contacts latest) {
+    if (!latest.equals(contacts) && !dialer.isShutdown()) {
+      contacts = latest;
+      dialer.execute(this::adjust);
+    }
+  }
+
+  private void adjustRepeatedly() {
+    synchronized (this) {
+      if (dialer.isShutdown()) {
+        return;
+      }
+      // During a change, both ends may dial and displace each other. A random pause ends that.
+      int millis = ThreadLocalRandom.current().nextInt(REDIAL_MILLIS / 2, REDIAL_MILLIS * 3 / 2);
+      dialer.schedule(this::adjustRepeatedly, millis, TimeUnit.MILLISECONDS);
+    }
+    adjust();
+  }
+
+  private void adjust() {
+    adjustPorts();
+    channels.forEach(
+        (ends, channel) -> {
+          if (!contacts.allows(ends)) {
+            channel.close();
+          }
+        });
+    attempts.values().removeIf(Attempt::isOver);
+    for (Contacts.Dial wanted : contacts.dials()) {
+      if (!channels.containsKey(wanted.ends())) {
+        attempts.computeIfAbsent(
+            wanted, it -> new Attempt(dial(it.ends(), it.address()), System.nanoTime()));
       }
     }
   }
 
-  private void listen(InetSocketAddress address) {
-    String host = localHost.orElse(address.getHostString());
+  private void adjustPorts() {
+    synchronized (portLock) {
+      List<InetSocketAddress> wanted = dialer.isShutdown() ? List.of() : ownAddresses();
+      for (InetSocketAddress open : List.copyOf(servers.keySet())) {
+        if (!wanted.contains(open)) {
+          ConnectionLimiter.closeServer(servers.remove(open));
+        }
+      }
+      unusable.retainAll(wanted);
+      for (InetSocketAddress address : wanted) {
+        if (!servers.containsKey(address)) {
+          listen(address)
+              .filter(any -> unusable.add(address))
+              .ifPresent(failure -> LOG.warn("In pBFT, {}", failure));
+        }
+      }
+    }
+  }
+
+  private List<InetSocketAddress> ownAddresses() {
+    return contacts.ownAddresses().stream()
+        .map(
+            it ->
+                InetSocketAddress.createUnresolved(
+                    localHost.orElse(it.getHostString()), it.getPort()))
+        .distinct()
+        .toList();
+  }
+
+  /** Opens a port, and returns the error if that fails. */
+  private Optional<String> listen(InetSocketAddress address) {
     ChannelFuture bound =
         ConnectionLimiter.newServer(threads)
             .channel(NioServerSocketChannel.class)
             .childHandler(pipeline(Optional.empty()))
-            .bind(host, address.getPort());
+            .bind(address.getHostString(), address.getPort());
     if (!bound.awaitUninterruptibly().isSuccess()) {
-      close();
-      throw new IllegalArgumentException(
+      return Optional.of(
           "this replica cannot listen on %s:%d (%s); change its address in the list"
-              .formatted(host, address.getPort(), Failures.describe(bound.cause())));
+              .formatted(
+                  address.getHostString(), address.getPort(), Failures.describe(bound.cause())));
     }
-    server = Optional.of(bound.channel());
+    servers.put(address, bound.channel());
+    return Optional.empty();
   }
 
-  private synchronized void dialAfter(int millis, PeerId replica, InetSocketAddress address) {
-    if (!dialer.isShutdown()) {
-      dialer.schedule(() -> dial(replica, address), millis, TimeUnit.MILLISECONDS);
-    }
-  }
-
-  private void dial(PeerId replica, InetSocketAddress address) {
+  private ChannelFuture dial(Contacts.Ends ends, InetSocketAddress address) {
     Bootstrap client =
         new Bootstrap()
             .group(threads)
             .channel(NioSocketChannel.class)
             .disableResolver()
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, HEARTBEAT_SECONDS * 1000)
-            .handler(pipeline(Optional.of(replica)));
+            .handler(pipeline(Optional.of(ends)));
     localHost.ifPresent(host -> client.localAddress(host, 0));
-    client
-        .connect(new InetSocketAddress(address.getHostString(), address.getPort()))
-        .channel()
-        .closeFuture()
-        .addListener(closed -> dialAfter(REDIAL_MILLIS, replica, address));
+    return client.connect(new InetSocketAddress(address.getHostString(), address.getPort()));
   }
 
-  private ChannelInitializer<SocketChannel> pipeline(Optional<PeerId> dialed) {
+  private ChannelInitializer<SocketChannel> pipeline(Optional<Contacts.Ends> dialed) {
     return new ChannelInitializer<>() {
       @Override
       protected void initChannel(SocketChannel channel) {
@@ -183,31 +248,30 @@ public final class PbftTransport implements AutoCloseable {
         channel
             .pipeline()
             .addLast(
-                new SslHandler(tls.newEngine(dialed.isPresent())),
+                new SslHandler(tls.newEngine(dialed)),
                 new IdleStateHandler(SILENCE_SECONDS, HEARTBEAT_SECONDS, 0),
                 new LengthFieldBasedFrameDecoder(
                     MAX_FRAME_BYTES, 0, Integer.BYTES, 0, Integer.BYTES),
-                new PbftConnection(PbftTransport.this, dialed));
+                new PbftConnection(PbftTransport.this, Greeting.of(meshName, contacts)));
       }
     };
   }
 
   /**
    * Registers an authenticated connection, which replaces any earlier connection with the same
-   * participant.
+   * ends.
    */
-  void onAuthenticated(PeerId peer, Channel channel) {
-    Optional.ofNullable(channels.put(peer, channel)).ifPresent(Channel::close);
-    channel.closeFuture().addListener(closed -> channels.remove(peer, channel));
+  void onAuthenticated(Contacts.Ends ends, Channel channel) {
+    Optional.ofNullable(channels.put(ends, channel)).ifPresent(Channel::close);
+    channel.closeFuture().addListener(closed -> channels.remove(ends, channel));
   }
 
   void warnOfOtherList(PeerId peer) {
     if (warnedAbout.add(peer)) {
-      LoggerFactory.getLogger(PbftTransport.class)
-          .warn(
-              "{} has another trust list, mesh.name or protocol version; use the same at all"
-                  + " participants of pBFT",
-              peer);
+      LOG.warn(
+          "{} has another trust list, mesh.name or protocol version; use the same at all"
+              + " participants of pBFT. A newcomer needs the line 'epoch:' from 'mesh trust list'",
+          peer);
     }
   }
 
@@ -230,14 +294,18 @@ public final class PbftTransport implements AutoCloseable {
   /**
    * Sends messages with one system call for each destination. Each frame is a length, the group's
    * id and a message.
+   *
+   * @param isReader tells which keys of the destinations may get the messages
    */
-  public void send(Bytes groupId, List<PbftEffect.Send> sends) {
+  public void send(Bytes groupId, List<PbftEffect.Send> sends, Predicate<Bytes> isReader) {
     Map<Channel, ByteBuf> buffers = new HashMap<>();
     for (PbftEffect.Send send : sends) {
       byte[] frame = null; // encoded only if a destination is writable
-      for (PeerId to : send.to()) {
-        Channel channel = channels.get(to);
-        if (channel != null && channel.isWritable()) {
+      for (Map.Entry<Contacts.Ends, Channel> open : channels.entrySet()) {
+        Channel channel = open.getValue();
+        if (send.to().contains(open.getKey().other())
+            && isReader.test(open.getKey().otherKey())
+            && channel.isWritable()) {
           ByteBuf buffer = buffers.computeIfAbsent(channel, it -> it.alloc().heapBuffer());
           if (buffer.readableBytes() < MAX_FRAME_BYTES) {
             frame = frame == null ? frame(groupId, PbftCodec.encode(send.message())) : frame;
@@ -264,7 +332,7 @@ public final class PbftTransport implements AutoCloseable {
     synchronized (this) {
       dialer.shutdownNow();
     }
-    server.ifPresent(ConnectionLimiter::closeServer);
+    adjustPorts();
     all.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
     threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }

@@ -3,6 +3,7 @@ package dev.mesh.pbft.link;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.client.KeyFile;
 import dev.mesh.failures.Failures;
+import dev.mesh.persistence.FileTrees;
 import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreException;
@@ -82,8 +83,23 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
     return read(file);
   }
 
+  /** Makes a further key for a store, and writes the key to a file. */
+  static SigningKey makeNext(Store store, Path file) {
+    SigningKey made = generate();
+    new PeerIdentity(store).putMeta(made.recordName(), made.publicKey.toArray());
+    made.write(file);
+    return made;
+  }
+
+  private String recordName() {
+    return MADE_HERE + "/" + HexFormat.of().formatHex(publicKey.toArray());
+  }
+
   public boolean wasMadeWith(Store store) {
-    return new PeerIdentity(store).meta(MADE_HERE).map(Bytes::wrap).equals(Optional.of(publicKey));
+    return PeerIdentity.meta(store, recordName())
+        .or(() -> PeerIdentity.meta(store, MADE_HERE))
+        .map(Bytes::wrap)
+        .equals(Optional.of(publicKey));
   }
 
   private void write(Path file) {
@@ -94,13 +110,14 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
           KeyFile.block(PRIVATE, privateKey.toArray()) + KeyFile.block(PUBLIC, toX509(publicKey));
       Files.writeString(draft, pem, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
       Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+      FileTrees.sync(file.getParent());
     } catch (IOException e) {
       throw new StoreException(
           "cannot write the key %s: %s".formatted(file, Failures.describe(e)), e);
     }
   }
 
-  private static SigningKey read(Path file) {
+  static SigningKey read(Path file) {
     try {
       String pem = Files.readString(file);
       return new SigningKey(

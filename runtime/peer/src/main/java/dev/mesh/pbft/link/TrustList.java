@@ -3,6 +3,7 @@ package dev.mesh.pbft.link;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.epoch.Roster;
 import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import java.net.InetSocketAddress;
@@ -18,6 +19,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The participants of pBFT. The file has a line {@code NAME HOST:PORT KEY} for each replica, and a
@@ -27,11 +29,17 @@ import java.util.stream.Collectors;
  *     the states in that file
  * @param signedBy the file in the line {@code signed-by: FILE}, if there is one; that file is the
  *     old trust list, whose replicas must have signed the backup
+ * @param epoch the value of the line {@code epoch:}, if there is one. It describes the list that
+ *     was in force when the file was printed; the other lines may propose the next list
  */
 public record TrustList(
     SortedMap<PeerId, Participant> participants,
     Optional<String> backup,
-    Optional<String> signedBy) {
+    Optional<String> signedBy,
+    Optional<String> epoch) {
+  /** The beginning of the line that describes an epoch. */
+  public static final String EPOCH = "epoch:";
+
   /** The beginning of the line that names a backup. */
   public static final String RESTORE = "restore:";
 
@@ -74,14 +82,12 @@ public record TrustList(
           Bytes.wrap(Base64.getDecoder().decode(parts.group(4))));
     }
 
-    String toLine() {
-      return line(
-          name.value(),
-          address.map(it -> it.getHostString() + ":" + it.getPort()).orElse(CLIENT),
-          key);
+    Roster.Entry toEntry() {
+      return new Roster.Entry(
+          name, address.map(it -> it.getHostString() + ":" + it.getPort()), key);
     }
 
-    /** Returns the name, role and key, which must never change. The address may change. */
+    /** Returns the name, role and key, which only a new epoch can change. */
     String identity() {
       return line(name.value(), address.isPresent() ? "replica" : CLIENT, key);
     }
@@ -89,6 +95,25 @@ public record TrustList(
 
   public static String line(String name, String address, Bytes key) {
     return "%s %s %s".formatted(name, address, Base64.getEncoder().encodeToString(key.toArray()));
+  }
+
+  public static String line(Roster.Entry entry) {
+    return line(entry.name().value(), entry.address().orElse(CLIENT), entry.key());
+  }
+
+  /**
+   * Returns the list with a roster's participants.
+   *
+   * @throws IllegalArgumentException if no file could hold the roster
+   */
+  public static TrustList of(Roster roster) {
+    List<String> lines = roster.entries().stream().map(TrustList::line).toList();
+    return new TrustList(
+        parseParticipants(lines), Optional.empty(), Optional.empty(), Optional.empty());
+  }
+
+  public Roster toRoster() {
+    return new Roster(participants.values().stream().map(Participant::toEntry).toList());
   }
 
   /**
@@ -103,12 +128,15 @@ public record TrustList(
             .filter(it -> !it.isEmpty())
             .toList();
     List<String> participantLines =
-        lines.stream().filter(it -> !it.startsWith(RESTORE) && !it.startsWith(SIGNED_BY)).toList();
+        lines.stream()
+            .filter(it -> Stream.of(RESTORE, SIGNED_BY, EPOCH).noneMatch(it::startsWith))
+            .toList();
     TrustList list =
         new TrustList(
             parseParticipants(participantLines),
-            parseFile(lines, RESTORE, "backups"),
-            parseFile(lines, SIGNED_BY, "lists"));
+            parseValue(lines, RESTORE, "backups"),
+            parseValue(lines, SIGNED_BY, "lists"),
+            parseValue(lines, EPOCH, "epochs"));
     ReplicaSet.checkSize(list.replicas().size());
     if (list.signedBy.isPresent() && list.backup.isEmpty()) {
       throw new IllegalArgumentException(
@@ -118,7 +146,7 @@ public record TrustList(
     return list;
   }
 
-  private static Optional<String> parseFile(List<String> all, String prefix, String what) {
+  private static Optional<String> parseValue(List<String> all, String prefix, String what) {
     List<String> lines = all.stream().filter(it -> it.startsWith(prefix)).toList();
     if (lines.size() > 1) {
       throw new IllegalArgumentException(
@@ -159,7 +187,7 @@ public record TrustList(
 
   /** Returns the lines of the replicas, which make a valid list by themselves. */
   public List<String> replicaLines() {
-    return replicas().stream().map(name -> participants.get(name).toLine()).toList();
+    return replicas().stream().map(name -> line(participants.get(name).toEntry())).toList();
   }
 
   /**
@@ -177,12 +205,5 @@ public record TrustList(
   /** Returns the name, role and key of each participant. */
   public List<String> identities() {
     return participants.values().stream().map(Participant::identity).toList();
-  }
-
-  Optional<PeerId> ownerOf(Bytes key) {
-    return participants.values().stream()
-        .filter(it -> it.key().equals(key))
-        .map(Participant::name)
-        .findFirst();
   }
 }
