@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     name = "events",
     description =
         "Print the latest events that the peer has recorded: suspected and failed peers, new"
-            + " leaders, and changes in the peer's ability to write.")
+            + " leaders, new primaries and replicas of pBFT, and changes in the peer's ability to write.")
 final class EventsCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS").withZone(ZoneId.systemDefault());

@@ -11,6 +11,7 @@ import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
+import dev.mesh.events.PbftEvent;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.FakeOperator;
 import dev.mesh.http.HttpServer;
@@ -69,7 +70,7 @@ final class SamplePeer implements AutoCloseable {
 
   private final Map<Type, Object> samples = new HashMap<>();
   private final Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
-  private final Class<?>[] kindsOfEvents = MeshEvent.What.class.getPermittedSubclasses();
+  private final Class<?>[] kindsOfEvents = Stream.of(MeshEvent.class, PbftEvent.class).flatMap(it -> Stream.of(it.getClasses())).filter(Class::isRecord).toArray(Class<?>[]::new);
   private final MeshEvents events = new MeshEvents(kindsOfEvents.length, InstantSource.fixed(TIME));
   private final HttpServer server;
 
@@ -85,12 +86,20 @@ final class SamplePeer implements AutoCloseable {
     samples.put(TaskClaims.class, sample(StepClaims.class));
     samples.put(Report.class, report(folder));
     for (int round = 0; round < 2; round++) { // the second round drops the events of the first
-      Stream.of(kindsOfEvents).forEach(kind -> events.record(PEER, (MeshEvent.What) sample(kind)));
+      Stream.of(kindsOfEvents).forEach(kind -> addEvent(sample(kind)));
     }
     HttpSettings settings =
         HttpSettings.of(
             ConfigFactory.parseString("mesh.http.port = 0").withFallback(ConfigFactory.load()));
     server = HttpServer.start(new Served(), settings);
+  }
+
+  private void addEvent(Object what) {
+    if (what instanceof PbftEvent.What it) {
+      events.recordPbft(PEER, it);
+    } else {
+      events.record(PEER, (MeshEvent.What) what);
+    }
   }
 
   String url() {
@@ -99,7 +108,7 @@ final class SamplePeer implements AutoCloseable {
 
   /** Returns an id after which one event is lost, and one of each kind is kept. */
   long beforeEvents() {
-    return events.latestId() - kindsOfEvents.length - 1;
+    return events.allAfter(0).events().get(0).id() - 2;
   }
 
   private Measurement measurement() {

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * @param time when the event was noticed, by the local clock
  * @param at the peer that noticed the event
  */
-public record MeshEvent(long id, Instant time, PeerId at, What what) {
+public record MeshEvent(long id, Instant time, PeerId at, What what) implements PeerEvent {
 
   /** The kind of event, with its details. */
   public sealed interface What {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
+import org.apiguardian.api.API;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>A reader passes the last id that it has seen, gets the events after it, and learns how many it
- * has missed. Thread-safe.
+ * has missed. Only {@link #allAfter} and {@link #subscribeToAll} also deliver the {@link PbftEvent}s. Thread-safe.
  */
 public final class MeshEvents {
   /** The maximum number of listeners. */
@@ -37,10 +38,11 @@ public final class MeshEvents {
 
   private final int kept;
   private final InstantSource clock;
-  private final Deque<MeshEvent> latest = new ArrayDeque<>();
+  private final Deque<PeerEvent> latest = new ArrayDeque<>();
   private final List<Listener> listeners = new ArrayList<>();
   private final long firstId;
   private long nextId;
+  private long latestMeshEventId;
 
   /** Creates a log that keeps the latest 1000 events. */
   public MeshEvents(InstantSource clock) {
@@ -57,6 +59,7 @@ public final class MeshEvents {
     this.clock = clock;
     this.firstId = clock.millis() * IDS_PER_MILLI;
     this.nextId = firstId;
+    this.latestMeshEventId = firstId - 1;
   }
 
   /**
@@ -70,9 +73,31 @@ public final class MeshEvents {
     }
   }
 
+  /**
+   * Events of all types in the order of their ids.
+   *
+   * @param missed how many of the requested events had been dropped already
+   */
+  public record MixedBatch(List<PeerEvent> events, long missed) {
+    public MixedBatch {
+      events = List.copyOf(events);
+    }
+  }
+
   /** Adds an event that the peer {@code at} has just noticed, and calls the listeners. */
   public synchronized void record(PeerId at, MeshEvent.What what) {
-    latest.addLast(new MeshEvent(nextId++, clock.instant(), at, what));
+    latestMeshEventId = nextId;
+    add(new MeshEvent(nextId++, clock.instant(), at, what));
+  }
+
+  /** Works like {@link #record} for an event of pBFT. */
+  @API(status = API.Status.INTERNAL)
+  public synchronized void recordPbft(PeerId at, PbftEvent.What what) {
+    add(new PbftEvent(nextId++, clock.instant(), at, what));
+  }
+
+  private void add(PeerEvent event) {
+    latest.addLast(event);
     if (latest.size() > kept) {
       latest.removeFirst();
     }
@@ -81,15 +106,15 @@ public final class MeshEvents {
 
   /** Returns all events that are kept. */
   public synchronized Batch recent() {
-    return new Batch(List.copyOf(latest), nextId - firstId - latest.size());
+    return after(firstId - 1);
   }
 
   /**
-   * Returns the id of the latest event. If there is none yet, returns a number smaller than the id
+   * Returns the id of the latest {@link MeshEvent}. If there is none yet, returns a number smaller than the id
    * that the first event will get.
    */
   public synchronized long latestId() {
-    return nextId - 1;
+    return latestMeshEventId;
   }
 
   /**
@@ -99,18 +124,21 @@ public final class MeshEvents {
    *     ids in this log, it comes from another peer, and all events are returned
    */
   public synchronized Batch after(long id) {
+    MixedBatch all = allAfter(id);
+    return new Batch(
+        all.events().stream().filter(MeshEvent.class::isInstance).map(MeshEvent.class::cast).toList(),
+        all.missed());
+  }
+
+  /** Works like {@link #after} for the events of all types. */
+  public synchronized MixedBatch allAfter(long id) {
     if (id >= nextId) {
-      return recent();
+      return allAfter(firstId - 1);
     }
-    List<MeshEvent> events = new ArrayList<>();
-    for (MeshEvent event : latest) {
-      if (event.id() > id) {
-        events.add(event);
-      }
-    }
+    List<PeerEvent> events = latest.stream().filter(event -> event.id() > id).toList();
     long firstAsked = Math.max(id + 1, firstId);
     long firstHere = events.isEmpty() ? nextId : events.get(0).id();
-    return new Batch(events, Math.max(0, firstHere - firstAsked));
+    return new MixedBatch(events, Math.max(0, firstHere - firstAsked));
   }
 
   /**
@@ -122,6 +150,16 @@ public final class MeshEvents {
    * @throws IllegalStateException if there are already {@value #MAX_LISTENERS} listeners
    */
   public synchronized Subscription subscribe(Consumer<MeshEvent> listener) {
+    return subscribeToAll(
+        event -> {
+          if (event instanceof MeshEvent it) {
+            listener.accept(it);
+          }
+        });
+  }
+
+  /** Works like {@link #subscribe} for the events of all types. */
+  public synchronized Subscription subscribeToAll(Consumer<PeerEvent> listener) {
     if (listeners.size() >= MAX_LISTENERS) {
       throw new IllegalStateException(
           "there are " + MAX_LISTENERS + " listeners to the mesh's events; close one first");
@@ -133,13 +171,13 @@ public final class MeshEvents {
 
   /** Reads the log for one subscriber. The log's lock guards {@link #isWoken}. */
   private final class Listener implements Subscription {
-    private final Consumer<MeshEvent> subscriber;
+    private final Consumer<PeerEvent> subscriber;
     private final Lane lane = Lane.serial();
-    private long lastId = latestId();
+    private long lastId = nextId - 1;
     private boolean isWoken;
     private volatile boolean isClosed;
 
-    Listener(Consumer<MeshEvent> subscriber) {
+    Listener(Consumer<PeerEvent> subscriber) {
       this.subscriber = subscriber;
     }
 
@@ -151,11 +189,11 @@ public final class MeshEvents {
     }
 
     private void read() {
-      Batch batch;
+      MixedBatch batch;
       synchronized (MeshEvents.this) {
         isWoken = false;
-        batch = after(lastId);
-        lastId = latestId();
+        batch = allAfter(lastId);
+        lastId = nextId - 1;
       }
       if (batch.missed() > 0) {
         LOG.warn("A listener is too slow, and misses {} events", batch.missed());
@@ -163,7 +201,7 @@ public final class MeshEvents {
       batch.events().forEach(this::pass);
     }
 
-    private void pass(MeshEvent event) {
+    private void pass(PeerEvent event) {
       try {
         if (!isClosed) {
           subscriber.accept(event);

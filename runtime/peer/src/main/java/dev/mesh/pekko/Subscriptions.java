@@ -1,5 +1,6 @@
 package dev.mesh.pekko;
 
+import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.pekko.MeshActor.Acknowledge;
 import dev.mesh.pekko.MeshActor.Command;
@@ -134,7 +135,7 @@ final class Subscriptions {
   private void send(ActorRef<MeshEvents.Batch> subscriber, Position position) {
     if (position.isReady && position.lastId < events.latestId()) {
       MeshEvents.Batch batch = events.after(position.lastId);
-      position.lastId += batch.missed() + batch.events().size();
+      position.lastId = batch.events().stream().mapToLong(MeshEvent::id).max().orElse(position.lastId + batch.missed());
       position.isReady = false;
       subscriber.tell(batch);
     }

@@ -2,8 +2,8 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.operator.Event;
-import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
+import dev.mesh.events.PeerEvent;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Outlet;
 import dev.mesh.http.body.Response;
@@ -39,7 +39,7 @@ final class EventRoutes implements AutoCloseable {
   EventRoutes(MeshEvents events, Executor threads) {
     this.events = events;
     this.threads = threads;
-    this.subscription = events.subscribe(event -> followers.forEach(Reader::wake));
+    this.subscription = events.subscribeToAll(event -> followers.forEach(Reader::wake));
   }
 
   List<Route> routes() {
@@ -111,17 +111,16 @@ final class EventRoutes implements AutoCloseable {
 
     List<byte[]> readNew() {
       long latestBefore = events.latestId();
-      MeshEvents.Batch batch =
-          lastId.isPresent() ? events.after(lastId.getAsLong()) : events.recent();
+      MeshEvents.MixedBatch batch = events.allAfter(lastId.orElse(Long.MIN_VALUE));
       List<byte[]> lines = new ArrayList<>();
       if (lastId.isPresent() && batch.missed() > 0) {
         ObjectNode missed = Wire.write(new Event.Missed(batch.missed()));
         lines.add(ServerSentEvents.event(Event.Missed.NAME, Optional.empty(), missed));
       }
-      for (MeshEvent event : batch.events()) {
-        String name = EventJson.name(event.what());
+      for (PeerEvent event : batch.events()) {
+        ObjectNode json = EventJson.write(event);
         String id = Long.toString(event.id());
-        lines.add(ServerSentEvents.event(name, Optional.of(id), EventJson.write(event)));
+        lines.add(ServerSentEvents.event(json.path("event").asText(), Optional.of(id), json));
         lastId = OptionalLong.of(event.id());
       }
       if (lastId.isEmpty()) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.events.MeshEvent;
+import dev.mesh.events.PbftEvent;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.json.EventJson;
 import dev.mesh.protocols.GroupId;
@@ -58,6 +59,23 @@ class EventRoutesTest extends RouteTest {
   }
 
   @Test
+  void sendsEventsOfPbftInOrderAndKeepsThemFromReadersOfMeshEvents() throws Exception {
+    peer.events().recordPbft(SELF, new PbftEvent.ViewChanged("books", 0, 1, B));
+    record(new MeshEvent.PeerAlive(A));
+    peer.events().recordPbft(SELF, new PbftEvent.ReplicasChanged(1, List.of(B), List.of(A)));
+    List<JsonNode> all = data(get("/v1/events?follow=false").body());
+    assertEquals(
+        List.of("view-changed", "peer-alive", "replicas-changed"),
+        all.stream().map(it -> it.path("event").asText()).toList());
+    long alive = all.get(1).path("id").asLong();
+    assertEquals(all.subList(2, 3), data(get("/v1/events?follow=false&after=" + alive).body()));
+
+    assertEquals(alive, peer.events().latestId());
+    assertEquals(0, peer.events().recent().missed());
+    assertEquals(List.of(alive), peer.events().recent().events().stream().map(MeshEvent::id).toList());
+  }
+
+  @Test
   void sendsNewEventsAsTheyHappen() throws Exception {
     HttpResponse<InputStream> response =
         http.send(request("/v1/events").build(), HttpResponse.BodyHandlers.ofInputStream());
@@ -67,6 +85,8 @@ class EventRoutesTest extends RouteTest {
       assertEquals("event: peer-registered", next(lines));
       record(new MeshEvent.PeerLeft(A));
       assertEquals("event: peer-left", next(lines));
+      peer.events().recordPbft(SELF, new PbftEvent.ViewChanged("books", 0, 1, B));
+      assertEquals("event: view-changed", next(lines));
     }
   }
 

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.operator.Event;
 import dev.mesh.events.MeshEvent;
+import dev.mesh.events.PbftEvent;
+import dev.mesh.events.PeerEvent;
 import dev.mesh.wire.Wire;
 import java.util.Locale;
 
@@ -12,20 +14,27 @@ public final class EventJson {
   private EventJson() {}
 
   /** Returns the name of an event's type, such as {@code peer-suspected}. */
-  public static String name(MeshEvent.What what) {
+  private static String name(Record what) {
     return what.getClass()
         .getSimpleName()
         .replaceAll("(?<=[a-z])(?=[A-Z])", "-")
         .toLowerCase(Locale.ROOT);
   }
 
-  public static ObjectNode write(MeshEvent event) {
-    MeshEvent.What what = event.what();
+  public static ObjectNode write(PeerEvent event) {
+    if (event instanceof MeshEvent it) {
+      return write(event, (Record) it.what(), it.what().text());
+    } else if (event instanceof PbftEvent it) {
+      return write(event, (Record) it.what(), it.what().text());
+    }
+    throw new IllegalArgumentException("the event %s has no JSON form".formatted(event));
+  }
+
+  private static ObjectNode write(PeerEvent event, Record what, String words) {
     ObjectNode json =
-        Wire.write(
-            new Event(event.id(), event.time(), event.at().value(), name(what), what.text()));
+        Wire.write(new Event(event.id(), event.time(), event.at().value(), name(what), words));
     JsonNode text = json.remove("text"); // it comes after the details
-    json.setAll(Wire.write((Record) what));
+    json.setAll(Wire.write(what));
     if (what instanceof MeshEvent.ModeChanged it) {
       json.put("mode", it.mode().text());
     }
