@@ -24,6 +24,7 @@ import dev.mesh.cli.operations.WorkersCommand;
 import dev.mesh.cli.run.RunCommand;
 import dev.mesh.cli.security.KeysCommand;
 import dev.mesh.cli.security.TokenCommand;
+import dev.mesh.cli.security.TrustCommand;
 import dev.mesh.cli.start.DevCommand;
 import dev.mesh.cli.start.NewCommand;
 import dev.mesh.cli.start.PrepareCommand;
@@ -133,6 +134,7 @@ public final class Main implements Runnable {
               inOwnJar("migrate.MigrateCommand"),
               KeysCommand.class,
               TokenCommand.class,
+              TrustCommand.class,
               McpCommand.class,
               LogCommand.class,
               inOwnJar("bench.BenchCommand"),

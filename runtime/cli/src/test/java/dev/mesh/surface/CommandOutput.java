@@ -59,6 +59,7 @@ final class CommandOutput {
     memory();
     coordination();
     operations();
+    trust();
     folders();
     exitCodes();
     return lines;
@@ -191,6 +192,15 @@ final class CommandOutput {
     print("token add", "c" + peer);
     print("token list", peer);
     print("token revoke", "c" + peer);
+  }
+
+  private void trust() throws IOException {
+    Stream.of("status", "list", "next-key", "withdraw")
+        .forEach(it -> print("trust " + it, samples));
+    print("trust approve", samples, Files.writeString(folder.resolve("list"), "a").toString());
+    exits("trust approve", "the file is missing", samples, folder.resolve("no-list").toString());
+    exits("trust withdraw", "several peers are named", samples + peer.replace(" --mesh=", ","));
+    exits("trust status", "the peer has no trust list", peer);
   }
 
   private void folders() throws IOException {

@@ -60,6 +60,7 @@ final class Routes {
     decisions();
     observe();
     administer();
+    trust();
     refusals();
     bounds();
     return lines;
@@ -449,6 +450,16 @@ final class Routes {
     peer.ok("DELETE /v1/seal");
     peer.call("POST /v1/groups/{name=g}/begin").opaque("peers").expect(200);
     peer.call("POST /v1/groups/{name=g}/end").opaque("report").expect(200);
+  }
+
+  private void trust() {
+    samples.ok("GET /v1/trust");
+    samples.ok("GET /v1/trust/list");
+    samples.ok("POST /v1/trust/next-key");
+    samples.ok("PUT /v1/trust/approval", "{'list':'a'}");
+    samples.ok("DELETE /v1/trust/approval");
+    peer.call("PUT /v1/trust/approval").json("{'list':1}").expect(400);
+    peer.call("GET /v1/trust").expect(409);
   }
 
   private void refusals() {

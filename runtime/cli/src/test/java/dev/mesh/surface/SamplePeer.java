@@ -8,6 +8,7 @@ import dev.mesh.client.operator.Done;
 import dev.mesh.client.operator.GroupInfo;
 import dev.mesh.client.operator.Health;
 import dev.mesh.client.operator.PeerInfo;
+import dev.mesh.client.operator.Trust;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
@@ -22,6 +23,7 @@ import dev.mesh.metrics.Measurement;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.operator.Operator;
+import dev.mesh.operator.TrustCalls;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
 import dev.mesh.protocols.Bytes;
@@ -70,7 +72,11 @@ final class SamplePeer implements AutoCloseable {
 
   private final Map<Type, Object> samples = new HashMap<>();
   private final Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
-  private final Class<?>[] kindsOfEvents = Stream.of(MeshEvent.class, PbftEvent.class).flatMap(it -> Stream.of(it.getClasses())).filter(Class::isRecord).toArray(Class<?>[]::new);
+  private final Class<?>[] kindsOfEvents =
+      Stream.of(MeshEvent.class, PbftEvent.class)
+          .flatMap(it -> Stream.of(it.getClasses()))
+          .filter(Class::isRecord)
+          .toArray(Class<?>[]::new);
   private final MeshEvents events = new MeshEvents(kindsOfEvents.length, InstantSource.fixed(TIME));
   private final HttpServer server;
 
@@ -256,6 +262,11 @@ final class SamplePeer implements AutoCloseable {
 
   private final class Operated extends FakeOperator {
     @Override
+    public TrustCalls trust() {
+      return new Trusted();
+    }
+
+    @Override
     public CompletionStage<List<GroupInfo>> groups() {
       return CompletableFuture.completedStage(List.of(one(GroupInfo.class)));
     }
@@ -288,6 +299,37 @@ final class SamplePeer implements AutoCloseable {
     @Override
     public CompletionStage<RunningHandler> handlerOf(PeerId peer, String task) {
       return later(RunningHandler.class);
+    }
+  }
+
+  private final class Trusted extends TrustCalls {
+    Trusted() {
+      super(null);
+    }
+
+    @Override
+    public Trust status() {
+      return one(Trust.class);
+    }
+
+    @Override
+    public Trust.Listing list() {
+      return one(Trust.Listing.class);
+    }
+
+    @Override
+    public CompletionStage<Trust> approve(String list) {
+      return later(Trust.class);
+    }
+
+    @Override
+    public CompletionStage<Trust> withdraw() {
+      return later(Trust.class);
+    }
+
+    @Override
+    public CompletionStage<Trust.NextKey> nextKey() {
+      return later(Trust.NextKey.class);
     }
   }
 

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>A reader passes the last id that it has seen, gets the events after it, and learns how many it
- * has missed. Only {@link #allAfter} and {@link #subscribeToAll} also deliver the {@link PbftEvent}s. Thread-safe.
+ * has missed. Only {@link #allAfter} and {@link #subscribeToAll} also deliver the {@link
+ * PbftEvent}s. Thread-safe.
  */
 public final class MeshEvents {
   /** The maximum number of listeners. */
@@ -110,8 +111,8 @@ public final class MeshEvents {
   }
 
   /**
-   * Returns the id of the latest {@link MeshEvent}. If there is none yet, returns a number smaller than the id
-   * that the first event will get.
+   * Returns the id of the latest {@link MeshEvent}. If there is none yet, returns a number smaller
+   * than the id that the first event will get.
    */
   public synchronized long latestId() {
     return latestMeshEventId;
@@ -126,7 +127,10 @@ public final class MeshEvents {
   public synchronized Batch after(long id) {
     MixedBatch all = allAfter(id);
     return new Batch(
-        all.events().stream().filter(MeshEvent.class::isInstance).map(MeshEvent.class::cast).toList(),
+        all.events().stream()
+            .filter(MeshEvent.class::isInstance)
+            .map(MeshEvent.class::cast)
+            .toList(),
         all.missed());
   }
 

@@ -15,6 +15,7 @@ import dev.mesh.groups.admin.GroupOperations.Outcome;
 import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.pbft.PbftBackup;
 import dev.mesh.pbft.PbftService;
+import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.operations.DiscardCheck;
 import dev.mesh.peer.operations.OperatorServices;
@@ -195,6 +196,14 @@ public class Operator {
   /** Returns the known violations of the pBFT protocol, newest first. */
   public List<GroupInfo.Evidence> evidence() {
     return peer().evidence().all().stream().map(GroupViews::evidence).toList();
+  }
+
+  /** Returns the calls for the trust list of pBFT, which need no majority of the mesh. */
+  public TrustCalls trust() {
+    return peer()
+        .pbft()
+        .map(it -> new TrustCalls(it.trust()))
+        .orElseThrow(() -> new GroupChangeException(CONFLICT, PbftSettings.MISSING));
   }
 
   /** Makes a peer a voter of a group. The peer is a learner until its log has caught up. */

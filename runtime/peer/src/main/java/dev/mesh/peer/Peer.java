@@ -82,6 +82,7 @@ public final class Peer implements Extension {
         PbftSettings.of(system.settings().config())
             .map(it -> new PbftService(system, actors, it, store, incarnation, evidence::record));
     pbft.ifPresent(it -> evidence.checkProofsWith(it.keys()));
+    pbft.ifPresent(it -> it.listen(new PbftEventRecorder(self, events)));
     ReplicatedLogExtension logs = ReplicatedLogExtension.get(system);
     this.replicatedGroups =
         new ReplicatedGroups(

@@ -135,7 +135,11 @@ final class Subscriptions {
   private void send(ActorRef<MeshEvents.Batch> subscriber, Position position) {
     if (position.isReady && position.lastId < events.latestId()) {
       MeshEvents.Batch batch = events.after(position.lastId);
-      position.lastId = batch.events().stream().mapToLong(MeshEvent::id).max().orElse(position.lastId + batch.missed());
+      position.lastId =
+          batch.events().stream()
+              .mapToLong(MeshEvent::id)
+              .max()
+              .orElse(position.lastId + batch.missed());
       position.isReady = false;
       subscriber.tell(batch);
     }

@@ -10,6 +10,7 @@ import dev.mesh.http.route.Route;
 import dev.mesh.http.route.Router;
 import dev.mesh.http.route.ScopeRule;
 import dev.mesh.http.scope.Admission;
+import dev.mesh.http.trust.TrustRoutes;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.values.Transfers;
 import dev.mesh.http.values.TypedAnswers;
@@ -88,6 +89,7 @@ final class MeshRoutes implements AutoCloseable {
                 new OperatorRoutes(mesh).routes(),
                 new TokenRoutes(mesh, tokens).routes(),
                 new KeyRoutes(mesh, settings.keys()).routes(),
+                new TrustRoutes(mesh).routes(),
                 new BackupRoutes(mesh).routes(),
                 new PageRoutes().routes(),
                 new OpenApiRoutes(threads).routes(),

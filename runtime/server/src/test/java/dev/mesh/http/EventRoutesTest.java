@@ -72,7 +72,8 @@ class EventRoutesTest extends RouteTest {
 
     assertEquals(alive, peer.events().latestId());
     assertEquals(0, peer.events().recent().missed());
-    assertEquals(List.of(alive), peer.events().recent().events().stream().map(MeshEvent::id).toList());
+    assertEquals(
+        List.of(alive), peer.events().recent().events().stream().map(MeshEvent::id).toList());
   }
 
   @Test

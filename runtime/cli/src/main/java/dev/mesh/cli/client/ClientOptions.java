@@ -55,6 +55,10 @@ public final class ClientOptions {
     return json;
   }
 
+  public boolean hasSeveralPeers() {
+    return urls.size() > 1;
+  }
+
   /** Returns the options that lead another command to the same mesh, each after a space. */
   public String address() {
     return Hints.address(command);

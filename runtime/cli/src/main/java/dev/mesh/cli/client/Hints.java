@@ -15,7 +15,7 @@ public final class Hints {
   /** Leaves out {@code mesh forget}, which must be sent to another peer. */
   private static final Pattern COMMAND =
       Pattern.compile(
-          "(?<='|: )mesh (status|peers|workers|tasks?|retry(?= )|skip|cancel|discard|resume|schedule show|schedule run|drain|leave|upgrade|consensus evidence|consensus unpin|kv usage|token add|token list)(?=[ ']|$)");
+          "(?<='|: )mesh (status|peers|workers|tasks?|retry(?= )|skip|cancel|discard|resume|schedule show|schedule run|drain|leave|upgrade|consensus evidence|consensus unpin|kv usage|token add|token list|trust status|trust list)(?=[ ']|$)");
 
   private Hints() {}
 

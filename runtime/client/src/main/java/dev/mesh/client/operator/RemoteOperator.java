@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 public record RemoteOperator(MeshClient client) {
   private static final String ZONE = "/v1/consensus/leaders/zone";
   private static final String SEAL = "/v1/seal";
+  private static final String APPROVAL = "/v1/trust/approval";
   private static final String HOLD = "/v1/upgrade/hold";
 
   public Reply<Health> health() {
@@ -98,6 +99,26 @@ public record RemoteOperator(MeshClient client) {
 
   public Reply<Leaders> leaders() {
     return Reply.of(client.get("/v1/consensus/leaders"), Leaders.class);
+  }
+
+  public Reply<Trust> trust() {
+    return Reply.of(client.get("/v1/trust"), Trust.class);
+  }
+
+  public Reply<Trust.Listing> trustList() {
+    return Reply.of(client.get("/v1/trust/list"), Trust.Listing.class);
+  }
+
+  public Reply<Trust> approveTrustList(String list) {
+    return Reply.of(client.put(APPROVAL, Wire.write(new Trust.Listing(list))), Trust.class);
+  }
+
+  public Reply<Trust> withdrawApproval() {
+    return Reply.of(client.delete(APPROVAL), Trust.class);
+  }
+
+  public Reply<Trust.NextKey> nextPbftKey() {
+    return Reply.of(client.post("/v1/trust/next-key", object()), Trust.NextKey.class);
   }
 
   public Reply<Upgrade> upgrade() {

@@ -2,6 +2,7 @@ package dev.mesh.peer.status;
 
 import dev.mesh.pbft.PbftGroup;
 import dev.mesh.pbft.PbftService;
+import dev.mesh.pbft.TrustStatus;
 import dev.mesh.peer.EvidenceLog;
 import dev.mesh.peer.Peer;
 import dev.mesh.protocols.PeerId;
@@ -19,13 +20,18 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The pBFT groups of which this peer holds a replica, for status and metrics. */
-public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence, boolean hasRefusedKey) {
+public record PbftOverview(
+    List<PbftGroup> groups,
+    EvidenceLog evidence,
+    boolean hasRefusedKey,
+    Optional<TrustStatus> trust) {
   public static PbftOverview of(ActorSystem<?> system) {
     Peer peer = Peer.get(system);
     return new PbftOverview(
         peer.pbft().map(PbftService::hostedGroups).orElse(List.of()),
         peer.evidence(),
-        peer.pbft().map(PbftService::hasRefusedKey).orElse(false));
+        peer.pbft().map(PbftService::hasRefusedKey).orElse(false),
+        peer.pbft().map(it -> it.trust().status()));
   }
 
   public SortedMap<String, PbftStatus> running() {
@@ -42,7 +48,7 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence, boolean
   Diagnosis addTo(Diagnosis mesh) {
     List<Finding> problems = new ArrayList<>(mesh.problems());
     groups.forEach(group -> problem(group).ifPresent(problems::add));
-    for (PeerId liar : evidence.knownFaulty()) {
+    for (PeerId liar : evidence.knownFaulty().stream().filter(it -> !isRemoved(it)).toList()) {
       problems.add(
           new Finding(
               "%s has lied in pBFT within the last day".formatted(liar),
@@ -50,6 +56,7 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence, boolean
     }
     List<Finding> warnings = new ArrayList<>(mesh.warnings());
     groups.forEach(group -> divergence(group).ifPresent(warnings::add));
+    trust.map(TrustWarnings::of).ifPresent(warnings::addAll);
     boolean isDegraded = mesh.status() == Diagnosis.Status.HEALTHY && !problems.isEmpty();
     Optional<String> risk =
         Optional.of("a pBFT group tolerates no further fault")
@@ -61,6 +68,12 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence, boolean
         mesh.stopRisk().or(() -> risk),
         mesh.shards(),
         mesh.stalls());
+  }
+
+  private boolean isRemoved(PeerId name) {
+    return trust
+        .filter(it -> !it.replicas().contains(name) && !it.clients().contains(name))
+        .isPresent();
   }
 
   private static Optional<Finding> divergence(PbftGroup group) {
@@ -81,6 +94,13 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence, boolean
               "this peer has stopped its replica of the pBFT group '%s': %s"
                   .formatted(group.name(), group.stopReason().get()),
               "restart this peer with the build of the other replicas; keep its data folder"));
+    }
+    if (group.isHeld()) {
+      return Optional.of(
+          new Finding(
+              "this peer's replica of the pBFT group '%s' waits for a change of the trust list"
+                  .formatted(group.name()),
+              "finish the change, or withdraw this replica's approval; see 'mesh trust status'"));
     }
     Optional<PbftStatus> status = group.status();
     if (status.isEmpty()) {
@@ -108,8 +128,9 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence, boolean
     return hasRefusedKey
         ? new Finding(
             what + ", and this peer has refused a key that is not in its trust list",
-            "check that they run with the original trust list and their listed pbft-key.pem; a new"
-                + " key needs a backup and a restore, as runtime/docs/byzantine.md shows")
+            "check that they run with their listed pbft-key.pem; for a new key, put its line into the"
+                + " output of 'mesh trust list', start its peer with that file, and run 'mesh trust"
+                + " approve FILE' at 2f + 1 replicas")
         : new Finding(
             what,
             "check that they run with the same trust list, and that its addresses reach them; a"
