@@ -13,13 +13,17 @@ import dev.mesh.protocols.pbft.message.PbftMessage;
 import dev.mesh.protocols.pbft.message.Phase;
 import dev.mesh.protocols.pbft.message.PrePrepare;
 import dev.mesh.protocols.pbft.message.RecoveryAnswer;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Reply;
 import dev.mesh.protocols.pbft.message.Request;
 import dev.mesh.protocols.pbft.message.RequestBatch;
+import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.protocols.pbft.message.SignedVote;
 import dev.mesh.protocols.pbft.message.StatusReport;
 import dev.mesh.protocols.pbft.message.ViewChange;
 import dev.mesh.protocols.pbft.message.Vote;
+import dev.mesh.protocols.simulation.EventQueue;
+import dev.mesh.protocols.simulation.SeededRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -32,8 +36,23 @@ import java.util.TreeMap;
  * core's outgoing messages as it likes. The attacker can sign only with its own key.
  */
 abstract class Attacker {
-  PbftSimulation world;
-  TestKeys keys;
+  /** The group that an attacker is part of, with its network. */
+  interface World {
+    ReplicaSet group();
+
+    SeededRandom random();
+
+    EventQueue events();
+
+    /** Divides the participants into the two halves that attackers treat differently. */
+    boolean isOnLeft(PeerId participant);
+
+    /** Sends bytes that need not pass the receiver's checks. */
+    void sendUnchecked(PeerId from, PeerId to, Bytes bytes);
+  }
+
+  World world;
+  Signatures keys;
 
   /** Gets each message that the correct core wants to send. */
   abstract void intercept(PeerId to, PbftMessage message);
@@ -47,7 +66,7 @@ abstract class Attacker {
   }
 
   final SignedVote sign(Vote vote) {
-    return vote.sign(world.group.groupId(), keys);
+    return vote.sign(world.group().groupId(), keys);
   }
 
   /** Never sends anything. */
@@ -76,8 +95,8 @@ abstract class Attacker {
   static final class Slow extends Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
-      world.events.after(
-          world.random.below(Pbft.TIMEOUT_TICKS * PbftSimulation.TICK_MILLIS),
+      world.events().after(
+          world.random().below(Pbft.TIMEOUT_TICKS * PbftSimulation.TICK_MILLIS),
           () -> send(to, message));
     }
   }
@@ -114,11 +133,11 @@ abstract class Attacker {
   static final class Concealer extends Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
-      List<PeerId> replicas = world.group.replicas();
+      List<PeerId> replicas = world.group().replicas();
       if (message instanceof PrePrepare it && to.equals(replicas.get(replicas.size() - 1))) {
         send(to, forNull(it.vote().view() + replicas.size(), it));
-        world.events.after(PbftSimulation.TICK_MILLIS / 2, () -> send(to, it));
-        world.events.after(
+        world.events().after(PbftSimulation.TICK_MILLIS / 2, () -> send(to, it));
+        world.events().after(
             PbftSimulation.TICK_MILLIS, () -> send(to, forNull(it.vote().view(), it)));
       } else {
         send(to, message);
@@ -144,8 +163,8 @@ abstract class Attacker {
 
     @Override
     boolean hears(PeerId from, PbftMessage message) {
-      if (world.events.now() >= nextReleaseMillis) {
-        nextReleaseMillis = world.events.now() + DELAY_MILLIS;
+      if (world.events().now() >= nextReleaseMillis) {
+        nextReleaseMillis = world.events().now() + DELAY_MILLIS;
         askedFor.values().stream().distinct().forEach(this::releaseEarliest);
       }
       if (from.equals(keys.self())
@@ -153,7 +172,7 @@ abstract class Attacker {
         return true;
       }
       heldBack.computeIfAbsent(it.lane(), any -> new TreeMap<>()).put(it.number(), it);
-      if (world.group.contains(from)) {
+      if (world.group().contains(from)) {
         askedFor.put(from, it.lane());
       }
       return false;
@@ -178,7 +197,7 @@ abstract class Attacker {
   static final class CertificateLiar extends Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
-      Bytes group = world.group.groupId();
+      Bytes group = world.group().groupId();
       if (message instanceof ViewChange it) {
         List<Certificate> invented =
             it.prepared().stream().map(real -> invent(real, it.view() - 1)).toList();
@@ -191,7 +210,7 @@ abstract class Attacker {
                 group,
                 keys,
                 it.view(),
-                Collections.nCopies(world.group.quorum(), hidingAll(it.view()))));
+                Collections.nCopies(world.group().quorum(), hidingAll(it.view()))));
         send(to, it);
       } else if (message instanceof PrePrepare it && it.vote().view() > 0) {
         Vote other =
@@ -206,7 +225,7 @@ abstract class Attacker {
       } else if (message instanceof Chunk it) {
         send(to, new Chunk(it.digest(), Bytes.utf8("corrupt")));
       } else if (message instanceof RecoveryAnswer it) {
-        long lie = world.random.chance(50) ? 0 : 1_000_000;
+        long lie = world.random().chance(50) ? 0 : 1_000_000;
         send(to, new RecoveryAnswer(it.nonce(), lie, lie));
       } else if (message instanceof StatusReport it) {
         send(
@@ -225,12 +244,12 @@ abstract class Attacker {
     }
 
     private ViewChange hidingAll(long view) {
-      return ViewChange.sign(world.group.groupId(), keys, view, Certificate.START, List.of());
+      return ViewChange.sign(world.group().groupId(), keys, view, Certificate.START, List.of());
     }
 
     private Certificate invent(Certificate real, long view) {
       Vote vote = new Vote(real.vote().phase(), view, real.sequence(), RequestBatch.NULL.digest());
-      return world.random.chance(50)
+      return world.random().chance(50)
           ? new Certificate(vote, real.signatures())
           : Certificate.of(vote, List.of(sign(vote)));
     }
@@ -251,7 +270,7 @@ abstract class Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
       send(to, message);
-      PbftMessage old = world.random.pick(heard);
+      PbftMessage old = world.random().pick(heard);
       send(to, old);
       if (message instanceof SignedVote now && old instanceof SignedVote then) {
         Vote moved =
@@ -297,20 +316,20 @@ abstract class Attacker {
   static final class Mutator extends Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
-      if (world.random.chance(70)) {
+      if (world.random().chance(70)) {
         send(to, message);
-      } else if (message instanceof PrePrepare it && world.random.chance(80)) {
+      } else if (message instanceof PrePrepare it && world.random().chance(80)) {
         send(to, new PrePrepare(nearby(it.vote()), it.batch()));
-      } else if (message instanceof SignedVote it && world.random.chance(80)) {
+      } else if (message instanceof SignedVote it && world.random().chance(80)) {
         send(to, nearby(it.vote()));
-      } else if (message instanceof ViewChange it && world.random.chance(80)) {
+      } else if (message instanceof ViewChange it && world.random().chance(80)) {
         List<Certificate> some =
-            it.prepared().stream().filter(any -> world.random.chance(70)).toList();
+            it.prepared().stream().filter(any -> world.random().chance(70)).toList();
         send(
-            to, ViewChange.sign(world.group.groupId(), keys, nearby(it.view()), it.stable(), some));
+            to, ViewChange.sign(world.group().groupId(), keys, nearby(it.view()), it.stable(), some));
       } else {
         byte[] bytes = PbftCodec.encode(message).toArray();
-        bytes[world.random.below(bytes.length)] ^= (byte) (1 << world.random.below(Byte.SIZE));
+        bytes[world.random().below(bytes.length)] ^= (byte) (1 << world.random().below(Byte.SIZE));
         world.sendUnchecked(keys.self(), to, Bytes.wrap(bytes));
       }
     }
@@ -321,7 +340,7 @@ abstract class Attacker {
     }
 
     private long nearby(long number) {
-      return number + world.random.between(-1, 1);
+      return number + world.random().between(-1, 1);
     }
   }
 

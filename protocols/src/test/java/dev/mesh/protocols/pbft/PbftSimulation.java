@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * network heals while the attackers go on, and all calls of patient clients must be answered. A
  * client that gives calls up must get answers, too, and no proven equivocator may stay primary.
  */
-final class PbftSimulation {
+final class PbftSimulation implements Attacker.World {
   static final Limits LIMITS = new Limits(4, 128);
   static final int TICK_MILLIS = 50;
   static final List<PeerId> CLIENTS = List.of(new PeerId("c0"), new PeerId("c1"));
@@ -246,7 +246,23 @@ final class PbftSimulation {
         random.sample(group.replicas(), (int) random.between(group.weakQuorum(), group.quorum())));
   }
 
-  boolean isOnLeft(PeerId participant) {
+  @Override
+  public ReplicaSet group() {
+    return group;
+  }
+
+  @Override
+  public SeededRandom random() {
+    return random;
+  }
+
+  @Override
+  public EventQueue events() {
+    return events;
+  }
+
+  @Override
+  public boolean isOnLeft(PeerId participant) {
     return left.contains(participant);
   }
 
@@ -279,7 +295,8 @@ final class PbftSimulation {
     send.to().forEach(to -> network.send(from, to, send.message()));
   }
 
-  void sendUnchecked(PeerId from, PeerId to, Bytes bytes) {
+  @Override
+  public void sendUnchecked(PeerId from, PeerId to, Bytes bytes) {
     try {
       PbftMessage message = PbftCodec.decode(bytes);
       verifier.check(from, message);
