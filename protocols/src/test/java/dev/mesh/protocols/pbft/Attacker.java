@@ -95,9 +95,11 @@ abstract class Attacker {
   static final class Slow extends Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
-      world.events().after(
-          world.random().below(Pbft.TIMEOUT_TICKS * PbftSimulation.TICK_MILLIS),
-          () -> send(to, message));
+      world
+          .events()
+          .after(
+              world.random().below(Pbft.TIMEOUT_TICKS * PbftSimulation.TICK_MILLIS),
+              () -> send(to, message));
     }
   }
 
@@ -137,8 +139,9 @@ abstract class Attacker {
       if (message instanceof PrePrepare it && to.equals(replicas.get(replicas.size() - 1))) {
         send(to, forNull(it.vote().view() + replicas.size(), it));
         world.events().after(PbftSimulation.TICK_MILLIS / 2, () -> send(to, it));
-        world.events().after(
-            PbftSimulation.TICK_MILLIS, () -> send(to, forNull(it.vote().view(), it)));
+        world
+            .events()
+            .after(PbftSimulation.TICK_MILLIS, () -> send(to, forNull(it.vote().view(), it)));
       } else {
         send(to, message);
       }
@@ -326,7 +329,8 @@ abstract class Attacker {
         List<Certificate> some =
             it.prepared().stream().filter(any -> world.random().chance(70)).toList();
         send(
-            to, ViewChange.sign(world.group().groupId(), keys, nearby(it.view()), it.stable(), some));
+            to,
+            ViewChange.sign(world.group().groupId(), keys, nearby(it.view()), it.stable(), some));
       } else {
         byte[] bytes = PbftCodec.encode(message).toArray();
         bytes[world.random().below(bytes.length)] ^= (byte) (1 << world.random().below(Byte.SIZE));

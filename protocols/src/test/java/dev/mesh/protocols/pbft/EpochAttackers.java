@@ -40,21 +40,32 @@ import java.util.stream.Stream;
  */
 final class EpochAttackers {
   private static final List<Supplier<Attacker>> KINDS =
-      List.of(Attacker.Silent::new, Attacker.Selective::new, Attacker.Slow::new, Attacker.Equivocator::new,
-          Attacker.CertificateLiar::new, Attacker.Replayer::new, Attacker.Mutator::new, Attacker.Concealer::new, SealCensor::new);
+      List.of(
+          Attacker.Silent::new,
+          Attacker.Selective::new,
+          Attacker.Slow::new,
+          Attacker.Equivocator::new,
+          Attacker.CertificateLiar::new,
+          Attacker.Replayer::new,
+          Attacker.Mutator::new,
+          Attacker.Concealer::new,
+          SealCensor::new);
 
   /** Serves clients well, but never orders a seal. */
   private static final class SealCensor extends Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
-      if (!(message instanceof PrePrepare it && it.batch().requests().stream().anyMatch(Request::isSeal))) {
+      if (!(message instanceof PrePrepare it
+          && it.batch().requests().stream().anyMatch(Request::isSeal))) {
         send(to, message);
       }
     }
   }
 
   /** The liar's view of the messages under one id. */
-  private record Channel(EpochSimulation world, Bytes id, ReplicaSet group, Bytes key, List<PeerId> left) implements Attacker.World {
+  private record Channel(
+      EpochSimulation world, Bytes id, ReplicaSet group, Bytes key, List<PeerId> left)
+      implements Attacker.World {
     @Override
     public SeededRandom random() {
       return world.random;
@@ -91,8 +102,14 @@ final class EpochAttackers {
   }
 
   void intercept(PeerId liar, Bytes id, PeerId to, PbftMessage message) {
-    world.noteIf(message instanceof PrePrepare it && it.batch().requests().stream().anyMatch(Request::isSeal), Situation.LYING_PRIMARY_AT_SEAL);
-    world.noteIf(message instanceof PrePrepare && id.equals(world.latest().replicaSet(Epoch.CONTROL).groupId()), Situation.LYING_PRIMARY_AT_APPROVAL);
+    world.noteIf(
+        message instanceof PrePrepare it
+            && it.batch().requests().stream().anyMatch(Request::isSeal),
+        Situation.LYING_PRIMARY_AT_SEAL);
+    world.noteIf(
+        message instanceof PrePrepare
+            && id.equals(world.latest().replicaSet(Epoch.CONTROL).groupId()),
+        Situation.LYING_PRIMARY_AT_APPROVAL);
     attackers.computeIfAbsent(id, any -> draw(liar, id)).intercept(to, message);
   }
 
@@ -100,18 +117,29 @@ final class EpochAttackers {
     if (frame.message() instanceof Certificate it) {
       checkpoints.put(frame.id(), it);
     }
-    return !attackers.containsKey(frame.id()) || attackers.get(frame.id()).hears(from, frame.message());
+    return !attackers.containsKey(frame.id())
+        || attackers.get(frame.id()).hears(from, frame.message());
   }
 
   private Attacker draw(PeerId liar, Bytes id) {
-    ReplicaSet group = world.invariants.epochs().stream()
-        .flatMap(epoch -> Stream.concat(Stream.of(Epoch.CONTROL), world.groups.stream()).map(epoch::replicaSet))
-        .filter(it -> it.groupId().equals(id))
-        .findAny()
-        .orElseGet(() -> new ReplicaSet(id, world.latest().roster().replicas()));
+    ReplicaSet group =
+        world.invariants.epochs().stream()
+            .flatMap(
+                epoch ->
+                    Stream.concat(Stream.of(Epoch.CONTROL), world.groups.stream())
+                        .map(epoch::replicaSet))
+            .filter(it -> it.groupId().equals(id))
+            .findAny()
+            .orElseGet(() -> new ReplicaSet(id, world.latest().roster().replicas()));
     EpochKeys keys = keysIn(world.invariants.epochs().get(0), liar);
     Attacker attacker = world.random.pick(KINDS).get();
-    attacker.world = new Channel(world, id, group, keys.key(), world.random.sample(group.replicas(), group.quorum() - 1));
+    attacker.world =
+        new Channel(
+            world,
+            id,
+            group,
+            keys.key(),
+            world.random.sample(group.replicas(), group.quorum() - 1));
     attacker.keys = keys;
     return attacker;
   }
@@ -134,7 +162,8 @@ final class EpochAttackers {
       inject(keys, victim, id, seal);
       inject(keys, victim, Succession.NEWS, noticeOf(forged));
       // A peer that lags would take the certificate, if it came with the change that was decided.
-      liar.chain().links().stream().filter(it -> it.change().epoch() == victim.epoch() + 1)
+      liar.chain().links().stream()
+          .filter(it -> it.change().epoch() == victim.epoch() + 1)
           .map(it -> new Link(rivalChange(it.change().epoch()), it.certificate()))
           .forEach(it -> inject(keys, victim, Succession.NEWS, noticeOf(it)));
     }
@@ -144,17 +173,26 @@ final class EpochAttackers {
   /** Answers a request, makes a call, and signs other successors, all with retired keys. */
   void useRetiredKeys(EpochPeer victim, Bytes id, Request request) {
     Epoch current = world.latest();
-    if (current.number() == 0 || world.groups.stream().noneMatch(it -> current.replicaSet(it).groupId().equals(id))) {
+    if (current.number() == 0
+        || world.groups.stream().noneMatch(it -> current.replicaSet(it).groupId().equals(id))) {
       return;
     }
     Epoch former = world.invariants.epochs().get(world.random.below((int) current.number()));
-    List<EpochKeys> retired = former.roster().entries().stream().filter(it -> !current.roster().entries().contains(it)).map(it -> keysIn(former, it.name())).toList();
+    List<EpochKeys> retired =
+        former.roster().entries().stream()
+            .filter(it -> !current.roster().entries().contains(it))
+            .map(it -> keysIn(former, it.name()))
+            .toList();
     Bytes lie = new BinaryWriter(Long.BYTES).i64(-1).done();
     for (EpochKeys keys : retired) {
       inject(keys, victim, id, new Reply(0, request.lane(), request.number(), lie));
       inject(keys, victim, id, Request.sign(id, keys, 0, Long.MAX_VALUE, lie));
     }
-    List<EpochKeys> quorum = retired.stream().filter(it -> former.roster().replicas().contains(it.self())).limit(former.roster().quorum()).toList();
+    List<EpochKeys> quorum =
+        retired.stream()
+            .filter(it -> former.roster().replicas().contains(it.self()))
+            .limit(former.roster().quorum())
+            .toList();
     if (quorum.size() == former.roster().quorum()) {
       world.note(Situation.QUORUM_OF_RETIRED_KEYS);
       inject(quorum.get(0), victim, Succession.NEWS, noticeOf(forgeLink(former, quorum)));
@@ -179,11 +217,21 @@ final class EpochAttackers {
   private Link forgeLink(Epoch epoch, List<EpochKeys> signers) {
     Change change = rivalChange(epoch.number() + 1);
     Bytes finalState = new BinaryWriter(512).i32(-1).append(change.toBytes()).done();
-    Vote vote = new Vote(Phase.CHECKPOINT, Certificate.FINAL, 1, StableCheckpoint.digestOf(finalState, PbftSimulation.LIMITS));
+    Vote vote =
+        new Vote(
+            Phase.CHECKPOINT,
+            Certificate.FINAL,
+            1,
+            StableCheckpoint.digestOf(finalState, PbftSimulation.LIMITS));
     Bytes id = epoch.replicaSet(Epoch.CONTROL).groupId();
-    Link link = new Link(change, Certificate.of(vote, signers.stream().map(it -> vote.sign(id, it)).toList()));
-    if (signers.size() == epoch.roster().quorum() && signers.get(0).roster().equals(epoch.roster())) {
-      assertTrue(Chain.from(epoch).extend(link, PbftSimulation.LIMITS, EpochKeys::of).isPresent(), "the forgery has the form of a true link");
+    Link link =
+        new Link(
+            change, Certificate.of(vote, signers.stream().map(it -> vote.sign(id, it)).toList()));
+    if (signers.size() == epoch.roster().quorum()
+        && signers.get(0).roster().equals(epoch.roster())) {
+      assertTrue(
+          Chain.from(epoch).extend(link, PbftSimulation.LIMITS, EpochKeys::of).isPresent(),
+          "the forgery has the form of a true link");
     }
     return link;
   }
@@ -197,10 +245,12 @@ final class EpochAttackers {
   /** Delivers ahead of all honest messages, unless the victim has just forgotten its epoch. */
   private void inject(EpochKeys sender, EpochPeer victim, Bytes id, PbftMessage message) {
     long epoch = victim.epoch();
-    world.events.after(0, () -> {
-      if (victim.epoch() >= epoch) {
-        victim.receive(sender.self(), new Frame(id, List.of(sender.key()), message, false));
-      }
-    });
+    world.events.after(
+        0,
+        () -> {
+          if (victim.epoch() >= epoch) {
+            victim.receive(sender.self(), new Frame(id, List.of(sender.key()), message, false));
+          }
+        });
   }
 }

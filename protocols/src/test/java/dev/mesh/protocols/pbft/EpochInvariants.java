@@ -90,7 +90,8 @@ final class EpochInvariants {
 
   private void checkDecision(Roster next) {
     List<PeerId> deciders = latest().roster().replicas();
-    long approvers = deciders.stream().filter(it -> approvals.getOrDefault(it, Set.of()).contains(next)).count();
+    long approvers =
+        deciders.stream().filter(it -> approvals.getOrDefault(it, Set.of()).contains(next)).count();
     assertTrue(3 * approvers > 2L * deciders.size(), "a change has 2f + 1 standing approvals");
     assertTrue(
         next.replicas().stream().allMatch(it -> startedKeys.contains(next.keyOf(it).orElseThrow())),
@@ -114,7 +115,8 @@ final class EpochInvariants {
       assertTrue(number > call.floor(), "sequence numbers continue");
       history.barrier = Math.max(history.barrier, number);
     } else {
-      assertEquals(history.positions.get(call.command()), number, "a client accepts only true answers");
+      assertEquals(
+          history.positions.get(call.command()), number, "a client accepts only true answers");
     }
   }
 
@@ -152,7 +154,9 @@ final class EpochInvariants {
     @Override
     public Bytes execute(PeerId client, Bytes command) {
       assertTrue(history.issued.contains(command), "only calls of listed clients run");
-      assertTrue(count < history.positions.getOrDefault(groupId, Long.MAX_VALUE), "nothing runs after a seal");
+      assertTrue(
+          count < history.positions.getOrDefault(groupId, Long.MAX_VALUE),
+          "nothing runs after a seal");
       append(command);
       return snapshot();
     }
@@ -166,7 +170,8 @@ final class EpochInvariants {
       count++;
       Long earlier = history.positions.putIfAbsent(entry, count);
       if (earlier == null) {
-        assertEquals(history.positions.size(), count, "a group has one history, and loses none of it");
+        assertEquals(
+            history.positions.size(), count, "a group has one history, and loses none of it");
       } else {
         assertEquals(earlier, count, "a request runs once");
       }

@@ -1,6 +1,5 @@
 package dev.mesh.protocols.pbft;
 
-
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.epoch.Roster;

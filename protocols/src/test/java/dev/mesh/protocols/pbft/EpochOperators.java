@@ -26,7 +26,16 @@ import java.util.stream.Stream;
  */
 final class EpochOperators {
   /** The differences between a list and its successor. */
-  enum Edit { ROTATE_ONE, ROTATE_ALL, REPLACE_ONE, REPLACE_ALL, GROW, SHRINK, REPLACE_CLIENT, REPLACE_LOST_KEY }
+  enum Edit {
+    ROTATE_ONE,
+    ROTATE_ALL,
+    REPLACE_ONE,
+    REPLACE_ALL,
+    GROW,
+    SHRINK,
+    REPLACE_CLIENT,
+    REPLACE_LOST_KEY
+  }
 
   private record Draft(Edit edit, Roster list) {}
 
@@ -47,7 +56,10 @@ final class EpochOperators {
   }
 
   static Roster.Entry entry(PeerId name, boolean isReplica, int serial) {
-    return new Roster.Entry(name, isReplica ? Optional.of(name + ":1") : Optional.empty(), Bytes.utf8(name + "-key" + serial));
+    return new Roster.Entry(
+        name,
+        isReplica ? Optional.of(name + ":1") : Optional.empty(),
+        Bytes.utf8(name + "-key" + serial));
   }
 
   void beginChange() {
@@ -65,7 +77,11 @@ final class EpochOperators {
   }
 
   void endChange() {
-    Draft winner = drafts.stream().filter(it -> it.list().equals(world.latest().roster())).findFirst().orElseThrow();
+    Draft winner =
+        drafts.stream()
+            .filter(it -> it.list().equals(world.latest().roster()))
+            .findFirst()
+            .orElseThrow();
     world.note(winner.edit());
     world.noteIf(!winner.equals(drafts.get(0)), Situation.RIVAL_LIST_WINS);
     world.noteIf(hasGrown && winner.edit() == Edit.SHRINK, Situation.FOUR_TO_SEVEN_AND_BACK);
@@ -77,9 +93,11 @@ final class EpochOperators {
     Map<PeerId, Roster.Entry> next = new TreeMap<>();
     current.entries().forEach(it -> next.put(it.name(), it));
     List<PeerId> replicas = current.replicas();
-    List<PeerId> keyless = replicas.stream().filter(it -> world.peer(it).signatures(current).isEmpty()).toList();
+    List<PeerId> keyless =
+        replicas.stream().filter(it -> world.peer(it).signatures(current).isEmpty()).toList();
     // A change waits for each new key, so a liar or a deaf replica could block it.
-    List<PeerId> rotatable = replicas.stream().filter(it -> !world.isLiar(it) && !world.isDeaf(it)).toList();
+    List<PeerId> rotatable =
+        replicas.stream().filter(it -> !world.isLiar(it) && !world.isDeaf(it)).toList();
     Edit edit = keyless.isEmpty() ? drawEdit(replicas.size()) : Edit.REPLACE_LOST_KEY;
     switch (edit) {
       case ROTATE_ONE -> addKey(next, random.pick(rotatable), true);
@@ -104,23 +122,34 @@ final class EpochOperators {
     if (random.chance(size == 4 ? 20 : 60)) {
       return size == 4 ? Edit.GROW : Edit.SHRINK;
     }
-    return random.pick(List.of(Edit.ROTATE_ONE, Edit.ROTATE_ALL, Edit.REPLACE_ONE, Edit.REPLACE_ALL, Edit.REPLACE_CLIENT));
+    return random.pick(
+        List.of(
+            Edit.ROTATE_ONE,
+            Edit.ROTATE_ALL,
+            Edit.REPLACE_ONE,
+            Edit.REPLACE_ALL,
+            Edit.REPLACE_CLIENT));
   }
 
   private void replace(Map<PeerId, Roster.Entry> list, List<PeerId> leavers, int newcomers) {
     leavers.forEach(list::remove);
     for (int i = 0; i < newcomers; i++) {
-      addKey(list, newcomer(random.chance(30) ? "a" : "s"), true); // "a" sorts first, and becomes the primary
+      addKey(
+          list,
+          newcomer(random.chance(30) ? "a" : "s"),
+          true); // "a" sorts first, and becomes the primary
     }
   }
 
   private PeerId newcomer(String prefix) {
     EpochPeer peer = world.addPeer(new PeerId(prefix + (madeFor.size() + 1)));
     peer.isInService = false;
-    world.events.after(random.below(600), () -> {
-      peer.isInService = true;
-      peer.start();
-    });
+    world.events.after(
+        random.below(600),
+        () -> {
+          peer.isInService = true;
+          peer.start();
+        });
     return peer.self();
   }
 
@@ -134,22 +163,33 @@ final class EpochOperators {
   void attend(EpochPeer peer) {
     SuccessionStatus status = peer.status();
     world.noteIf(!status.heldGroups().isEmpty(), Situation.GROUP_HELD_BY_APPROVAL);
-    world.noteIf(status.approvals().values().stream().map(Change::roster).distinct().count() > 1, Situation.COMPETING_LISTS);
+    world.noteIf(
+        status.approvals().values().stream().map(Change::roster).distinct().count() > 1,
+        Situation.COMPETING_LISTS);
     Roster list = status.epoch().roster();
     if (status.pendingGroups().isEmpty()) {
-      peer.keys.removeIf(key -> madeFor.getOrDefault(key, 0L) <= peer.epoch() && !list.keyOf(peer.self()).equals(Optional.of(key)));
+      peer.keys.removeIf(
+          key ->
+              madeFor.getOrDefault(key, 0L) <= peer.epoch()
+                  && !list.keyOf(peer.self()).equals(Optional.of(key)));
     }
     if (isUnwanted(peer)) {
       peer.isInService = false;
       peer.crash();
-    } else if (!isDecided() && peer.epoch() == target - 1 && list.replicas().contains(peer.self()) && peer.signatures(list).isPresent()) {
+    } else if (!isDecided()
+        && peer.epoch() == target - 1
+        && list.replicas().contains(peer.self())
+        && peer.signatures(list).isPresent()) {
       takeStance(peer, status);
     }
   }
 
   /** Returns whether a peer has retired, or is in neither of the last two lists nor in a draft. */
   private boolean isUnwanted(EpochPeer peer) {
-    Stream<Roster> recent = world.invariants.epochs().stream().filter(it -> it.number() >= world.latest().number() - (peer.keys.isEmpty() ? 0 : 1)).map(Epoch::roster);
+    Stream<Roster> recent =
+        world.invariants.epochs().stream()
+            .filter(it -> it.number() >= world.latest().number() - (peer.keys.isEmpty() ? 0 : 1))
+            .map(Epoch::roster);
     Stream<Roster> drafted = isDecided() ? Stream.empty() : drafts.stream().map(Draft::list);
     return Stream.concat(recent, drafted).noneMatch(it -> it.keyOf(peer.self()).isPresent());
   }

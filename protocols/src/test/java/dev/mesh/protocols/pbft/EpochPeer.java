@@ -46,7 +46,19 @@ import java.util.function.Function;
  */
 final class EpochPeer implements Host {
   /** The steps of a change, each named by the effect that shows it. */
-  enum Step { LEDGER_WRITE, OFFER, READY, DECISION, LINK, SEAL, FINAL_VOTE, FETCH, FIRST_STATE, TOMBSTONE, HANDED_OVER }
+  enum Step {
+    LEDGER_WRITE,
+    OFFER,
+    READY,
+    DECISION,
+    LINK,
+    SEAL,
+    FINAL_VOTE,
+    FETCH,
+    FIRST_STATE,
+    TOMBSTONE,
+    HANDED_OVER
+  }
 
   private record Listener(EpochCore core, Gate gate) {}
 
@@ -127,7 +139,15 @@ final class EpochPeer implements Host {
     groups.add(group);
     if (isUp() && !members.containsKey(group)) {
       machines.put(group, world.invariants.new Counter(group));
-      members.put(group, new GroupMember<>(group, PbftSimulation.LIMITS, this, machines.get(group), firstRequestNumber(), this::onAnswer));
+      members.put(
+          group,
+          new GroupMember<>(
+              group,
+              PbftSimulation.LIMITS,
+              this,
+              machines.get(group),
+              firstRequestNumber(),
+              this::onAnswer));
       operate(it -> it.join(group));
     }
   }
@@ -260,7 +280,8 @@ final class EpochPeer implements Host {
     } else if (effect instanceof EpochEffect.Unlisten it) {
       listeners.remove(it.id());
     } else if (effect instanceof EpochEffect.Publish it) {
-      members.forEach((group, to) -> inOrder(group, () -> carryOut(to, to.onMandate(it.mandate()))));
+      members.forEach(
+          (group, to) -> inOrder(group, () -> carryOut(to, to.onMandate(it.mandate()))));
     } else if (effect instanceof EpochEffect.HandedOver it) {
       inOrder(Epoch.CONTROL, () -> operate(to -> to.onHandedOver(it.group(), it.epoch())));
     } else if (effect instanceof EpochEffect.Accuse it) {
@@ -283,11 +304,15 @@ final class EpochPeer implements Host {
         return Optional.of(Step.LEDGER_WRITE);
       } else if (it.records().contains(DiskRecord.TOMBSTONE)) {
         return Optional.of(Step.TOMBSTONE);
-      } else if (it.number() == 1 && it.records().get(0).kind() == DiskRecord.Kind.SNAPSHOT && read(it.id()).isEmpty()) {
+      } else if (it.number() == 1
+          && it.records().get(0).kind() == DiskRecord.Kind.SNAPSHOT
+          && read(it.id()).isEmpty()) {
         return Optional.of(Step.FIRST_STATE);
       }
     }
-    return effect instanceof EpochEffect.HandedOver ? Optional.of(Step.HANDED_OVER) : Optional.empty();
+    return effect instanceof EpochEffect.HandedOver
+        ? Optional.of(Step.HANDED_OVER)
+        : Optional.empty();
   }
 
   private Optional<Step> stepOf(EpochCore core, EpochEffect.Send send) {
@@ -301,10 +326,14 @@ final class EpochPeer implements Host {
       };
     } else if (message instanceof Request it && it.isSeal()) {
       return Optional.of(Step.SEAL);
-    } else if (message instanceof SignedVote it && it.vote().phase() == Phase.CHECKPOINT && Certificate.of(it.vote(), List.of()).isFinal()) {
+    } else if (message instanceof SignedVote it
+        && it.vote().phase() == Phase.CHECKPOINT
+        && Certificate.of(it.vote(), List.of()).isFinal()) {
       return Optional.of(core instanceof Succession ? Step.DECISION : Step.FINAL_VOTE);
     }
-    return message instanceof Fetch && !status().pendingGroups().isEmpty() ? Optional.of(Step.FETCH) : Optional.empty();
+    return message instanceof Fetch && !status().pendingGroups().isEmpty()
+        ? Optional.of(Step.FETCH)
+        : Optional.empty();
   }
 
   /** Runs an action after a delay, and after all earlier actions of the same queue. */
@@ -316,11 +345,13 @@ final class EpochPeer implements Host {
 
   private void later(long millis, Runnable action) {
     long present = life;
-    world.events.after(millis, () -> {
-      if (life == present && isUp()) {
-        action.run();
-      }
-    });
+    world.events.after(
+        millis,
+        () -> {
+          if (life == present && isUp()) {
+            action.run();
+          }
+        });
   }
 
   @Override
@@ -330,7 +361,14 @@ final class EpochPeer implements Host {
     }
     SuccessionStatus status = status();
     return "%n%s: epoch %s, %s open calls, approvals %s, ready %s, pending %s, held %s, %s"
-        .formatted(id, epoch(), openCalls.size(), status.approvals().keySet(), status.ready(), status.pendingGroups(), status.heldGroups(),
+        .formatted(
+            id,
+            epoch(),
+            openCalls.size(),
+            status.approvals().keySet(),
+            status.ready(),
+            status.pendingGroups(),
+            status.heldGroups(),
             groups.stream().flatMap(it -> statusOf(it).stream()).map(PbftStatus::own).toList());
   }
 }

@@ -36,15 +36,33 @@ import java.util.stream.Stream;
 final class EpochSimulation {
   /** The rare situations that the usual seeds must meet. */
   enum Situation {
-    FOUR_TO_SEVEN_AND_BACK, COMPETING_LISTS, RIVAL_LIST_WINS, WITHDRAWAL, APPROVAL_DURING_HAND_OVER,
-    SEVERAL_GROUPS_HANDED_OVER, GROUP_HELD_BY_APPROVAL, GROUP_LEFT_OUT_OF_CHANGE,
-    ALL_CRASH_AT_ONCE, DISK_LOST_DURING_HAND_OVER, DISK_LOST_TWO_EPOCHS_AFTER_ANCHOR,
-    LYING_PRIMARY_AT_APPROVAL, LYING_PRIMARY_AT_SEAL, FORGED_SEAL_AND_LINK, QUORUM_OF_RETIRED_KEYS,
-    CLIENT_TWO_EPOCHS_BEHIND, REPLICA_TWO_EPOCHS_BEHIND, CALL_ANSWERED_TWO_EPOCHS_LATER
+    FOUR_TO_SEVEN_AND_BACK,
+    COMPETING_LISTS,
+    RIVAL_LIST_WINS,
+    WITHDRAWAL,
+    APPROVAL_DURING_HAND_OVER,
+    SEVERAL_GROUPS_HANDED_OVER,
+    GROUP_HELD_BY_APPROVAL,
+    GROUP_LEFT_OUT_OF_CHANGE,
+    ALL_CRASH_AT_ONCE,
+    DISK_LOST_DURING_HAND_OVER,
+    DISK_LOST_TWO_EPOCHS_AFTER_ANCHOR,
+    LYING_PRIMARY_AT_APPROVAL,
+    LYING_PRIMARY_AT_SEAL,
+    FORGED_SEAL_AND_LINK,
+    QUORUM_OF_RETIRED_KEYS,
+    CLIENT_TWO_EPOCHS_BEHIND,
+    REPLICA_TWO_EPOCHS_BEHIND,
+    CALL_ANSWERED_TWO_EPOCHS_LATER
   }
 
   /** The fault of the one replica that counts against f. */
-  private enum Fault { LIES, LOSES_DISK, LOSES_KEY, SLEEPS }
+  private enum Fault {
+    LIES,
+    LOSES_DISK,
+    LOSES_KEY,
+    SLEEPS
+  }
 
   /** A message, which travels over a connection for each of its sender's keys. */
   record Frame(Bytes id, List<Bytes> keys, PbftMessage message, boolean isHonest) {}
@@ -82,7 +100,11 @@ final class EpochSimulation {
     random = new SeededRandom(seed);
     network = new Network<>(events, random.fork(), this::receive);
     List<PeerId> replicas = TestKeys.group(4).replicas();
-    Roster first = new Roster(Stream.concat(replicas.stream(), Stream.of(new PeerId("c0"), SLEEPER)).map(it -> EpochOperators.entry(it, replicas.contains(it), 0)).toList());
+    Roster first =
+        new Roster(
+            Stream.concat(replicas.stream(), Stream.of(new PeerId("c0"), SLEEPER))
+                .map(it -> EpochOperators.entry(it, replicas.contains(it), 0))
+                .toList());
     invariants = new EpochInvariants(Epoch.first(first, name -> Digests.of(Bytes.utf8(name))));
     operators = new EpochOperators(this);
     attackers = new EpochAttackers(this);
@@ -117,7 +139,9 @@ final class EpochSimulation {
   private void change() {
     healAtMillis = events.now() + random.below(FAULTY_MILLIS);
     fatalSteps.addAll(random.sample(List.of(EpochPeer.Step.values()), 3));
-    if (fault == Fault.LOSES_KEY && latest().roster().replicas().contains(faulty) && random.chance(50)) {
+    if (fault == Fault.LOSES_KEY
+        && latest().roster().replicas().contains(faulty)
+        && random.chance(50)) {
       attackers.useUpNumbers(faulty);
       peer(faulty).keys.clear();
       peer(faulty).loseDisk();
@@ -137,15 +161,27 @@ final class EpochSimulation {
   }
 
   private void demandRest() {
-    demand("all listed peers reach the last epoch", () -> listed().allMatch(it -> it.isUp() && it.epoch() == latest().number()));
-    demand("each hand-over ends, and leavers retire", () -> running().stream().allMatch(it -> isLiar(it.self()) || it.status().pendingGroups().isEmpty()));
+    demand(
+        "all listed peers reach the last epoch",
+        () -> listed().allMatch(it -> it.isUp() && it.epoch() == latest().number()));
+    demand(
+        "each hand-over ends, and leavers retire",
+        () ->
+            running().stream()
+                .allMatch(it -> isLiar(it.self()) || it.status().pendingGroups().isEmpty()));
     isUnderLoad = false;
     listed().forEach(peer -> groups.forEach(peer::call));
     demand("all calls are answered", () -> listed().allMatch(it -> it.openCalls.isEmpty()));
     for (String group : groups) {
-      demand("all correct replicas catch up and vote",
-          () -> listed().filter(it -> latest().roster().replicas().contains(it.self())).allMatch(it -> hasCaughtUp(it, group)));
-      demand("the states of earlier epochs are deleted", () -> listed().noneMatch(it -> hasOldState(it, group)));
+      demand(
+          "all correct replicas catch up and vote",
+          () ->
+              listed()
+                  .filter(it -> latest().roster().replicas().contains(it.self()))
+                  .allMatch(it -> hasCaughtUp(it, group)));
+      demand(
+          "the states of earlier epochs are deleted",
+          () -> listed().noneMatch(it -> hasOldState(it, group)));
     }
   }
 
@@ -153,11 +189,15 @@ final class EpochSimulation {
   private boolean hasCaughtUp(EpochPeer peer, String group) {
     boolean isLarge = latest().roster().replicas().size() > 4;
     return peer.executedIn(group) == invariants.length(group)
-        && peer.statusOf(group).map(PbftStatus::own).filter(it -> it.recovery().isEmpty() || (isLarge && it.wantedView() > it.view())).isPresent();
+        && peer.statusOf(group)
+            .map(PbftStatus::own)
+            .filter(it -> it.recovery().isEmpty() || (isLarge && it.wantedView() > it.view()))
+            .isPresent();
   }
 
   private static boolean hasOldState(EpochPeer peer, String group) {
-    return peer.chain().epochs().stream().filter(it -> it.number() < peer.epoch())
+    return peer.chain().epochs().stream()
+        .filter(it -> it.number() < peer.epoch())
         .flatMap(it -> peer.read(it.replicaSet(group).groupId()).stream())
         .anyMatch(it -> it.sequence() != DiskRecord.PERMANENT);
   }
@@ -165,7 +205,11 @@ final class EpochSimulation {
   private void demand(String what, BooleanSupplier condition) {
     long deadline = events.now() + PATIENCE_MILLIS;
     while (!condition.getAsBoolean()) {
-      assertTrue(events.now() < deadline, () -> "%s (%s %s, replicas %s): %s".formatted(what, faulty, fault, latest().roster().replicas(), running()));
+      assertTrue(
+          events.now() < deadline,
+          () ->
+              "%s (%s %s, replicas %s): %s"
+                  .formatted(what, faulty, fault, latest().roster().replicas(), running()));
       pass(PbftSimulation.TICK_MILLIS);
     }
   }
@@ -187,22 +231,37 @@ final class EpochSimulation {
         operators.attend(peer);
       }
     }
-    listed().filter(this::isStranded).forEach(peer -> {
-      peer.crash();
-      peer.anchor = latest();
-      peer.start();
-    });
+    listed()
+        .filter(this::isStranded)
+        .forEach(
+            peer -> {
+              peer.crash();
+              peer.anchor = latest();
+              peer.start();
+            });
   }
 
   /** Returns whether all correct peers that had the link which a peer needs have left. */
   private boolean isStranded(EpochPeer peer) {
-    return peer.isUp() && !isDeaf(peer.self()) && peer.epoch() < latest().number() - 1
-        && listed().noneMatch(it -> it.anchor.number() <= peer.epoch() && it.epoch() > peer.epoch() && !isDeaf(it.self()));
+    return peer.isUp()
+        && !isDeaf(peer.self())
+        && peer.epoch() < latest().number() - 1
+        && listed()
+            .noneMatch(
+                it ->
+                    it.anchor.number() <= peer.epoch()
+                        && it.epoch() > peer.epoch()
+                        && !isDeaf(it.self()));
   }
 
   private void wake(PeerId name) {
-    if (deaf.remove(name) && peer(name).epoch() + 2 <= latest().number() && latest().roster().names().contains(name)) {
-      note(name.equals(SLEEPER) ? Situation.CLIENT_TWO_EPOCHS_BEHIND : Situation.REPLICA_TWO_EPOCHS_BEHIND);
+    if (deaf.remove(name)
+        && peer(name).epoch() + 2 <= latest().number()
+        && latest().roster().names().contains(name)) {
+      note(
+          name.equals(SLEEPER)
+              ? Situation.CLIENT_TWO_EPOCHS_BEHIND
+              : Situation.REPLICA_TWO_EPOCHS_BEHIND);
     }
   }
 
@@ -301,7 +360,9 @@ final class EpochSimulation {
   }
 
   private void receive(PeerId from, PeerId to, Frame frame) {
-    boolean isHidden = events.now() < hideDecisionUntilMillis && frame.id().equals(latest().replicaSet(Epoch.CONTROL).groupId());
+    boolean isHidden =
+        events.now() < hideDecisionUntilMillis
+            && frame.id().equals(latest().replicaSet(Epoch.CONTROL).groupId());
     if (!isHidden && !isDeaf(to) && (!isLiar(to) || attackers.hears(from, frame))) {
       peer(to).receive(from, frame);
     }

@@ -20,10 +20,12 @@ class EpochSimulationTest {
   void eachEpochHasOneSuccessorAndEachRequestRunsOnce() {
     Set<Enum<?>> drawn = new HashSet<>();
     Set<Long> seeds = new HashSet<>();
-    Seeds.run(SEEDS, seed -> {
-      seeds.add(seed);
-      return new EpochSimulation(seed, drawn).run();
-    });
+    Seeds.run(
+        SEEDS,
+        seed -> {
+          seeds.add(seed);
+          return new EpochSimulation(seed, drawn).run();
+        });
     if (LongStream.rangeClosed(1, SEEDS).allMatch(seeds::contains)) {
       List<Enum<?>> missing = new ArrayList<>(List.of(Situation.values()));
       missing.addAll(List.of(EpochOperators.Edit.values()));

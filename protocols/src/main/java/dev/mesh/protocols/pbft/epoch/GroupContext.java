@@ -8,8 +8,10 @@ import dev.mesh.protocols.pbft.message.PbftMessage;
 import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.protocols.pbft.message.Verifier;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** The things that the parts of one core share: its group's name, its host and its effects. */
 final class GroupContext {
@@ -21,6 +23,9 @@ final class GroupContext {
   final Host host;
   private List<EpochEffect> effects = new ArrayList<>();
 
+  /** The ids with a write since the start, one for each epoch. The disk may not show it yet. */
+  private final Set<Bytes> written = new HashSet<>();
+
   GroupContext(String name, Limits limits, Host host) {
     this.name = name;
     this.limits = limits;
@@ -28,6 +33,9 @@ final class GroupContext {
   }
 
   void add(EpochEffect effect) {
+    if (effect instanceof EpochEffect.Persist it) {
+      written.add(it.id());
+    }
     effects.add(effect);
   }
 
@@ -85,7 +93,8 @@ final class GroupContext {
   /** Frees the disk space of an epoch that nobody needs any more. */
   void discard(Epoch epoch) {
     List<DiskRecord> records = read(epoch);
-    if (!records.isEmpty() && !records.contains(DiskRecord.TOMBSTONE)) {
+    boolean isUsed = !records.isEmpty() || written.contains(epoch.groupId(name));
+    if (isUsed && !records.contains(DiskRecord.TOMBSTONE)) {
       writeTombstone(epoch);
     }
   }
