@@ -195,6 +195,27 @@ class TrustChangesTest {
   }
 
   @Test
+  @Tag("long")
+  void goesOnAfterARestartBesideParticipantsThatKnowNoPresentKey() throws IOException {
+    all.stop("d", "z");
+    all.approve(rotating("a", "b", "c"), "a", "b", "c");
+    all.awaitEpoch(1);
+    all.start(first, "d", "z");
+    String next = rotating("c");
+    all.approve(next, "a", "c");
+    get(all.trust("a").withdraw());
+    all.start(first, "c");
+    all.approve(next, "b", "a");
+    assertEquals(2, all.count("b"));
+
+    all.stop("d", "z");
+    all.awaitEpoch(2);
+    all.start(all.trust("b").list(), "d", "z");
+    all.awaitEpoch(2);
+    assertEquals(3, all.count("z"));
+  }
+
+  @Test
   void aWithdrawnApprovalDoesNotCountAndAnotherOutlastsARestart() throws IOException {
     String next = rotating("d");
     assertRefused("is no replica", () -> get(all.trust("z").approve(next)));

@@ -242,7 +242,6 @@ public final class PbftTransport implements AutoCloseable {
         reads.maxMessagesPerRead(1);
         channel
             .config()
-            .setTcpNoDelay(true)
             .setWriteBufferWaterMark(
                 new WriteBufferWaterMark(MAX_FRAME_BYTES / 2, MAX_FRAME_BYTES));
         channel

@@ -130,7 +130,8 @@ public record PbftOverview(
             what + ", and this peer has refused a key that is not in its trust list",
             "check that they run with their listed pbft-key.pem; for a new key, put its line into the"
                 + " output of 'mesh trust list', start its peer with that file, and run 'mesh trust"
-                + " approve FILE' at 2f + 1 replicas")
+                + " approve FILE' at 2f + 1 replicas. If the keys have changed while this peer was down,"
+                + " restart it with another replica's output of 'mesh trust list'")
         : new Finding(
             what,
             "check that they run with the same trust list, and that its addresses reach them; a"
