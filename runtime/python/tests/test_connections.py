@@ -80,6 +80,29 @@ class Plain(unittest.IsolatedAsyncioTestCase):
             await following(watch)
         self.assertEqual(["", "", "3", "5"], [it.partition("since=")[2] for it in self.lines])
 
+    def client_of_both(self, first: Any, second: Any) -> Any:
+        return self.client_class([it._peers[0].geturl() for it in (first, second)], patience=0)
+
+    async def test_a_watch_tries_the_peers_in_turn_while_they_are_cut_off(self) -> None:
+        stale = answer(200, b": stale\n\n")
+        listed = answer(200, b'event: ready\ndata: {"revision":3}\n\n: stale\n\n')
+        watch = self.client_of_both(
+            self.client_for(listed, stale),
+            self.client_for(stale, events('put "key":"a","version":4,"revision":4')),
+        ).memory().watch()
+        with self.assertLogs("mesh", "WARNING") as log:
+            self.assertEqual(["ready", "put"], [(await following(watch)).type for _ in range(2)])
+        self.assertEqual(1, len(log.output))
+        self.assertEqual(["3", "3"], [it.partition("since=")[2] for it in self.lines])
+
+    async def test_only_a_wait_leaves_a_peer_for_a_stale_answer(self) -> None:
+        stale = answer(200, b'{"id":"a","status":"queued"}').replace(b"\r\n", b"\r\nMesh-Stale: true\r\n", 1)
+        client = self.client_of_both(self.client_for(stale, stale, answer(400, b"{}")),
+                                     self.client_for(answer(200, b'{"id":"a","status":"completed","result":"7"}')))
+        await done(client.request("GET", "/v1/tasks/a"))
+        with self.assertLogs("mesh", "WARNING"):
+            self.assertEqual(7, await done(client.result("a")))
+
     async def test_bad_input_is_not_sent(self) -> None:
         client = self.client_for()
         for call in (lambda: client.request("GET", "/a b"), lambda: client.memory().get(""),

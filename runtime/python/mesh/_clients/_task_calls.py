@@ -349,7 +349,8 @@ def _not_completed(task: Json) -> NotCompleted:
 
 
 def _long_poll(method: str, path: str, wait: float, **parameters: Any) -> _Call:
-    return _Call(method, path + _query(wait=_duration_text(wait), **parameters), timeout=wait + 15)
+    return _Call(method, path + _query(wait=_duration_text(wait), **parameters), timeout=wait + 15,
+                 is_long_poll=wait > 0)
 
 
 def _name_in(named: str | Kind[Any, Any] | Signal[Any]) -> str:

@@ -13,6 +13,7 @@ from .._http._routes import _query
 from .._http._transport import _Call, _Peers
 
 _SILENCE_SECONDS = 30  # a peer sends comments more often
+_STALE = b": stale"  # the comment of a peer that is cut off
 _MAX_EVENT_BYTES = 32 * 1024 * 1024
 
 
@@ -81,6 +82,10 @@ class _Watch:
             if b"data" in fields:
                 changes += self._take({**json.loads(fields[b"data"]), "type": fields[b"event"].strip().decode()})
             self._broken_at = None
+            if event == _STALE:
+                self._client._leave_stale(self._peer)
+                self.close()
+                return
 
     def _take(self, change: Json) -> list[Json]:
         if change["type"] == "error":  # the next request shows whether the refusal is final

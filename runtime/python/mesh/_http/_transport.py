@@ -30,6 +30,8 @@ _MAX_IDLE_CONNECTIONS = 256  # to each peer
 _CONNECT_SECONDS = 3
 _MAX_HANDSHAKES = 16
 _URGENT_SECONDS = 5  # a call with so short a time-out, like a renewal, waits for no other handshake
+_STALE_PAUSE_SECONDS = 0.2
+_STALE_WARNING_SECONDS = 60
 _REQUEST_LINE = re.compile(r"[!-~]+ [!-~]*")
 
 
@@ -52,6 +54,7 @@ class _Call(NamedTuple):
     sha256: str = ""  # asks for plain bytes with this digest
     is_repeatable: bool = True  # otherwise it is sent again only if it has surely had no effect
     wants: Literal["json", "bytes", "connection"] = "json"  # the value of a success; the caller closes a connection
+    is_long_poll: bool = False
 
     def briefly(self) -> _Call:
         """Asks for an answer without the task's history. Peers of 0.4 ignore that."""
@@ -135,6 +138,7 @@ class _Peers:
         self._team_prefix = _team_prefix_of(token or "")
         self._patience = _seconds(patience)
         self._current = 0
+        self._next_stale_warning = time.monotonic()
         self._takes_type_fields = False  # as the mesh has said in its latest answer
         self._handshakes: list[None] = []  # a counter that needs no lock
         # Each with the id of its process, because a fork in C may skip _leave_sockets_to_parent().
@@ -202,6 +206,9 @@ class _Peers:
         peer = self._peers[index]
         try:
             answer = await self._exchange_safely(index, call)
+            if call.is_long_poll and "mesh-stale" in answer.headers:  # it comes at once, and the caller asks again
+                self._leave_stale(index)
+                await self._pause(_STALE_PAUSE_SECONDS)
             if answer.status < 300 or (error := _error_in(answer, call, peer.geturl())).code in call.refusals:
                 return answer
             is_known = answer.status < 500 or _problem_in(answer).get("outcomeKnown", False)
@@ -219,6 +226,14 @@ class _Peers:
     def _move_on(self, failed: int) -> None:
         if self._current == failed:
             self._current = (failed + 1) % len(self._peers)
+
+    def _leave_stale(self, index: int) -> None:
+        """Turns away from a peer that is cut off."""
+        if time.monotonic() >= self._next_stale_warning:
+            self._next_stale_warning = time.monotonic() + _STALE_WARNING_SECONDS
+            _log.warning("%s may lack the latest changes; watches and waits look for a peer with a majority",
+                         self._peers[index].geturl())
+        self._move_on(index)
 
     async def _exchange_safely(self, index: int, call: _Call) -> _Answer:
         """Sends the form that a proxy neither changes nor repeats. A peer before 0.4 then gets the plain form."""

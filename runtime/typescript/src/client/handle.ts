@@ -205,7 +205,7 @@ export async function awaitResult<R>(api: Api, task: Partial<TaskView> & { id: s
       error.stack += `\nThe handler's last error: ${task.stack}`;
       throw Object.defineProperty(error, "taskStack", { value: task.stack });
     }
-    task = await api.json<TaskView>({ method: "GET", path, signal, timeoutMillis: POLL.timeoutMillis });
+    task = await api.poll<TaskView>(path, signal);
   }
   return api.unpack(task, "result", schema, signal);
 }

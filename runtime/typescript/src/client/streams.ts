@@ -71,7 +71,7 @@ export async function* follow(api: Api, task: string, after: number, signal?: Ab
   const characters = new WholeCharacters();
   for (;;) {
     const path = route`/v1/tasks/${task}/stream` + query({ after, wait: POLL.wait });
-    const { events, last, gap, end } = await api.json<Page>({ method: "GET", path, signal, timeoutMillis: POLL.timeoutMillis });
+    const { events, last, gap, end } = await api.poll<Page>(path, signal);
     if (gap) yield { type: "gap", number: events[0] ? events[0].number - 1 : last };
     for (const { type, number, step = "", text = "", base64, from } of events) {
       signal?.throwIfAborted();

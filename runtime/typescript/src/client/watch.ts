@@ -54,8 +54,8 @@ export async function* changesOf(api: Api, namespacePath: string, prefix?: strin
   for (let empty = 0; empty < MAX_EMPTY_CONNECTIONS; await pause(backoffMillis(empty++), signal)) {
     position.reconnect();
     const path = namespacePath + query({ watch: true, prefix, since: position.revision });
-    const { pieces = [] } = await api.send({ method: "GET", path, signal, streamed: true, timeoutMillis: SILENCE_MILLIS });
-    for await (const { event, data } of eventsOf(pieces)) {
+    const answer = await api.send({ method: "GET", path, signal, streamed: true, timeoutMillis: SILENCE_MILLIS });
+    for await (const { event, data, comment } of eventsOf(answer.pieces ?? [])) {
       signal?.throwIfAborted();
       if (event === "error") {
         const { error, message = data } = JSON.parse(data) as Problem;
@@ -63,6 +63,10 @@ export async function* changesOf(api: Api, namespacePath: string, prefix?: strin
         throw new MeshError(message, 200, error);
       }
       empty = 0;
+      if (comment === "stale") {
+        api.leaveStale(answer);
+        break;
+      }
       if (data) yield* position.advance({ ...JSON.parse(data), type: event } as WireChange);
     }
   }
@@ -70,14 +74,14 @@ export async function* changesOf(api: Api, namespacePath: string, prefix?: strin
 }
 
 /** Yields the server-sent events that have arrived whole. A comment is an event without data. */
-async function* eventsOf(pieces: AsyncIterable<string> | string[]): AsyncGenerator<{ event: string; data: string }> {
+async function* eventsOf(pieces: AsyncIterable<string> | string[]): AsyncGenerator<{ event: string; data: string; comment: string }> {
   let rest = "";
   for await (const piece of pieces) {
     const blocks = (rest + piece).split("\n\n");
     rest = blocks.pop() ?? "";
     for (const lines of blocks.map((it) => it.split("\n"))) {
       const after = (label: string): string => lines.find((it) => it.startsWith(label))?.slice(label.length) ?? "";
-      yield { event: after("event: "), data: after("data: ") };
+      yield { event: after("event: "), data: after("data: "), comment: after(": ") };
     }
   }
 }

@@ -32,7 +32,7 @@ export class Peers implements Transport {
     for (let tries = 1, index = this.#current; ; tries++, index = (index + 1) % count) {
       const outcome = await this.#try(index, call);
       if (!(outcome instanceof MeshError)) return isRepeated ? { ...outcome, isRepeated } : outcome;
-      if (this.#current === index) this.#current = (index + 1) % count;
+      this.#leave(index);
       failures[index] = outcome;
       isRepeated ||= outcome instanceof OutcomeUnknown && call.method !== "GET";
       end ??= performance.now() + (call.patienceMillis ?? this.#access.patienceMillis);
@@ -42,13 +42,19 @@ export class Peers implements Transport {
     }
   }
 
+  #leave(index: number): string {
+    if (this.#current === index) this.#current = (index + 1) % this.#peers.length;
+    return this.#access.urls[index]!;
+  }
+
   /** Returns a final answer, or a failure that another peer may not have. */
   async #try(index: number, call: Call): Promise<Answer | MeshError> {
     try {
       call.signal?.throwIfAborted();
       const answer = await this.#peers[index]!.send(call);
       const refusal = answer.status >= 400 ? refusalOf(answer) : undefined;
-      return refusal?.isPassing ? refusal : answer;
+      if (refusal?.isPassing) return refusal;
+      return answer.pieces || answer.headers["mesh-stale"] ? { ...answer, leavePeer: () => this.#leave(index) } : answer;
     } catch (error) {
       call.signal?.throwIfAborted();
       if (error instanceof MeshError) return error;

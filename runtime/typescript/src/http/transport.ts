@@ -26,6 +26,8 @@ export interface Answer {
   readonly pieces?: AsyncIterable<string>;
   /** Whether an earlier try may have taken effect. */
   readonly isRepeated?: boolean;
+  /** Of a stream or a stale answer: turns later calls to the next peer, and returns the address of this one. */
+  readonly leavePeer?: () => string;
 }
 
 /** The way to a mesh. A final refusal is an answer, too. */

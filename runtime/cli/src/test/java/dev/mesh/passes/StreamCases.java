@@ -38,6 +38,23 @@ abstract class StreamCases extends PassFixture {
   }
 
   @Test
+  void anEventSourceGets204OnlyAfterItHasSeenTheEnd() {
+    Run run = claim(submit("over"));
+    String pass = admin.pass("over", "");
+    run.emit(1, "one");
+    run.store("{'name':'say'}");
+    run.report("result", "'result':1");
+
+    String type = "text/event-stream";
+    assertHas(
+        "event: end\nid: 01\n", browser.get(pass, "Accept", type, "Last-Event-ID", "1").text(200));
+    Answer over = browser.get(pass, "Accept", type, "Last-Event-ID", "01");
+    assertEquals(204, over.status());
+    assertEquals("*", over.header(CORS));
+    assertHas("event: end\nid: 1\n", browser.get(pass, "Last-Event-ID", "1").text(200));
+  }
+
+  @Test
   void aPeerThatIsNotReadyLetsAnEventSourceComeBack() throws Exception {
     try (FakePeer starting = FakePeer.start()) {
       starting.become(PeerMode.STARTING);
@@ -48,6 +65,7 @@ abstract class StreamCases extends PassFixture {
       Answer events = new Answer(browser.http().send(request.build(), BodyHandlers.ofString()));
 
       assertEquals(503, plain.status());
+      assertEquals("Retry-After", plain.header("Access-Control-Expose-Headers"));
       assertEquals("retry: 1000\n\n", events.text(200));
       assertEquals("*", events.header(CORS));
     }
@@ -109,7 +127,7 @@ abstract class StreamCases extends PassFixture {
     assertEquals(200, answer.status());
     assertEquals("*", answer.header(CORS));
     assertEquals("GET, POST", answer.header("Access-Control-Allow-Methods"));
-    assertEquals("*", answer.header("Access-Control-Allow-Headers"));
+    assertEquals("*, Authorization", answer.header("Access-Control-Allow-Headers"));
     assertEquals(List.of(), signalsOf("flight"));
   }
 

@@ -160,7 +160,8 @@ final class Contract {
         String name = sent.toLowerCase(Locale.ROOT);
         // The routes of passes share their errors with others, so their description names this one.
         boolean isOfPasses =
-            name.equals("access-control-allow-origin") && route.endsWith(" /v1/passes/{pass}");
+            name.matches("access-control-(allow-origin|expose-headers)")
+                && route.endsWith(" /v1/passes/{pass}");
         if (!TRANSPORT_HEADERS.contains(name) && !isOfPasses) {
           assertTrue(headers.containsKey(name), what + ": the document lacks the header " + name);
           String value = response.headers().firstValue(name).orElseThrow();

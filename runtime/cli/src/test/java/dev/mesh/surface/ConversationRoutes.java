@@ -178,6 +178,13 @@ final class ConversationRoutes {
   private void end() {
     peer.ok("POST " + TASK + "/result", "{'token':%s,'result':1}".formatted(run.get("token")));
     peer.call("GET " + TASK + "/stream").header("Last-Event-ID", "1").expect(200);
+    String end = "0" + peer.ok("GET " + TASK + "/stream?wait=0s").get("last");
+    for (String stream : List.of("GET " + TASK + "/stream", "GET" + pass("{'ttl':'1h'}"))) {
+      peer.call(stream)
+          .header("Accept", "text/event-stream")
+          .header("Last-Event-ID", end)
+          .expect(204);
+    }
     assertEquals(
         "completed", peer.call(ASK + "?id=late&wait=60s").expect(409).path("status").asText());
     assertEquals(

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -20,6 +19,9 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.INTERNAL)
 public final class EventStream {
+  /** The comment with which a peer says that it may lack the latest changes. */
+  public static final String STALE = ": stale";
+
   private static final String EVENT = "event: ";
   private static final String ID = "id: ";
   private static final String DATA = "data: ";
@@ -49,7 +51,7 @@ public final class EventStream {
   }
 
   /**
-   * Reads until the stream ends.
+   * Reads until the stream ends, or its peer says that it is cut off.
    *
    * @return whether the stream had any content
    * @throws IOException if the connection broke; the listener has received all events up to the
@@ -61,11 +63,15 @@ public final class EventStream {
     hasContent = false;
     id = lastId;
     data = "";
-    try (InputStream stream = client.stream(path, headers);
+    try (LiveBody stream = client.stream(path, headers);
         BufferedReader lines =
             new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
       for (String line; (line = lines.readLine()) != null; ) {
         hasContent = true;
+        if (line.equals(STALE)) {
+          stream.reportStale();
+          break;
+        }
         readLine(line);
       }
     }

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 final class LiveBody extends InputStream implements BodySubscriber<InputStream> {
   private final Duration maxSilence;
   private final Runnable onSilence;
+  private final Runnable onStale;
   private final Download download = new Download();
 
   /** Holds at most the one part that was requested, and an empty element for the end. */
@@ -34,9 +35,15 @@ final class LiveBody extends InputStream implements BodySubscriber<InputStream> 
   /**
    * @param onSilence runs before a read fails with {@link HttpTimeoutException}
    */
-  LiveBody(Duration maxSilence, Runnable onSilence) {
+  LiveBody(Duration maxSilence, Runnable onSilence, Runnable onStale) {
     this.maxSilence = maxSilence;
     this.onSilence = onSilence;
+    this.onStale = onStale;
+  }
+
+  /** Tells the client that the sender is cut off, so that the next request goes elsewhere. */
+  void reportStale() {
+    onStale.run();
   }
 
   @Override

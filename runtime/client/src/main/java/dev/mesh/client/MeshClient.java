@@ -85,6 +85,7 @@ public final class MeshClient {
   private final HttpClient http;
   private final SafeForms forms;
   private final TypeForms types;
+  private final StaleWarnings warnings;
   private final Interceptors interceptors;
 
   /**
@@ -115,6 +116,7 @@ public final class MeshClient {
     this.http = builder.build();
     this.forms = new SafeForms();
     this.types = new TypeForms();
+    this.warnings = new StaleWarnings();
     this.interceptors = new Interceptors();
     this.answerTimeout = answerTimeout;
     this.peers = Urls.ofPeers(peers);
@@ -147,6 +149,7 @@ public final class MeshClient {
     this.http = other.http;
     this.forms = other.forms;
     this.types = other.types;
+    this.warnings = other.warnings;
     this.interceptors = other.interceptors;
     this.peers = other.peers;
     this.token = other.token;
@@ -380,17 +383,17 @@ public final class MeshClient {
    * close the stream. If the peer is silent for the answer time-out, a read fails and the next
    * request goes to another peer. Peers send a keep-alive at least every 25 s.
    */
-  InputStream stream(String path, Map<String, String> headers) {
+  LiveBody stream(String path, Map<String, String> headers) {
     Call call = new Call("GET", path, Duration.ZERO, JSON, BodyPublishers.noBody(), headers, true);
     IntFunction<BodyHandler<InputStream>> handler =
         peer -> {
           BodyHandler<byte[]> refusal = wholeBody(call);
           return head ->
               head.statusCode() < 300
-                  ? new LiveBody(answerTimeout, () -> leave(peer))
+                  ? new LiveBody(answerTimeout, () -> leave(peer), () -> leaveStale(peer))
                   : BodySubscribers.mapping(refusal.apply(head), ByteArrayInputStream::new);
         };
-    return send(call, handler, MeshClient::readAll).body();
+    return (LiveBody) send(call, handler, MeshClient::readAll).body();
   }
 
   private HttpResponse<byte[]> exchange(Call call) {
@@ -407,6 +410,19 @@ public final class MeshClient {
   /** Turns to the next peer, unless another thread has done so. */
   private void leave(int peer) {
     current.compareAndSet(peer, (peer + 1) % peers.size());
+  }
+
+  private void leaveStale(int peer) {
+    warnings.warn(peers.get(peer));
+    leave(peer);
+  }
+
+  /** A peer that is cut off answers a wait at once, from its own copy. Its caller asks again. */
+  private void leaveIfStale(int peer, Call call, HttpResponse<?> response) {
+    if (!call.maxWait().isZero() && response.headers().firstValue("Mesh-Stale").isPresent()) {
+      leaveStale(peer);
+      pause();
+    }
   }
 
   /** Returns the JSON of an answer, with each value as the mesh stores it. */
@@ -439,7 +455,7 @@ public final class MeshClient {
     long start = System.nanoTime();
     List<Failure> round = new ArrayList<>();
     boolean outcomeKnown = true; // false once any attempt may have changed something
-    while (true) {
+    for (boolean isFirst = true; ; isFirst = false) {
       int peer = current.get();
       Failure failure;
       try {
@@ -447,7 +463,11 @@ public final class MeshClient {
         HttpResponse<T> response = answer.response();
         if (answer.refusal().isEmpty()) {
           reached.set(true);
+          leaveIfStale(peer, call, response);
           return response;
+        }
+        if (isFirst && !call.maxWait().isZero()) {
+          start = System.nanoTime(); // the wait has not used up the time for retries
         }
         Refusal problem = answer.refusal().get();
         if (!Failure.isOfGateway(response, problem)) {

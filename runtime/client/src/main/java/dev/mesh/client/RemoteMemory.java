@@ -385,7 +385,10 @@ public final class RemoteMemory {
   }
 
   private String watchPath(String prefix) {
-    return path() + "?watch=true&prefix=" + Urls.encode(prefix);
+    return path()
+        + "?watch=true&prefix="
+        + Urls.encode(prefix)
+        + (isStale ? "&consistency=stale" : "");
   }
 
   /** Slashes between ordinary names pass every proxy as they are. */

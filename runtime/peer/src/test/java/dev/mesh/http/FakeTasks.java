@@ -53,6 +53,7 @@ public final class FakeTasks implements Tasks {
   private final AtomicInteger failures = new AtomicInteger();
   private volatile TasksException failure;
   private volatile boolean stale;
+  private volatile boolean holdsWaits;
   private volatile CompletionStage<TaskCounts> counts =
       CompletableFuture.completedStage(new TaskCounts(List.of(), RETENTION));
   private volatile Duration waited = Duration.ZERO;
@@ -82,6 +83,11 @@ public final class FakeTasks implements Tasks {
 
   public void answerStale() {
     stale = true;
+  }
+
+  /** Leaves waits unanswered, as if the leader were out of reach. */
+  public void holdWaits() {
+    holdsWaits = true;
   }
 
   /** Returns all submitted tasks in the order of their ids. */
@@ -188,7 +194,15 @@ public final class FakeTasks implements Tasks {
   @Override
   public CompletionStage<TaskView> await(String id, Duration wait) {
     waited = wait;
-    return get(id);
+    return holdsWaits ? new CompletableFuture<>() : get(id);
+  }
+
+  /** Reads a stream that never has an event. */
+  @Override
+  public CompletionStage<StreamPage> stream(String id, long after, Duration wait) {
+    return holdsWaits && !wait.isZero()
+        ? new CompletableFuture<>()
+        : get(id).thenApply(task -> new StreamPage(List.of(), after, false, Optional.empty()));
   }
 
   @Override

@@ -2,9 +2,11 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.mesh.decision.Protocol;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.DecisionForms;
@@ -95,7 +97,10 @@ final class DecisionRoutes {
   }
 
   private CompletionStage<Response> await(Call call) {
-    Duration wait = call.waitUpTo(settings.maxWait()).orElse(Duration.ZERO);
+    Duration wait = Json.waitOf(call.parameter("wait"), settings.maxWait()).orElse(Duration.ZERO);
+    if (Protocol.of(call.path("id")) == Protocol.RAFT) { // the others have quorums of their own
+      call.exchange().waitsFor(wait);
+    }
     return answer(200, mesh.decisions().await(call.path("id"), wait));
   }
 

@@ -84,6 +84,7 @@ final class LockRoutes {
   private CompletionStage<LockJson.Grant> acquire(Locks locks, Call call) {
     String name = call.path("name");
     LockJson.Acquire asked = Wire.parse("a lock", call.json(), LockJson.Acquire.class);
+    call.exchange().waitsFor(asked.maxWait());
     return locks
         .acquire(
             asked.session().orElseThrow(LockRoutes::noSession),

@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import dev.mesh.client.EventStream;
 import dev.mesh.failures.Failures;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
@@ -10,6 +11,7 @@ import dev.mesh.http.json.MemoryForms;
 import dev.mesh.memory.Change;
 import dev.mesh.persistence.Errors;
 import dev.mesh.wire.Wire;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
@@ -25,12 +27,21 @@ import org.apache.pekko.stream.javadsl.Source;
  * name, and the revision is the event's id.
  */
 final class MemoryEvents {
+  /** A comment, because a reader without another peer must keep its watch. */
+  private static final byte[] STALE = (EventStream.STALE + "\n\n").getBytes(StandardCharsets.UTF_8);
+
   private MemoryEvents() {}
 
   static Response response(
-      Source<Change, NotUsed> changes, Caller caller, ClassicActorSystemProvider system) {
+      Source<Change, NotUsed> changes,
+      boolean mayBeStale,
+      Caller caller,
+      ClassicActorSystemProvider system) {
     return ServerSentEvents.response(
         out -> {
+          if (!mayBeStale) {
+            out.whileCutOff(() -> out.write(STALE));
+          }
           var watch =
               changes
                   .viaMat(KillSwitches.single(), Keep.right())

@@ -203,6 +203,7 @@ final class MemoryRoutes {
     return CompletableFuture.completedStage(
         MemoryEvents.response(
             memory.watch(call.parameter("prefix").orElse(""), since),
+            consistency(call) == Consistency.STALE,
             call.caller(),
             mesh.system()));
   }

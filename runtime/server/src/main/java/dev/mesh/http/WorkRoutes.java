@@ -147,6 +147,7 @@ final class WorkRoutes {
 
   private CompletionStage<Response> claim(Claim claim, Load load, Call call) {
     StepClaims claims = claims();
+    call.exchange().waitsFor(claim.maxWait());
     // A client that has closed only its half of the connection still gets what is there at once.
     Optional<CompletionStage<?>> abandoned =
         claim.maxWait().isZero() ? Optional.empty() : Optional.of(call.exchange().abandoned());

@@ -156,6 +156,11 @@ public class ServedPeer {
         && peer().filter(it -> it.stop().hasBegun()).isEmpty();
   }
 
+  /** Returns whether the mesh may change without this peer, so that a wait here learns nothing. */
+  public boolean isCutOff() {
+    return mode() == PeerMode.READ_ONLY || tasksIfStarted().isEmpty();
+  }
+
   public Health health() {
     Mesh current = mesh;
     if (current == null) {

@@ -66,6 +66,12 @@ public final class Problem extends RuntimeException {
     return new Problem(UNAVAILABLE, "unavailable", message, false, null);
   }
 
+  /** Returns the error that ends a wait at a peer that the mesh's changes may not reach. */
+  public static Problem cutOff() {
+    return outcomeUnknown(
+        "this peer is read-only or starting, and so has ended the wait; repeat the request at another peer");
+  }
+
   /** Converts any failure to the problem that the client sees. */
   public static Problem of(Throwable thrown) {
     Throwable failure = Failures.unwrap(thrown);

@@ -21,6 +21,12 @@ public interface Outlet {
   /** Sets the piece that is sent every 10 seconds, so that both sides notice a dead connection. */
   void keepAliveWith(byte[] piece);
 
+  /**
+   * Sets an action that runs again and again while the peer is cut off, but only after the client
+   * has taken all pieces, and a second has passed without another.
+   */
+  void whileCutOff(Runnable action);
+
   /** Sets how a failure is written as the last piece. */
   void reportFailureAs(Function<Problem, byte[]> format);
 

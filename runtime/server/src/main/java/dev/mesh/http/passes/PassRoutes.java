@@ -85,7 +85,7 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     call.exchange().allowAnyOrigin();
     return Response.empty(200)
         .withHeader("Access-Control-Allow-Methods", "GET, POST")
-        .withHeader("Access-Control-Allow-Headers", "*")
+        .withHeader("Access-Control-Allow-Headers", "*, Authorization") // * leaves that one out
         .withHeader("Access-Control-Max-Age", "600");
   }
 

@@ -126,9 +126,14 @@ public record Call(
             .formatted(name, min, max, text));
   }
 
-  /** Returns how long the call may wait: the parameter {@code wait}, at most {@code max}. */
+  /**
+   * Returns how long the call may wait: the parameter {@code wait}, at most {@code max}. The wait
+   * ends early if the peer is cut off.
+   */
   public Optional<Duration> waitUpTo(Duration max) {
-    return Json.waitOf(parameter("wait"), max);
+    Optional<Duration> wait = Json.waitOf(parameter("wait"), max);
+    wait.ifPresent(exchange::waitsFor);
+    return wait;
   }
 
   /** Parses the body. The tree counts against the server's memory for requests. */

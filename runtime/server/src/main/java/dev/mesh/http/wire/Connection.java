@@ -99,6 +99,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
+  void onCutOff() {
+    if (exchange != null) {
+      exchange.onCutOff();
+    }
+  }
+
   void close() {
     var unused = channel.close();
   }

@@ -69,12 +69,14 @@ public final class Exchange {
   private volatile Consumer<Throwable> failureListener = failure -> {};
 
   private volatile boolean isForAnyOrigin;
+  private volatile boolean isLongPoll;
 
   private BodyReader reader; // null while the body is not wanted
   private StreamedBody stream; // null unless the response is streamed
   private boolean isRead;
   private boolean hasResponse;
   private boolean isSent;
+  private boolean wasCutOff;
 
   /** Whether the client waits for {@code 100 Continue} before it sends the body. */
   private boolean awaitsContinue;
@@ -202,7 +204,12 @@ public final class Exchange {
     objection = check;
   }
 
-  /** Sets the response for the case that the server stops before the handler has answered. */
+  /** Says how long the handler may wait for a change. A peer that is cut off ends such a wait. */
+  public void waitsFor(Duration wait) {
+    isLongPoll = !wait.isZero();
+  }
+
+  /** Sets the response for the case that the peer stops, or is cut off, during a wait. */
   public void answerOnStop(Supplier<Response> response) {
     earlyAnswer = Optional.of(response);
   }
@@ -219,6 +226,21 @@ public final class Exchange {
       earlyAnswer.ifPresentOrElse(it -> respond(it.get()), () -> fail(problem));
     } else if (!isSent) {
       connection.close();
+    }
+  }
+
+  /**
+   * Runs once a second while the peer is cut off. A long poll ends at the second call, so that its
+   * handler has time to refuse it, or to answer from the peer's own copy.
+   */
+  void onCutOff() {
+    if (stream != null) {
+      stream.onCutOff();
+    } else if (isLongPoll && isRead && !hasResponse) {
+      if (wasCutOff) {
+        interrupt(Problem.cutOff());
+      }
+      wasCutOff = true;
     }
   }
 
@@ -395,6 +417,7 @@ public final class Exchange {
     HttpHeaders headers = Heads.headers(response);
     if (isForAnyOrigin) {
       headers.set("Access-Control-Allow-Origin", "*");
+      headers.set("Access-Control-Expose-Headers", "Retry-After");
     }
     if (connection.isLast()) {
       headers.set(Heads.CONNECTION, HttpHeaderValues.CLOSE);

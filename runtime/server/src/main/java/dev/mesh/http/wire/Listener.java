@@ -23,14 +23,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Accepts connections, and passes each request to a handler. Thread-safe. */
 public final class Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+
   /** How long running requests may continue after {@link #stop}. */
   private static final Duration REQUEST_GRACE = Duration.ofMillis(400);
 
@@ -141,6 +146,21 @@ public final class Listener {
   private void checkDeadlines() {
     long nowNanos = System.nanoTime();
     connections.forEach(connection -> connection.checkDeadline(nowNanos));
+  }
+
+  /** Tests the condition once a second. While it holds, long reads are sent to other peers. */
+  public void releaseLongReadsWhile(BooleanSupplier isCutOff) {
+    Runnable check =
+        () -> {
+          try {
+            if (!connections.isEmpty() && isCutOff.getAsBoolean()) {
+              forEach(Connection::onCutOff);
+            }
+          } catch (RuntimeException e) { // it would cancel all later checks
+            LOG.warn("Cannot tell whether this peer is cut off", e);
+          }
+        };
+    var unused = loops.scheduleWithFixedDelay(check, 1, 1, TimeUnit.SECONDS);
   }
 
   public InetSocketAddress address() {

@@ -32,6 +32,8 @@ final class StreamedBody implements Outlet {
   /** A client that sends nothing for so long may be waiting for an answer. */
   private static final Duration SENDER_PAUSE = Duration.ofSeconds(2);
 
+  private static final Duration QUIET = Duration.ofSeconds(1);
+
   private static final byte[] EMPTY = {};
 
   private final Exchange exchange;
@@ -42,6 +44,7 @@ final class StreamedBody implements Outlet {
   private volatile Function<Problem, byte[]> failureFormat = it -> JsonFields.compact(it.json());
 
   private volatile boolean breaksOnFailure;
+  private volatile Runnable cutOffAction = () -> {};
 
   /** When the client last took or sent bytes. Used only on the event loop. */
   private long progressNanos = System.nanoTime();
@@ -181,6 +184,21 @@ final class StreamedBody implements Outlet {
   @Override
   public void keepAliveWith(byte[] piece) {
     keepAlive = Optional.of(piece);
+  }
+
+  @Override
+  public void whileCutOff(Runnable action) {
+    cutOffAction = action;
+  }
+
+  void onCutOff() {
+    if (isQuiet()) {
+      cutOffAction.run();
+    }
+  }
+
+  private synchronized boolean isQuiet() {
+    return unsentBytes == 0 && System.nanoTime() - progressNanos >= QUIET.toNanos();
   }
 
   @Override

@@ -1,0 +1,91 @@
+package dev.mesh.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.client.MemoryChange;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.Watch;
+import dev.mesh.events.PeerMode;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskStatus;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Long reads leave a peer that is cut off. Each fake peer has its own data, as in a partition. */
+@Timeout(60)
+class CutOffTest extends RouteTest {
+  private static final String TASK = "{\"id\":\"a\",\"kind\":\"later\"}";
+
+  @Test
+  void aWatchMovesUnlessItAsksForStaleData() throws Exception {
+    BlockingQueue<MemoryChange> fresh = new LinkedBlockingQueue<>();
+    BlockingQueue<MemoryChange> stale = new LinkedBlockingQueue<>();
+    peer.become(PeerMode.READ_ONLY);
+    try (FakePeer second = peer.another();
+        FakePeer majority = FakePeer.start()) {
+      second.become(PeerMode.READ_ONLY);
+      RemoteMesh.at(majority.url()).put("flags", "stop", new byte[1]);
+      RemoteMesh near = RemoteMesh.at(peer.url(), majority.url());
+      RemoteMesh far = RemoteMesh.at(peer.url(), second.url(), majority.url());
+      try (Watch stays = near.memory("flags").stale().watch("", stale::add);
+          Watch moves = far.watch("flags", "", fresh::add);
+          Stream<String> raw =
+              http.send(request("/v1/memory/flags?watch=true").build(), BodyHandlers.ofLines())
+                  .body()) {
+        assertEquals(MemoryChange.Kind.READY, stale.take().kind());
+        MemoryChange change;
+        do {
+          change = fresh.take();
+        } while (change.kind() == MemoryChange.Kind.READY);
+
+        assertEquals("stop", change.key());
+        assertEquals(2, raw.filter(": stale"::equals).limit(2).count());
+        assertEquals(List.of(), List.copyOf(stale));
+        assertFalse(stays.ended().toCompletableFuture().isDone());
+        assertFalse(moves.ended().toCompletableFuture().isDone());
+      }
+    }
+  }
+
+  @Test
+  void openWaitsAndStreamsEnd() throws Exception {
+    send("POST", "/v1/tasks", TASK);
+    peer.fakeTasks().holdWaits();
+    var waits =
+        Stream.of("/a?wait=5s", "?ids=a&wait=5s", "/a/stream?wait=5s", "/a/stream")
+            .map(it -> http.sendAsync(request("/v1/tasks" + it).build(), BodyHandlers.ofString()))
+            .toList();
+    peer.become(PeerMode.READ_ONLY);
+
+    assertEquals(202, send("POST", "/v1/tasks?wait=5s", TASK).statusCode());
+    var answers = waits.stream().map(CompletableFuture::join).toList();
+    assertEquals(
+        List.of(503, 503, 503, 200), answers.stream().map(HttpResponse::statusCode).toList());
+    answers.forEach(it -> assertTrue(it.body().contains("has ended the wait"), it.body()));
+  }
+
+  @Test
+  void onlyAWaitLeavesAPeerForAStaleAnswer() throws Exception {
+    try (FakePeer majority = FakePeer.start(Map.of("later", Task::payload))) {
+      RemoteMesh.at(majority.url()).client().post("/v1/tasks", parse(TASK));
+      send("POST", "/v1/tasks", TASK);
+      peer.fakeTasks().answerStale();
+      RemoteMesh mesh = RemoteMesh.at(peer.url(), majority.url());
+
+      assertTrue(mesh.task("a").stale());
+      assertTrue(mesh.task("a").stale());
+      assertEquals(TaskStatus.COMPLETED, mesh.await("a", Duration.ofSeconds(30)).status());
+    }
+  }
+}
