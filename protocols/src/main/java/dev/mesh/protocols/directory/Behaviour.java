@@ -194,6 +194,8 @@ public enum Behaviour {
   LOAD_IN_BIDS(LEVEL_4),
   /** A leader shows its workers and their bids, and drains programs. Before, that is refused. */
   WORKER_VIEWS(LEVEL_4),
+  /** Ledgers know the teams and their quotas. Before, the oldest tasks of any team make room. */
+  TEAMS(LEVEL_4),
   /** A history can be exact, and its calls have ids. Before, exact kinds run as strict ones. */
   EXACT_KINDS(LEVEL_4),
   /**

@@ -23,6 +23,7 @@ import dev.mesh.cli.operations.UpgradeCommand;
 import dev.mesh.cli.operations.WorkersCommand;
 import dev.mesh.cli.run.RunCommand;
 import dev.mesh.cli.security.KeysCommand;
+import dev.mesh.cli.security.QuotaCommand;
 import dev.mesh.cli.security.TokenCommand;
 import dev.mesh.cli.security.TrustCommand;
 import dev.mesh.cli.start.DevCommand;
@@ -134,6 +135,7 @@ public final class Main implements Runnable {
               inOwnJar("migrate.MigrateCommand"),
               KeysCommand.class,
               TokenCommand.class,
+              QuotaCommand.class,
               TrustCommand.class,
               McpCommand.class,
               LogCommand.class,

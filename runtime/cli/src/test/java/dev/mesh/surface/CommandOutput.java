@@ -192,6 +192,8 @@ final class CommandOutput {
     print("token add", "c" + peer);
     print("token list", peer);
     print("token revoke", "c" + peer);
+    print("token add", "q --team q" + peer);
+    print("quota", "q --space 2GiB --rate 200" + peer);
   }
 
   private void trust() throws IOException {

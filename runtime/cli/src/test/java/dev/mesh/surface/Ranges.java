@@ -51,6 +51,7 @@ final class Ranges {
           "POST /v1/memory/{namespace=range} | {'compare':[{'key':'a','version':#}]}",
           "POST /v1/locks/{name=range#} | {'session':'SESSION','permits':#}",
           "DELETE /v1/locks/{name=range}?session=SESSION&token=#",
+          "PUT /v1/quotas/{team=none} | {'requestsPerSecond':#}",
           "POST /v1/decisions | {'body':'b','threshold':#}",
           "GET /v1/events?follow=false&after=#");
 

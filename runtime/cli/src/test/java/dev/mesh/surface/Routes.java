@@ -432,6 +432,8 @@ final class Routes {
             "{'name':'s','team':'a','onlyKinds':['a.b'],'mayStart':['c'],'mayNotify':['example.org']}")
         .expect(201);
     peer.ok("GET /v1/tokens");
+    peer.ok("PUT /v1/quotas/{team=a}", "{'spaceBytes':1048576,'requestsPerSecond':9}");
+    peer.ok("GET /v1/quotas");
     peer.ok("DELETE /v1/tokens/{name=s}");
     peer.ok("DELETE /v1/tokens/{name=n}");
     peer.call("DELETE /v1/keys/{name=n}").expect(409);

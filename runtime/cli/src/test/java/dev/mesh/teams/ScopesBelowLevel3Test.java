@@ -62,6 +62,7 @@ class ScopesBelowLevel3Test {
       assertNotEquals("ok", refusal.outcome());
       assertHas("level 3", refusal.text());
     }
+    assertHas("level 4", admin.get("/v1/quotas").text());
     admin.post("/v1/tokens", "name: c").ok();
     assertEquals(1, admin.get("/v1/tokens").ok().size());
   }

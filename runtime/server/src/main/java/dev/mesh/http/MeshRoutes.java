@@ -5,6 +5,8 @@ import dev.mesh.http.access.Tokens;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.passes.PassRoutes;
 import dev.mesh.http.passes.Passes;
+import dev.mesh.http.quotas.QuotaRoutes;
+import dev.mesh.http.quotas.Quotas;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.http.route.Router;
@@ -55,6 +57,7 @@ final class MeshRoutes implements AutoCloseable {
   MeshRoutes(ServedPeer mesh, HttpSettings settings, Executor threads) {
     this.mesh = mesh;
     Tokens tokens = new Tokens(mesh);
+    Quotas quotas = new Quotas(mesh, tokens);
     Admission admission = new Admission(mesh, tokens);
     this.metrics = new MetricRoutes(mesh, threads);
     this.events = new EventRoutes(mesh.events(), threads);
@@ -87,7 +90,8 @@ final class MeshRoutes implements AutoCloseable {
                 metrics.routes(),
                 events.routes(),
                 new OperatorRoutes(mesh).routes(),
-                new TokenRoutes(mesh, tokens).routes(),
+                new TokenRoutes(mesh, tokens, quotas).routes(),
+                new QuotaRoutes(quotas).routes(),
                 new KeyRoutes(mesh, settings.keys()).routes(),
                 new TrustRoutes(mesh).routes(),
                 new BackupRoutes(mesh).routes(),

@@ -12,6 +12,7 @@ import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.quotas.Quotas;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.http.route.ScopeRule;
@@ -32,10 +33,12 @@ final class TokenRoutes {
 
   private final ServedPeer mesh;
   private final Tokens tokens;
+  private final Quotas quotas;
 
-  TokenRoutes(ServedPeer mesh, Tokens tokens) {
+  TokenRoutes(ServedPeer mesh, Tokens tokens, Quotas quotas) {
     this.mesh = mesh;
     this.tokens = tokens;
+    this.quotas = quotas;
   }
 
   List<Route> routes() {
@@ -75,6 +78,9 @@ final class TokenRoutes {
     Role role = asked.role().map(Role::parse).orElse(Role.WORK);
     return tokens
         .add(asked.name(), role, Scope.of(asked.scope()))
+        .whenComplete(
+            (made, failure) ->
+                asked.scope().team().filter(any -> failure == null).ifPresent(quotas::announce))
         .thenApply(
             secret -> new Token(asked.name(), role.text(), Optional.of(secret), Optional.empty()))
         .thenApply(

@@ -48,7 +48,7 @@ public record Books(
         new Queues(state, clock),
         drafts,
         new Endings(state, clock, drafts, listener),
-        new DiskShares(state.kinds(), settings, ledger.count()),
+        new DiskShares(state, settings, ledger.count()),
         new ValueReferences(state, clock, drafts),
         new Pauses(state),
         new AnswerQueue(),

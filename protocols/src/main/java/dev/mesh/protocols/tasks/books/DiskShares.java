@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.books;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
 import dev.mesh.protocols.tasks.spec.Tenant;
+import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.KindTable;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -18,10 +19,13 @@ import java.util.Optional;
  * <p>Open tasks need more space before they can end. Children and signals may use a reserve of half
  * the space, and steps are always stored. What a kind takes beyond its share in these ways does not
  * count against the other kinds.
+ *
+ * <p>The quota of a team bounds all of its kinds together, and has a reserve of the same sort.
  */
 public final class DiskShares {
   private static final int PERCENT = 90;
 
+  private final LedgerState state;
   private final KindTable kinds;
   private final DeskSettings settings;
   private final int ledgers;
@@ -41,8 +45,9 @@ public final class DiskShares {
   private long allExcess;
   private long excessAt = -1;
 
-  public DiskShares(KindTable kinds, DeskSettings settings, int ledgers) {
-    this.kinds = kinds;
+  public DiskShares(LedgerState state, DeskSettings settings, int ledgers) {
+    this.state = state;
+    this.kinds = state.kinds();
     this.settings = settings;
     this.ledgers = ledgers;
     updateFreeDisk(Long.MAX_VALUE / 2);
@@ -110,10 +115,46 @@ public final class DiskShares {
    *     of one generation could leave none for the next
    */
   public boolean hasRoom(String kind, long bytes, int depth) {
-    double space = capacity * (1 + 0.5 * depth / (depth + 1));
+    double space = (double) capacity * reserveFactor(depth);
     double wanted = (double) (used(kind) + bytes);
-    return wanted <= share(space, usedByOthers(kind))
-        || wanted <= share(space, countedOfOthers(kind));
+    return (wanted <= share(space, usedByOthers(kind))
+            || wanted <= share(space, countedOfOthers(kind)))
+        && isWithinQuota(state.teams().ownerOf(kind), bytes, depth);
+  }
+
+  private static double reserveFactor(int depth) {
+    return 1 + 0.5 * depth / (depth + 1);
+  }
+
+  private boolean isWithinQuota(String team, long bytes, int depth) {
+    long quota = state.teams().spaceOf(team, ledgers);
+    return quota == Long.MAX_VALUE
+        || (double) (usedByTeam(team) + bytes) <= (double) quota * reserveFactor(depth);
+  }
+
+  /** Returns the size of a team's tasks that are open, are stuck, or block keys. */
+  public long usedByTeam(String team) {
+    String prefix = team + ".";
+    long bytes = 0;
+    for (String kind : kinds.names().subSet(prefix, prefix + Character.MAX_VALUE)) {
+      bytes += kinds.get(kind, Counter.OPEN_BYTES) + state.blockedHeads().of(kind).bytes();
+    }
+    for (Map.Entry<String, Long> it : uncommitted.entrySet()) {
+      bytes += it.getKey().startsWith(prefix) ? it.getValue() : 0;
+    }
+    return bytes;
+  }
+
+  /** Explains a lack of room, if the bytes are beyond the quota of the kind's team. */
+  public Optional<String> whyBeyondQuota(String kind, long bytes) {
+    String team = state.teams().ownerOf(kind);
+    if (isWithinQuota(team, bytes, 0)) {
+      return Optional.empty();
+    }
+    String where = ledgers == 1 ? "" : " in one of the %s ledgers".formatted(ledgers);
+    return Optional.of(
+        "the open tasks of team '%s' take %s bytes%s, and %s more do not fit into its quota of %s; send this again when some have ended, or ask an admin for more (mesh quota)"
+            .formatted(team, usedByTeam(team), where, bytes, state.teams().spaceOf(team, ledgers)));
   }
 
   private static double share(double space, long others) {

@@ -9,12 +9,13 @@ import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.Failures;
-import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.values.BlockedHeads;
 import dev.mesh.protocols.tasks.values.Space;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -26,6 +27,9 @@ import java.util.function.Predicate;
  * <p>Archived tasks, and the values and streams of failed ones, have the space that the open tasks
  * leave, and at least as much as the pages. Beyond it, the kind that takes most loses its oldest
  * tasks.
+ *
+ * <p>With teams, each space takes its room from the largest team: see {@link TeamSpace} for failed
+ * and archived tasks, and {@link TeamPages} for the pages.
  *
  * <p>{@link BlockedHeads} cannot be dropped, so they count against neither space.
  */
@@ -44,6 +48,9 @@ public final class Forgetting {
   private final long maxBytes;
   private final DiskShares shares;
   private final OverdueFailures overdue;
+  private final TeamFailures teamFailures;
+  private final TeamPages teamPages;
+  private final int ledgers;
   private boolean isClosing;
   private boolean isForgetting;
   private boolean isDropping;
@@ -64,7 +71,10 @@ public final class Forgetting {
     this.state = books.state();
     this.settings = books.settings();
     this.overdue = new OverdueFailures(state, settings.failedRetentionMillis());
-    this.maxBytes = settings.maxEndedBytes() / books.ledger().count();
+    this.teamFailures = new TeamFailures(state);
+    this.teamPages = new TeamPages(state, drafts);
+    this.ledgers = books.ledger().count();
+    this.maxBytes = settings.maxEndedBytes() / ledgers;
   }
 
   public void run() {
@@ -93,9 +103,9 @@ public final class Forgetting {
   private void forgetPages() {
     EndedTasks ended = state.ended();
     long retention = settings.retentionMillis();
-    int wanted =
-        Math.max(ended.firstPageAfter(clock.steady() - retention), ended.firstPageWithin(maxBytes));
     EndedTasks.Bounds now = ended.bounds();
+    int fitting = state.teams().isEmpty() ? ended.firstPageWithin(maxBytes) : now.firstKept();
+    int wanted = Math.max(ended.firstPageAfter(clock.steady() - retention), fitting);
     int lot = state.bounds().lot();
     // An end that is not committed yet may still land on the current page.
     int kept = Math.min(Math.min(wanted, ended.number()), now.firstKept() + lot);
@@ -127,8 +137,11 @@ public final class Forgetting {
     if (isDropping) {
       return;
     }
-    boolean hasDropped = dropFailed();
-    hasDropped |= dropArchived();
+    TeamSpace teams = new TeamSpace(state, ledgers);
+    boolean hasDropped = dropFailed(teams.excessOfFailed(maxBytes));
+    hasDropped |=
+        dropArchived(teams.excessOfArchived(Math.max(maxBytes, shares.leftByOpenTasks())));
+    hasDropped |= teamPages.makeRoom(maxBytes);
     hasDropped |= references.dropUnused();
     if (hasDropped || state.needsSweep(clock.steady())) {
       isDropping = true;
@@ -146,7 +159,7 @@ public final class Forgetting {
    * Drops one lot of the tasks whose time is over or, if there are none, of those that must make
    * room.
    */
-  private boolean dropArchived() {
+  private boolean dropArchived(Map<String, Long> excess) {
     Space space = state.attachments().space();
     long lot = state.bounds().backgroundBytes();
     workLeft = lot;
@@ -156,27 +169,26 @@ public final class Forgetting {
       drop(kind, Space.Shelf.PAGE, it -> !state.ended().isKept(it.page()));
       drop(kind, Space.Shelf.KIND, it -> it.at() <= overAt);
     }
-    BlockedHeads blocked = state.blockedHeads();
-    excessBytes =
-        excessOf(
-            space.allKept() - blocked.total().attachments(),
-            Math.max(maxBytes, shares.leftByOpenTasks()));
-    if (excessBytes > 0) {
-      List<String> kinds = new ArrayList<>(space.kept().keySet());
-      kinds.sort(
-          Comparator.comparingLong(it -> blocked.of(it).attachments() - space.kept().get(it)));
-      for (int i = 0; i < kinds.size() && workLeft == lot; i++) {
-        for (Space.Shelf shelf : Space.Shelf.values()) {
-          drop(kinds.get(i), shelf, any -> excessBytes > 0);
-        }
-      }
+    if (workLeft == lot) {
+      excess.forEach(this::makeRoom);
     }
     return workLeft < lot;
   }
 
-  /** No task makes room while the space of the blocked heads is still being counted. */
-  private long excessOf(long usedBytes, long spaceBytes) {
-    return state.blockedHeads().backfill().isUnderWay() ? 0 : usedBytes - spaceBytes;
+  /** Drops the oldest archived tasks of a team's largest kind. */
+  private void makeRoom(String team, long bytes) {
+    Map<String, Long> kept = state.attachments().space().kept();
+    BlockedHeads blocked = state.blockedHeads();
+    List<String> kinds = new ArrayList<>(kept.keySet());
+    kinds.removeIf(it -> !state.teams().ownerOf(it).equals(team));
+    kinds.sort(Comparator.comparingLong(it -> blocked.of(it).attachments() - kept.get(it)));
+    excessBytes = bytes;
+    long before = workLeft;
+    for (int i = 0; i < kinds.size() && workLeft == before; i++) {
+      for (Space.Shelf shelf : Space.Shelf.values()) {
+        drop(kinds.get(i), shelf, any -> excessBytes > 0);
+      }
+    }
   }
 
   private void drop(String kind, Space.Shelf shelf, Predicate<Space.Item> mustGo) {
@@ -208,30 +220,32 @@ public final class Forgetting {
             });
   }
 
-  /** Drops the oldest failed tasks if they are too old or take too much space. */
-  private boolean dropFailed() {
-    KindTable all = state.kinds();
-    long excess =
-        excessOf(
-            all.total(Counter.FAILED_BYTES) - state.blockedHeads().total().records(), maxBytes);
-    boolean hasDropped = false;
-    long work = state.bounds().lotBytes();
-    int limit = (int) Math.min(state.bounds().lot(), all.total(Counter.FAILED));
-    boolean needsRoom = excess > 0;
-    for (Failures.Failure it :
-        needsRoom ? state.failures().oldest(limit) : overdue.next(limit, clock.steady())) {
-      if (work > 0 && (excess > 0 || !needsRoom)) {
-        long own =
-            LedgerBounds.TOUCH_BYTES + it.bytes() + state.attachments().streams().bytesOf(it.id());
-        work -= own;
-        excess -= it.bytes();
-        hasDropped = true;
-        Draft draft = drafts.latest(own);
-        draft.entry.add(new Change.DropFailed(it.id(), it.order()));
-        draft.then(verdict -> {});
-      }
+  /**
+   * Drops the oldest failed tasks of the team with the largest excess or, without one, those that
+   * are too old. Returns whether another lot may follow.
+   */
+  private boolean dropFailed(Map<String, Long> excess) {
+    int limit = (int) Math.min(state.bounds().lot(), state.kinds().total(Counter.FAILED));
+    if (excess.isEmpty()) {
+      return dropLot(overdue.next(limit, clock.steady()));
     }
-    return hasDropped;
+    String team = Collections.max(excess.entrySet(), Map.Entry.comparingByValue()).getKey();
+    return dropLot(teamFailures.next(team, excess.get(team), limit))
+        || teamFailures.isUnderWay(team);
+  }
+
+  private boolean dropLot(List<Failures.Failure> failures) {
+    long work = state.bounds().lotBytes();
+    for (int i = 0; i < failures.size() && work > 0; i++) {
+      Failures.Failure it = failures.get(i);
+      long own =
+          LedgerBounds.TOUCH_BYTES + it.bytes() + state.attachments().streams().bytesOf(it.id());
+      work -= own;
+      Draft draft = drafts.latest(own);
+      draft.entry.add(new Change.DropFailed(it.id(), it.order()));
+      draft.then(verdict -> {});
+    }
+    return !failures.isEmpty();
   }
 
   /** Returns how long things are really kept: back to the latest one that was dropped. */

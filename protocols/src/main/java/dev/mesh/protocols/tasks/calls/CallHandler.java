@@ -76,6 +76,7 @@ public final class CallHandler {
   private final KeyCalls keys;
   private final WorkerCalls workers;
   private final Markets markets;
+  private final TeamCalls teams;
   private final OperatorCalls operators;
   private final Uploads uploads;
   private final Readers readers;
@@ -87,6 +88,7 @@ public final class CallHandler {
   private final Set<String> sealing = new HashSet<>();
 
   public CallHandler(Books books, Dispatch dispatch, Forgetting forgetting) {
+    this.teams = new TeamCalls(books);
     this.clock = books.clock();
     this.drafts = books.drafts();
     this.answers = books.answers();
@@ -176,6 +178,8 @@ public final class CallHandler {
     on(ContentCall.GetPiece.class, uploads::get);
     on(ContentCall.FindValue.class, uploads::find);
     on(ListCall.FindTasks.class, replies::list);
+    on(OperatorCall.SetTeam.class, teams::set);
+    on(OperatorCall.GetTeams.class, teams::list);
     on(OperatorCall.SetCompat.class, operators::setCompat);
     on(
         OperatorCall.GetCompatKinds.class,

@@ -202,7 +202,11 @@ final class SenderCalls {
     } else if (open.isPresent()) {
       return open.filter(it -> !hasRoom(it, signal))
           .map(
-              it -> new Answer.Refused(call.number(), Reason.FULL, submissions.whyFull(it.kind())));
+              it ->
+                  new Answer.Refused(
+                      call.number(),
+                      Reason.FULL,
+                      submissions.whyFull(it.kind(), signal.value().length())));
     }
     return submissions.objection(
         new Call.Submit(call.number(), signal.id(), content, false),
@@ -249,7 +253,7 @@ final class SenderCalls {
               .formatted(id, child));
       return;
     } else if (task.filter(it -> it.record().isOpen() && !hasRoom(it, call)).isPresent()) {
-      answers.refuse(caller, call, Reason.FULL, submissions.whyFull(kind));
+      answers.refuse(caller, call, Reason.FULL, submissions.whyFull(kind, bytes));
       return;
     }
     shares.addUncommitted(kind, bytes);

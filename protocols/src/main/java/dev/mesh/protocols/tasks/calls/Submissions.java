@@ -175,7 +175,7 @@ final class Submissions {
       return Optional.of(new Answer.Refused(call.number(), Reason.INVALID, message));
     } else if (!shares.hasRoom(kind, bytes, 0)
         && !shares.hasRoom(kind, bytes, openAncestors(call.id()))) {
-      return Optional.of(new Answer.Refused(call.number(), Reason.FULL, whyFull(kind)));
+      return Optional.of(new Answer.Refused(call.number(), Reason.FULL, whyFull(kind, bytes)));
     } else if (spec.serial()
         .filter(it -> state.keys().waiting(it.key()) >= state.bounds().keyQueue())
         .isPresent()) {
@@ -200,7 +200,11 @@ final class Submissions {
     return Optional.empty();
   }
 
-  String whyFull(String kind) {
+  String whyFull(String kind, long bytes) {
+    return shares.whyBeyondQuota(kind, bytes).orElseGet(() -> whyShareIsFull(kind));
+  }
+
+  private String whyShareIsFull(String kind) {
     int ledgers = ledger.count();
     String where = ledgers == 1 ? "" : " in one of the %s ledgers".formatted(ledgers);
     if (shares.used(kind) == 0) {

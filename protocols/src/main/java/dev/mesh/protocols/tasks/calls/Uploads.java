@@ -114,8 +114,11 @@ public final class Uploads {
           caller,
           call,
           Reason.NO_ROOM,
-          "a value of %s bytes does not fit into the share of the disk for kind '%s', whose open tasks take %s bytes; send it again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
-              .formatted(value.length(), kind, shares.used(kind)));
+          shares
+              .whyBeyondQuota(kind, value.length())
+              .orElse(
+                  "a value of %s bytes does not fit into the share of the disk for kind '%s', whose open tasks take %s bytes; send it again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
+                      .formatted(value.length(), kind, shares.used(kind))));
       return;
     }
     long begunAt = clock.steady();

@@ -83,11 +83,19 @@ public final class Archive {
       rows.add(dataKey(it), head.toBytes());
       head = head.briefWithState();
     }
-    BinaryWriter out = new BinaryWriter(head.bytes()).bytes(head::writeTo);
-    rows.add(
-        Table.ARCHIVE.key().endingIn(head.id()),
-        out.i64(it.at()).i32(it.page()).flag(it.isOnPage()).i32(it.bytes()).done());
+    rows.add(Table.ARCHIVE.key().endingIn(head.id()), encode(head, it, it.isOnPage()));
     mayHaveRows = true;
+  }
+
+  /** Notes that a task from {@link #findBrief} is no longer on its page. */
+  public void leavePage(Entry brief) {
+    rows.put(
+        Table.ARCHIVE.key().endingIn(brief.record().id()), encode(brief.record(), brief, false));
+  }
+
+  private static Bytes encode(TaskRecord head, Entry it, boolean isOnPage) {
+    BinaryWriter out = new BinaryWriter(head.bytes()).bytes(head::writeTo);
+    return out.i64(it.at()).i32(it.page()).flag(isOnPage).i32(it.bytes()).done();
   }
 
   public void remove(Entry it) {

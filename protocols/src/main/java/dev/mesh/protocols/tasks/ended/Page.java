@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.rows.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -42,6 +43,14 @@ public record Page(Supplier<Bytes> records, boolean isInHeap) {
       }
     }
     return tasks;
+  }
+
+  /** Visits the kind and the stored size of each task. */
+  public void forEachSize(ObjLongConsumer<String> visitor) {
+    for (BinaryReader in = new BinaryReader(records.get()); in.hasMore(); ) {
+      Bytes record = in.bytes();
+      visitor.accept(TaskRecord.fromBytes(record).content().readKind(), record.length());
+    }
   }
 
   /** Returns the last record of a task. */

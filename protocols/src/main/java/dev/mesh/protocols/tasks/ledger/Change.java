@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.Team;
 import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.History.Wait;
@@ -294,6 +295,18 @@ public sealed interface Change {
   record CancelGroupBy(String name, String caller) implements Change {}
 
   // ---- from level 4 on
+
+  /** Makes a team known, or changes its quotas. */
+  @Code(70)
+  record SetTeam(Team team) implements Nameless {}
+
+  /**
+   * Drops the first kept page if it has this number, and moves its tasks to the archive.
+   *
+   * @param loser the team whose tasks go with the page
+   */
+  @Code(71)
+  record ClearPage(int page, Optional<String> loser) implements Nameless {}
 
   /** Works like {@link End} for a run that says that nothing is left to stop or to undo. */
   @Code(60)

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.data.StreamEvent;
+import dev.mesh.protocols.tasks.data.TeamUse;
 import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Counts;
@@ -308,6 +309,10 @@ public sealed interface Answer {
   /** The retention that counts for each kind with one of its own, in alphabetical order. */
   @Code(36)
   record Retentions(long call, List<KindRetention> kinds) implements Answer {}
+
+  /** The teams, in alphabetical order. */
+  @Code(66)
+  record Teams(long call, List<TeamUse> teams) implements Answer {}
 
   /** The kinds that keep the rules of release 0.4, in alphabetical order. */
   @Code(53)

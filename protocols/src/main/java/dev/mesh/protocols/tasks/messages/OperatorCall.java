@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.messages;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.Team;
 import dev.mesh.protocols.tasks.forms.Code;
 
 /**
@@ -29,6 +30,13 @@ public sealed interface OperatorCall extends Call {
 
   @Code(43)
   record GetRetentions(long number) implements OperatorCall, Read {}
+
+  /** Makes a team known to one ledger, or changes its quotas. Needs level 4. */
+  @Code(90)
+  record SetTeam(long number, Team team) implements OperatorCall, SealedChange {}
+
+  @Code(91)
+  record GetTeams(long number) implements OperatorCall, Read {}
 
   /** Chooses the rules of a kind in one ledger. The answer is {@link Answer.Taken}. */
   @Code(67)

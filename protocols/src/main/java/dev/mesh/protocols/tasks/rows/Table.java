@@ -140,6 +140,8 @@ public enum Table {
   COMPAT_KINDS(91),
   /** By name: the programs that get no new tasks. This table needs level 4. */
   DRAINS(92),
+  /** By name: the teams, with their quotas. This table needs level 4. */
+  TEAMS(110),
   /** By id: the stuck tasks. This table and the next need level 4. */
   STUCK(93),
   /** One row, once the ledger has started a child with an id of its own. */

@@ -124,6 +124,10 @@ final class LedgerRules {
         .on(
             Change.DeleteKeyState.class,
             it -> doneIf(state.keyRows.deleteState(it.key(), it.version())))
+        .on(
+            Change.SetTeam.class,
+            it -> state.teams.set(it.team()) ? Verdict.DONE : Verdict.TOO_MANY)
+        .on(Change.ClearPage.class, this::clearPage)
         .always(Change.Forget.class, this::forget)
         .always(Change.Sweep.class, it -> sweep())
         .always(Change.EndPage.class, it -> state.ended.endPage(it.page()))
@@ -635,6 +639,17 @@ final class LedgerRules {
     for (PageSummary page : state.ended.forget(change.firstKept(), change.firstKnown())) {
       page.tallies().forEach(it -> state.kinds.add(it.kind(), Counter.of(it.end()), -it.tasks()));
     }
+  }
+
+  private Verdict clearPage(Change.ClearPage change) {
+    int page = change.page();
+    if (page != state.ended.bounds().firstKept() || page == state.ended.number()) {
+      return Verdict.STALE;
+    }
+    state.kept.moveToArchive(
+        page, kind -> !change.loser().equals(Optional.of(state.teams.ownerOf(kind))));
+    forget(new Change.Forget(page + 1, state.ended.bounds().firstKnown()));
+    return Verdict.DONE;
   }
 
   private void sweep() {

@@ -43,6 +43,7 @@ import dev.mesh.protocols.tasks.table.TaskTable;
 import dev.mesh.protocols.tasks.values.Attachments;
 import dev.mesh.protocols.tasks.values.BlockedHeads;
 import dev.mesh.protocols.tasks.values.SharedResults;
+import dev.mesh.protocols.tasks.values.Teams;
 import dev.mesh.protocols.tasks.workflows.ChildOrders;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Children;
@@ -121,6 +122,7 @@ public final class LedgerState {
   final BufferedRows rows;
   final CompatKinds compat;
   final Drains drains;
+  final Teams teams;
   final Lines lines;
   final TaskTable table;
   final StoredTasks tasks;
@@ -193,6 +195,7 @@ public final class LedgerState {
     rows.get(LEVEL).ifPresent(it -> entry.raiseLevel(new BinaryReader(it).i32()));
     compat = new CompatKinds(rows, entry);
     drains = new Drains(rows);
+    teams = new Teams(rows);
     lines = new Lines(rows);
     table = new TaskTable(rows, lines, entry, cacheBytes);
     kinds.load(rows);
@@ -419,6 +422,10 @@ public final class LedgerState {
 
   public CompatKinds compat() {
     return compat;
+  }
+
+  public Teams teams() {
+    return teams;
   }
 
   public Drains drains() {

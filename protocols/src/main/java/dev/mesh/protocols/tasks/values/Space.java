@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.values;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -108,6 +109,18 @@ public final class Space {
     rows.delete(keyOf(kind, shelf).plus(at).endingIn(id));
   }
 
+  /** Moves a task from {@link Shelf#PAGE} to {@link Shelf#KIND}. */
+  public void moveToKind(String kind, String id, long at) {
+    Bytes row = rows.get(keyOf(kind, Shelf.PAGE).plus(at).endingIn(id)).orElseThrow();
+    remove(kind, Shelf.PAGE, id, at);
+    put(kind, Shelf.KIND, decode(id, at, row));
+  }
+
+  private static Item decode(String id, long at, Bytes row) {
+    BinaryReader in = new BinaryReader(row);
+    return new Item(id, at, in.i64(), in.i32(), in.i64(), in.i64());
+  }
+
   /** Visits the tasks of a shelf, oldest first, for as long as the visitor returns true. */
   public void visit(String kind, Shelf shelf, Predicate<Item> visitor) {
     Key all = keyOf(kind, shelf);
@@ -123,9 +136,7 @@ public final class Space {
         (key, value) -> {
           long at = key.partsAfter(all).i64();
           firstTimes.merge(all, at, Math::min);
-          BinaryReader in = new BinaryReader(value);
-          return visitor.test(
-              new Item(key.endingAfter(all, 1), at, in.i64(), in.i32(), in.i64(), in.i64()));
+          return visitor.test(decode(key.endingAfter(all, 1), at, value));
         });
   }
 }

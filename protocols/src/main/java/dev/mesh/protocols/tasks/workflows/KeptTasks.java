@@ -24,6 +24,7 @@ import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.values.Space;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
  *   <tr><td>is of a kind with its own retention</td><td>the id</td><td>all, for that retention</td></tr>
  *   <tr><td>has {@link Attachments}, or more history than previews tell</td><td>previews</td><td>all, as long as the page</td></tr>
  *   <tr><td>has given its id to a later one</td><td>nothing</td><td>all that was kept, see {@link #keepEarlier}</td></tr>
+ *   <tr><td>has lost its page to a larger team</td><td>the id</td><td>all that was kept, see {@link #moveToArchive}</td></tr>
  *   <tr><td>is any other</td><td>previews</td><td>nothing</td></tr>
  * </table>
  */
@@ -203,6 +205,35 @@ public final class KeptTasks {
     kinds.add(kept.content().readKind(), kept);
     entry.charge(kept.bytes());
     return id;
+  }
+
+  /**
+   * Keeps some kinds of a page's tasks for the rest of their retention. Drop that page next. A task
+   * that has already lost a part of its history goes with the page, because the archive is whole.
+   */
+  public void moveToArchive(int page, Predicate<String> isSpared) {
+    for (TaskRecord shown : endedTasks.page(page).tasks()) {
+      String id = shown.id();
+      String kind = shown.content().readKind();
+      if (isSpared.test(kind) && endedTasks.pageOf(id) == page && isWhole(shown)) {
+        long at = endedTasks.lastEndBeside(id).orElseThrow();
+        archive
+            .findBrief(id)
+            .ifPresentOrElse(
+                this::leavePage,
+                () -> add(new Archive.Entry(shown, at, page, false, shown.bytes())));
+        kinds.add(kind, shown);
+        entry.charge(shown.bytes());
+      }
+    }
+  }
+
+  /** Neither reads nor writes a large record, because a page may have hundreds of those. */
+  private void leavePage(Archive.Entry brief) {
+    TaskRow task = rowOf(brief);
+    archive.leavePage(brief);
+    attachments.space().moveToKind(task.kind(), task.id(), brief.at());
+    ListIndex.keysOfArchived(task).forEach(it -> rows.add(it, Bytes.EMPTY));
   }
 
   /** Changes the marks in the history of an archived task. Does nothing for any other task. */

@@ -244,9 +244,9 @@ class LotsTest {
 
   @Test
   void ledgersShareTheConfiguredSpaceOrHalfOfTheDisk() {
-    DiskShares configured = new DiskShares(desk.state.kinds(), DeskFixture.settings(20_000), 2);
+    DiskShares configured = new DiskShares(desk.state, DeskFixture.settings(20_000), 2);
     DeskSettings byDisk = DeskFixture.settings(DeskSettings.BY_DISK);
-    DiskShares measured = new DiskShares(desk.state.kinds(), byDisk, 2);
+    DiskShares measured = new DiskShares(desk.state, byDisk, 2);
     desk.submit("t");
     long used = count(Counter.OPEN_BYTES);
     measured.updateFreeDisk(2 * (20_000 - used));
@@ -268,7 +268,7 @@ class LotsTest {
   void kindsCountAgainstOthersOnlyWithTheirShares() {
     desk.submit("a", spec().kind("a").build(), "p".repeat(5_000));
     desk.submit("b", spec().kind("b").build(), "p".repeat(20_000));
-    DiskShares shares = new DiskShares(desk.state.kinds(), DeskFixture.settings(10_000), 1);
+    DiskShares shares = new DiskShares(desk.state, DeskFixture.settings(10_000), 1);
 
     // The larger kind counts with 9,000 bytes, and the smaller one with 90% of the rest.
     assertTrue(shares.hasRoom("c", 90, 0));

@@ -92,6 +92,10 @@ final class AnswerChecks {
               .filter(worker -> worker.id().isOutside())
               .mapToLong(WorkerView::running)
               .sum());
+    } else if (answer instanceof Answer.Teams it) {
+      assertEquals(
+          List.copyOf(ledger.checks.teams),
+          it.teams().stream().map(use -> use.team().name()).toList());
     } else if (answer instanceof Answer.Retentions it) {
       assertEquals(List.copyOf(ledger.checks.retentions.byKind().values()), it.kinds());
     } else if (answer instanceof Answer.Paused it) {

@@ -39,6 +39,7 @@ final class LogChecks implements LedgerEntry.Applier {
   private final Model model;
   private final SimulatedLedger ledger;
   final SortedSet<String> kindsOf04 = new TreeSet<>();
+  final SortedSet<String> teams = new TreeSet<>();
   final Set<String> drains = new TreeSet<>();
   final RetentionChecks retentions;
   private final TaskChecks tasks;
@@ -152,6 +153,7 @@ final class LogChecks implements LedgerEntry.Applier {
       other.paused.forEach(paused::putIfAbsent);
       idleGroups.addAll(other.idleGroups);
       kindsOf04.addAll(other.kindsOf04);
+      teams.addAll(other.teams);
       drains.addAll(other.drains);
       retentions.takeOver(other.retentions);
       signals.takeOver(other.signals);
@@ -279,6 +281,8 @@ final class LogChecks implements LedgerEntry.Applier {
     on(Change.SetDrained.class, this::setDrained);
     on(Change.SetRetention.class, this::setRetention);
     on(Change.Forget.class, it -> dropped());
+    on(Change.SetTeam.class, this::setTeam);
+    on(Change.ClearPage.class, it -> ifDone(this::clearPage));
     on(Change.Sweep.class, it -> done());
     on(Change.EndPage.class, it -> done());
     on(Change.Pause.class, it -> pause(it.kind(), it.paused()));
@@ -368,6 +372,17 @@ final class LogChecks implements LedgerEntry.Applier {
   private void setRetention(Change.SetRetention it) {
     retentions.set(it.retention());
     doneAtLevel2();
+  }
+
+  private void setTeam(Change.SetTeam it) {
+    assertTrue(ledger.isAtLevel4(), "release 0.5 cannot read this change");
+    teams.add(it.team().name());
+    done();
+  }
+
+  private void clearPage() {
+    assertTrue(teams.contains(Plan.TEAM), "a ledger without teams drops its pages whole");
+    dropped();
   }
 
   private void dropped() {

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.data.KindRetention.Source;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.data.RepairPlan;
+import dev.mesh.protocols.tasks.data.Team;
 import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -220,6 +221,21 @@ final class Operator {
           answer -> assertInstanceOf(Answer.Taken.class, answer));
       callers.call(ledger, WorkerCall.GetWorkers::new, answer -> {});
       callers.call(ledger, number -> new WorkerCall.GetBids(number, id), answer -> {});
+    }
+  }
+
+  void setTeam() {
+    if (world.ledgers.stream().allMatch(SimulatedLedger::isAtLevel4)) {
+      long space = world.scenario.settings().maxOpenBytes(); // no quota, unless the disk is small
+      Team change =
+          draws.chance(50) ? Team.named(Plan.TEAM) : new Team(Plan.TEAM, space, draws.below(9));
+      for (SimulatedLedger ledger : world.ledgers) {
+        callers.call(
+            ledger,
+            number -> new OperatorCall.SetTeam(number, change),
+            answer -> assertInstanceOf(Answer.Taken.class, answer));
+      }
+      callers.call(draws.pick(world.ledgers), OperatorCall.GetTeams::new, answer -> {});
     }
   }
 

@@ -10,7 +10,11 @@ import java.util.Optional;
 /** What the handler of a task does. The task's payload names its plan and its generation. */
 final class Plan {
   static final String WORK = "work";
-  static final String OTHER = "other";
+
+  /** The team of the kind {@link #OTHER}, once an operator has named it. */
+  static final String TEAM = "os";
+
+  static final String OTHER = TEAM + ".gc";
 
   /** The kind that only programs outside the mesh run. */
   static final String OUTSIDE = "outside";

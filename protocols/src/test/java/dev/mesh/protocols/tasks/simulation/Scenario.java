@@ -153,6 +153,11 @@ record Scenario(
     return settings.maxEndedBytes() < AMPLE_BYTES;
   }
 
+  /** Returns whether an operator names a team, which matters only where room is short. */
+  boolean hasTeam() {
+    return hasLittleRoomForEnded() && highestLevel >= Build.LEVEL_4 && faultMillis % 3 == 0;
+  }
+
   boolean has(Feature feature) {
     return features.contains(feature);
   }

@@ -158,6 +158,7 @@ public final class TaskSimulation {
               EnumSet.of(
                   Table.COUNTERS,
                   Table.RETENTIONS,
+                  Table.TEAMS,
                   Table.COMPAT_KINDS,
                   Table.DRAINS,
                   Table.KEY_STATES,

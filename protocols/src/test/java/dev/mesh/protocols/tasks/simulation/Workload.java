@@ -43,6 +43,9 @@ final class Workload {
     add(Feature.ASSIGNMENTS, operator::assign);
     add(Feature.COMPAT, operator::setCompat);
     add(Feature.TROUBLED_WORKERS, operator::lookAfterWorkers);
+    if (world.scenario.hasTeam()) {
+      possible.add(operator::setTeam);
+    }
     add(Feature.RETENTIONS, operator::setRetention);
     add(Feature.REPAIRS, operator::repairAny);
     add(Feature.REPAIRS, operator::repairAny);

@@ -148,6 +148,14 @@ public record RemoteOperator(MeshClient client) {
     return Reply.of(client.delete(path("/v1/tokens/%s", name)), Done.Revoked.class);
   }
 
+  public List<Reply<Quota>> quotas() {
+    return Reply.each(client.get("/v1/quotas").path("quotas"), Quota.class);
+  }
+
+  public Reply<Quota> setQuota(String team, Quota.Request change) {
+    return Reply.of(client.put(path("/v1/quotas/%s", team), Wire.write(change)), Quota.class);
+  }
+
   public Reply<Done.Revoked> revokeKey(String name) {
     return Reply.of(client.delete(path("/v1/keys/%s", name)), Done.Revoked.class);
   }

@@ -140,6 +140,8 @@ sealed interface TaskFrame {
       return value.bytes().length();
     } else if (answer instanceof Answer.Streamed streamed) {
       return streamed.events().stream().mapToInt(StreamEvent::bytes).sum();
+    } else if (answer instanceof Answer.Teams teams) {
+      return teams.teams().size() * ITEM_BYTES;
     } else if (answer instanceof Answer.CompatKinds compat) {
       return compat.kinds().size() * ITEM_BYTES;
     } else if (answer instanceof Answer.Retentions retentions) {

@@ -514,6 +514,11 @@ public final class MeshTasks
     return new RetentionCalls(ledgers).get();
   }
 
+  /** Returns the calls that set and list the teams. */
+  public TeamAdmin teams() {
+    return new TeamAdmin(ledgers);
+  }
+
   /** Returns the calls that show and drain workers. */
   public WorkerAdmin workers() {
     return new WorkerAdmin(ledgers);
