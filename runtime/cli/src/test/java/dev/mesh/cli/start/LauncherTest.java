@@ -101,6 +101,11 @@ class LauncherTest {
         Map.of(
             "-Xmx512m", "SerialGC",
             "-Xmx1g", "SerialGC",
+            "-XX:MaxRAM=1g -XX:MaxRAMPercentage=50", "SerialGC",
+            "-XX:MaxRAM=2g -XX:MaxRAMPercentage=50.5", "G1GC",
+            "-XX:MaxRAM=4g", "SerialGC",
+            "-XX:MaxRAMPercentage=0.001", "SerialGC",
+            "-XX:MaxHeapSize=536870912", "SerialGC",
             "-Xmx4096m", "G1GC",
             "-Xmx512m -Xmx12g", "G1GC",
             "-Xmx512m -XX:+UseZGC", "ZGC");
