@@ -151,9 +151,13 @@ class Exports(unittest.TestCase):
         self.assertEqual(len(runs), result.passed + result.unchecked)
         self.assertEqual([], self.effects)
 
+    def test_blank_lines_may_follow_the_end(self) -> None:
+        self.file.write_text('{"meshExport":1}\n{"tasks":0}\n\n \r\n')
+        self.assertEqual(0, WorkflowKit().replay(self.file).passed)
+
     def test_other_files_are_refused(self) -> None:
         for text in ("", "{}", '{"meshExport":1}\n{"claim":', '{"meshExport":1}\n', '{"meshExport":1}\n{"tasks":1}',
-                     '{"meshExport":1}\n{"tasks":0}\n{}'):
+                     '{"meshExport":1}\n{"tasks":0}\n\n{}'):
             self.file.write_text(text)
             self.assertRaisesRegex(ValueError, "no whole export", WorkflowKit().replay, self.file)
 

@@ -139,8 +139,13 @@ test("a failed saga passes if it fails as before", async () => {
   await assert.rejects(replay(() => Promise.reject(new PermanentFailure("no funds"))), /would stop/);
 });
 
+test("blank lines may follow the end", async () => {
+  writeFileSync(file, '{"meshExport":1}\n{"tasks":0}\n\n \r\n');
+  assert.equal((await new WorkflowKit().replay(file)).passed, 0);
+});
+
 test("other files are refused", async () => {
-  for (const text of ["", "{}", '{"meshExport":1}\n{"claim":', '{"meshExport":1}\n', '{"meshExport":1}\n{"tasks":1}', '{"meshExport":1}\n{"tasks":0}\n{}']) {
+  for (const text of ["", "{}", '{"meshExport":1}\n{"claim":', '{"meshExport":1}\n', '{"meshExport":1}\n{"tasks":1}', '{"meshExport":1}\n{"tasks":0}\n\n{}']) {
     writeFileSync(file, text);
     await assert.rejects(new WorkflowKit().replay(file), /no whole export/);
   }

@@ -99,7 +99,7 @@ def _lines_of(file: str | os.PathLike[str]) -> Iterator[Json]:
         while (line := parse(lines.readline())).keys() & {"large", "claim"}:
             tasks += "claim" in line
             yield line
-        if line.get("tasks") != tasks or lines.readline():
+        if line.get("tasks") != tasks or any(rest.strip() for rest in lines):
             raise unreadable
 
 

@@ -82,6 +82,7 @@ async function* linesOf(file: string | URL): AsyncGenerator<Line> {
   let [hasBegun, hasEnded, tasks] = [false, false, 0];
   try {
     for await (const text of createInterface({ input, crlfDelay: Infinity })) {
+      if (hasEnded && text.trim() === "") continue;
       const line = objectIn(text);
       if (hasEnded) throw unreadable;
       if (!hasBegun && "meshExport" in line && line.meshExport === FORMAT) hasBegun = true;

@@ -289,6 +289,15 @@ class ExportReplayTest {
   }
 
   @Test
+  void takesBlankLinesAfterTheEnd() throws IOException {
+    String text = "{\"meshExport\":1}\n{\"tasks\":0}\n\n \r\n";
+    Path padded = Files.writeString(folder.resolve("padded"), text);
+    assertEquals(0, WorkflowKit.create().replay(padded).passed());
+    Files.writeString(padded, text + "{}");
+    assertThrows(IllegalArgumentException.class, () -> WorkflowKit.create().replay(padded));
+  }
+
+  @Test
   void refusesOtherFiles() throws IOException {
     List<String> lines = new ArrayList<>(Files.readAllLines(open));
     String cut = String.join("\n", lines.subList(0, lines.size() - 1));

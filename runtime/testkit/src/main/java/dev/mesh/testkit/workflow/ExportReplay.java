@@ -80,7 +80,7 @@ final class ExportReplay {
         take(line);
         line = next(lines);
       }
-      if (line.get("tasks").asInt(-1) != tasks || lines.readLine() != null) {
+      if (line.get("tasks").asInt(-1) != tasks || !lines.lines().allMatch(String::isBlank)) {
         throw new IllegalArgumentException(unreadable());
       }
     }
