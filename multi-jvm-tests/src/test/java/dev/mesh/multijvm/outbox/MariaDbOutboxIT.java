@@ -1,10 +1,14 @@
 package dev.mesh.multijvm.outbox;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** The outbox on MariaDB. */
 @Tag("lane2")
@@ -25,6 +29,25 @@ class MariaDbOutboxIT extends OutboxCases {
     if (server != null) {
       server.stop();
     }
+  }
+
+  @Test
+  void relaysIfTheServerLogsStatements() throws Exception {
+    logStatements();
+    runsExactlyTheCommittedTasksInTheOrderOfTheirKeys(Place.PEER);
+  }
+
+  @Test
+  void waitsForNoOpenTransactionIfTheServerLogsStatements() throws Exception {
+    logStatements();
+    aRelayDoesNotWaitForTheRowOfAnOpenTransaction();
+  }
+
+  private void logStatements() throws SQLException {
+    database = new Database(database.url() + "&sessionVariables=binlog_format=STATEMENT");
+    assertEquals(
+        List.of("1 STATEMENT"),
+        database.column("SELECT CONCAT(@@log_bin + 0, ' ', @@binlog_format)"));
   }
 
   @Override

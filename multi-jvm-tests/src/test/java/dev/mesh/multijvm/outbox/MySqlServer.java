@@ -37,7 +37,9 @@ final class MySqlServer {
                 "--port=" + port,
                 "--socket=" + folder.resolve("socket"),
                 "--loose-mysqlx=off",
-                "--skip-log-bin",
+                "--log-bin=binlog",
+                "--server-id=1",
+                "--sync-binlog=0",
                 "--max-allowed-packet=128M",
                 "--innodb-flush-log-at-trx-commit=0")
             .redirectErrorStream(true)

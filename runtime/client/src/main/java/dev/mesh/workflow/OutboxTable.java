@@ -43,6 +43,9 @@ final class OutboxTable {
   /** The longest wait of a change for the locks of others. */
   private static final int CHANGE_SECONDS = 10;
 
+  /** The error of MySQL and MariaDB for a change at READ COMMITTED, if they log statements. */
+  private static final int NEEDS_ROW_LOGGING = 1665;
+
   /**
    * There is no cursor, because a row with a lower number may commit later. New rows come before
    * refused ones, so that many refused rows cannot fill every batch.
@@ -65,6 +68,9 @@ final class OutboxTable {
 
   private final DataSource database;
   private final OutboxWriter writer;
+
+  /** READ COMMITTED locks no gaps, so it never delays an insert. */
+  private volatile int isolation = Connection.TRANSACTION_READ_COMMITTED;
 
   private OutboxTable(DataSource database, OutboxWriter writer) {
     this.database = database;
@@ -269,6 +275,19 @@ final class OutboxTable {
     if (rows.isEmpty()) {
       return 0;
     }
+    try {
+      return execute(sql, values);
+    } catch (SQLException e) {
+      if (e.getErrorCode() != NEEDS_ROW_LOGGING
+          || withConnection(OutboxDialect::of) != OutboxDialect.MYSQL) {
+        throw e;
+      }
+      isolation = Connection.TRANSACTION_REPEATABLE_READ;
+      return execute(sql, values);
+    }
+  }
+
+  private int execute(Function<OutboxDialect, String> sql, Object[] values) throws SQLException {
     return withConnection(
         connection -> {
           try (PreparedStatement statement =
@@ -313,18 +332,21 @@ final class OutboxTable {
   }
 
   /**
-   * Runs work with auto-commit at READ COMMITTED, whatever the defaults of the application's
+   * Runs work with auto-commit at {@link #isolation}, whatever the defaults of the application's
    * connections are.
    */
   private <T> T withConnection(Work<T> work) throws SQLException {
     try (Connection connection = database.getConnection()) {
       boolean autoCommit = connection.getAutoCommit();
-      int isolation = connection.getTransactionIsolation();
-      if (isolation != Connection.TRANSACTION_READ_COMMITTED) {
-        connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-      }
+      int usual = connection.getTransactionIsolation();
+      int wanted = isolation;
+      changeIsolation(connection, usual, wanted);
       connection.setAutoCommit(true);
-      Reset reset = () -> reset(connection, autoCommit, isolation);
+      Reset reset =
+          () -> {
+            connection.setAutoCommit(autoCommit);
+            changeIsolation(connection, wanted, usual);
+          };
       try (reset) {
         return work.run(connection);
       }
@@ -337,11 +359,9 @@ final class OutboxTable {
     void close() throws SQLException;
   }
 
-  private static void reset(Connection connection, boolean autoCommit, int isolation)
-      throws SQLException {
-    connection.setAutoCommit(autoCommit);
-    if (isolation != Connection.TRANSACTION_READ_COMMITTED) {
-      connection.setTransactionIsolation(isolation);
+  private static void changeIsolation(Connection connection, int from, int to) throws SQLException {
+    if (from != to) {
+      connection.setTransactionIsolation(to);
     }
   }
 }
