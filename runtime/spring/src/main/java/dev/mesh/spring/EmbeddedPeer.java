@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -97,16 +98,22 @@ final class EmbeddedPeer extends MeshLifecycle {
     return AttemptCounts.get(system).runs();
   }
 
+  static void check(DeclaredSchedule declared) {
+    if (declared instanceof DeclaredSchedule.On it) {
+      checked(it.schedule());
+    }
+  }
+
   /** Converts a schedule to the peer's form, which checks its times. */
-  static Schedule checked(RemoteSchedule schedule) {
-    return Schedule.of(schedule.name(), schedule.when(), schedule.task()).zone(schedule.zone());
+  private static Schedule checked(RemoteSchedule schedule) {
+    return Schedule.of(schedule.name(), schedule.when(), schedule.task())
+        .zone(schedule.zone())
+        .overlap(Schedule.Overlap.valueOf(schedule.overlap().name()));
   }
 
   @Override
-  protected void begin(List<RemoteSchedule> schedules) {
-    schedules.stream()
-        .map(EmbeddedPeer::checked)
-        .forEach(schedule -> mesh.ready().thenRun(() -> put(schedule, SCHEDULE_ATTEMPTS)));
+  protected void begin(List<DeclaredSchedule> schedules) {
+    schedules.forEach(schedule -> mesh.ready().thenRun(() -> put(schedule, SCHEDULE_ATTEMPTS)));
     mesh.left().thenRun(() -> hasLeft = true);
     mesh.failed().thenAccept(this::onBroken);
     mesh.mustBeReplaced().thenAccept(this::onBroken);
@@ -118,9 +125,29 @@ final class EmbeddedPeer extends MeshLifecycle {
     }
   }
 
-  private void put(Schedule schedule, int attempts) {
+  private CompletionStage<?> apply(DeclaredSchedule declared) {
+    if (declared instanceof DeclaredSchedule.On it) {
+      return mesh.schedules().put(checked(it.schedule()));
+    } else if (declared instanceof DeclaredSchedule.Off) {
+      return mesh.schedules().remove(declared.name());
+    }
+    DeclaredSchedule.Untouched untouched = (DeclaredSchedule.Untouched) declared;
+    return CompletableFuture.completedStage(declared.name())
+        .thenCompose(mesh.schedules()::status)
+        .handle(
+            (stored, failure) -> {
+              if (failure != null) {
+                untouched.noteUnread(failure);
+              } else if (stored.filter(it -> !it.paused()).isPresent()) {
+                untouched.warnThatItRuns();
+              }
+              return null;
+            });
+  }
+
+  private void put(DeclaredSchedule schedule, int attempts) {
     CompletableFuture.completedStage(schedule)
-        .thenCompose(mesh.schedules()::put)
+        .thenCompose(this::apply)
         .whenComplete(
             (next, failure) -> {
               if (failure != null && isRunning() && attempts > 1) {

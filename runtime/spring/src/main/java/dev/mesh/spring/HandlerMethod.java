@@ -3,7 +3,6 @@ package dev.mesh.spring;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.springframework.core.annotation.AnnotatedElementUtils.findMergedAnnotation;
 
-import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.ResultWriter;
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.HandlerRegistry;
@@ -25,7 +24,6 @@ import java.lang.reflect.Parameter;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.time.Duration;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +44,6 @@ import org.springframework.core.MethodIntrospector.MetadataLookup;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
-import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -64,7 +61,7 @@ record HandlerMethod(
       ClassUtils.isPresent("dev.mesh.Mesh", HandlerMethod.class.getClassLoader());
 
   /** Registers the annotated methods of all beans, after checking all. Returns their schedules. */
-  static List<RemoteSchedule> register(
+  static List<DeclaredSchedule> register(
       ConfigurableListableBeanFactory beans, HandlerRegistry registry) {
     HandlerRun.guardSteps(RollbackGuard::obstacleToStep);
     HandlerRun.guardThreads(new SpringThreads());
@@ -72,7 +69,7 @@ record HandlerMethod(
       RunTransactions.watch(beans);
     }
     Map<String, HandlerMethod> handlers = new HashMap<>();
-    List<RemoteSchedule> schedules = new ArrayList<>();
+    List<DeclaredSchedule> schedules = new ArrayList<>();
     for (String name : beans.getBeanNamesForType(Object.class)) {
       Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
       if (type == null || ScopedProxyUtils.isScopedTarget(name)) {
@@ -96,14 +93,12 @@ record HandlerMethod(
           throw new IllegalStateException(
               "%s and %s both handle '%s'; remove one".formatted(other.method, method, kind));
         }
-        if (!when.isEmpty() && !when.equals(Scheduled.CRON_DISABLED)) {
-          ZoneId zone = ZoneId.of(beans.resolveEmbeddedValue(found.getValue().zone()));
-          schedules.add(RemoteSchedule.of(kind, when, Task.of(kind)).zone(zone));
-        }
+        DeclaredSchedule.of(kind, found.getValue(), beans::resolveEmbeddedValue)
+            .ifPresent(schedules::add);
       }
     }
     if (HAS_PEER) {
-      schedules.forEach(EmbeddedPeer::checked);
+      schedules.forEach(EmbeddedPeer::check);
     }
     handlers.values().forEach(it -> HandlerCall.watch(it.bean));
     handlers.forEach((kind, it) -> it.registerAt(registry, kind));

@@ -65,6 +65,12 @@ public class MeshAutoConfiguration {
   @ConditionalOnClass(JdbcTemplate.class)
   static class Jdbc {
     @Bean
+    @Lazy(false)
+    static LazyOutboxes meshLazyOutboxes(ConfigurableApplicationContext context) {
+      return new LazyOutboxes(context.getBeanFactory());
+    }
+
+    @Bean
     @Lazy // it creates a table, so only an application that asks for it gets it
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(DataSource.class)

@@ -1,5 +1,6 @@
 package dev.mesh.spring;
 
+import dev.mesh.client.RemoteSchedule;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -22,13 +23,17 @@ public @interface MeshHandler {
 
   /**
    * The times at which the mesh submits one such task, without a payload: a cron expression with
-   * five fields, or an interval like {@code every 5m}. The schedule has the name of the kind. As in
-   * Spring, {@code -} stores none; one that is stored stays.
+   * five fields, or an interval like {@code every 5m}. The schedule has the name of the kind.
+   * {@code off} removes the stored schedule, for all instances. {@code -} stores none; one that is
+   * stored stays, and gets a warning.
    */
   String schedule() default "";
 
   /** The time zone of the schedule. */
   String zone() default "UTC";
+
+  /** With {@code SKIP}, a time is left out while the schedule's previous task is open. */
+  RemoteSchedule.Overlap overlap() default RemoteSchedule.Overlap.ALLOW;
 
   /**
    * Whether only clean-up runs after a cancel: each new call outside {@code uncancellable} throws

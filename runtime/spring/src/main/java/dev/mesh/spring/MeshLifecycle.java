@@ -1,6 +1,5 @@
 package dev.mesh.spring;
 
-import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.json.modules.ProcessCompat;
@@ -55,7 +54,7 @@ public abstract class MeshLifecycle implements InitializingBean, SmartLifecycle 
   protected abstract RunCounts counts();
 
   /** Goes on after the handlers are registered, and sees to it that their schedules get stored. */
-  protected abstract void begin(List<RemoteSchedule> schedules);
+  protected abstract void begin(List<DeclaredSchedule> schedules);
 
   /** Lets the running handlers finish, and stops. May be called again, and without a start. */
   protected abstract void end();

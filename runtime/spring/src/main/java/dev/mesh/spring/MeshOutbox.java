@@ -34,8 +34,8 @@ import org.springframework.transaction.support.TransactionTemplate;
  * TransactionalEventListener}, only a pool's auto-commit stores a task, so {@link #enqueue} refuses
  * it or warns. Use {@code REQUIRES_NEW} or the phase {@code BEFORE_COMMIT} there.
  *
- * <p>The bean exists once another bean asks for it, and uses the primary {@code DataSource}. See
- * {@link TaskOutbox}. Thread-safe.
+ * <p>The bean exists if another bean asks for it, even a lazy one, and uses the primary {@code
+ * DataSource}. See {@link TaskOutbox}. Thread-safe.
  */
 public final class MeshOutbox implements AutoCloseable {
 

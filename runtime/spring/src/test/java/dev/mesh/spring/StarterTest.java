@@ -12,6 +12,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import dev.mesh.Mesh;
+import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.task.DurableSteps;
@@ -25,6 +26,7 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.data.RetentionRule;
+import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
@@ -227,7 +229,11 @@ class StarterTest {
       return new byte[] {payload[0], (byte) task.id().length()};
     }
 
-    @MeshHandler(value = "refuse", schedule = "${never.set:0 3 29 2 *}", zone = "Europe/Berlin")
+    @MeshHandler(
+        value = "refuse",
+        schedule = "${never.set:0 3 29 2 *}",
+        zone = "Europe/Berlin",
+        overlap = RemoteSchedule.Overlap.SKIP)
     void refuse() {
       throw new PermanentFailure("out of stock");
     }
@@ -450,6 +456,7 @@ class StarterTest {
                 it -> it.isPresent())
             .orElseThrow();
     assertEquals("0 3 29 2 *", schedule.when());
+    assertEquals(Schedule.Overlap.SKIP, schedule.overlap());
     assertEquals(ZoneId.of("Europe/Berlin"), schedule.zone());
   }
 

@@ -1,8 +1,8 @@
 package dev.mesh.spring.client;
 
 import dev.mesh.client.RemoteMesh;
-import dev.mesh.client.RemoteSchedule;
 import dev.mesh.client.worker.RemoteWorkers;
+import dev.mesh.spring.DeclaredSchedule;
 import dev.mesh.spring.MeshLifecycle;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.telemetry.RunCounts;
@@ -50,7 +50,7 @@ final class MeshConnection extends MeshLifecycle {
   }
 
   @Override
-  protected void begin(List<RemoteSchedule> schedules) {
+  protected void begin(List<DeclaredSchedule> schedules) {
     probe.start(schedules);
   }
 

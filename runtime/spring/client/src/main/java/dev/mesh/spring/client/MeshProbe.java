@@ -3,9 +3,9 @@ package dev.mesh.spring.client;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
-import dev.mesh.client.RemoteSchedule;
 import dev.mesh.client.operator.Health;
 import dev.mesh.client.operator.RemoteOperator;
+import dev.mesh.spring.DeclaredSchedule;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +34,7 @@ final class MeshProbe {
   record Problem(String reason, boolean isRefusal) {}
 
   private final RemoteMesh mesh;
-  private final Queue<RemoteSchedule> unstored = new ConcurrentLinkedQueue<>();
+  private final Queue<DeclaredSchedule> unstored = new ConcurrentLinkedQueue<>();
   private final ScheduledExecutorService timer;
   private volatile Optional<Problem> problem =
       Optional.of(new Problem("the mesh has not answered yet", false));
@@ -52,7 +52,7 @@ final class MeshProbe {
    * @throws IllegalStateException if a peer refuses the token or a schedule
    */
   @SuppressWarnings("FutureReturnValueIgnored") // the checks end with their executor
-  void start(List<RemoteSchedule> schedules) {
+  void start(List<DeclaredSchedule> schedules) {
     unstored.addAll(schedules);
     Optional<Problem> first = ask();
     if (first.filter(Problem::isRefusal).isPresent()) {
@@ -67,9 +67,9 @@ final class MeshProbe {
     String subject = "the mesh of mesh.url, mesh.http.token and mesh.keys";
     try {
       checkWrites();
-      for (RemoteSchedule next; (next = unstored.peek()) != null; unstored.remove()) {
+      for (DeclaredSchedule next; (next = unstored.peek()) != null; unstored.remove()) {
         subject = "the schedule '%s'".formatted(next.name());
-        mesh.schedules().put(next);
+        apply(next);
       }
       return Optional.empty();
     } catch (RuntimeException e) {
@@ -81,6 +81,26 @@ final class MeshProbe {
               && it.outcomeKnown();
       return Optional.of(
           new Problem("cannot use %s: %s".formatted(subject, e.getMessage()), isRefusal));
+    }
+  }
+
+  private void apply(DeclaredSchedule declared) {
+    if (declared instanceof DeclaredSchedule.On it) {
+      mesh.schedules().put(it.schedule());
+    } else if (declared instanceof DeclaredSchedule.Off) {
+      mesh.schedules().remove(declared.name());
+    } else {
+      warnIfItRuns((DeclaredSchedule.Untouched) declared);
+    }
+  }
+
+  private void warnIfItRuns(DeclaredSchedule.Untouched schedule) {
+    try {
+      if (mesh.schedules().status(schedule.name()).filter(it -> !it.paused()).isPresent()) {
+        schedule.warnThatItRuns();
+      }
+    } catch (RuntimeException e) {
+      schedule.noteUnread(e);
     }
   }
 

@@ -2,11 +2,14 @@ package dev.mesh.spring.client;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.Mesh;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.RemoteSchedule.Overlap;
 import dev.mesh.spring.AutoConfigureTestMesh;
+import dev.mesh.spring.DeclaredSchedule;
 import dev.mesh.spring.MeshHandler;
 import dev.mesh.spring.MeshOutbox;
 import dev.mesh.spring.TemporaryMesh;
@@ -36,12 +39,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
@@ -154,6 +159,24 @@ class ClientStarterTest {
     }
   }
 
+  @EnableAutoConfiguration
+  static class Dunning {
+    @MeshHandler(value = "dunning", schedule = "${dunning}", overlap = Overlap.SKIP)
+    void remind() {}
+  }
+
+  @EnableAutoConfiguration
+  static class WithDatabase {
+    @Bean
+    DataSource database() {
+      JdbcDataSource database = new JdbcDataSource();
+      database.setURL("jdbc:h2:mem:lazy-outbox;DB_CLOSE_DELAY=-1");
+      return database;
+    }
+  }
+
+  record SignUps(MeshOutbox outbox) {}
+
   @BeforeAll
   static void start() {
     context =
@@ -180,6 +203,49 @@ class ClientStarterTest {
     assertTrue(INTERCEPTED.contains(task.id()));
     assertEquals(Map.of(), context.getBeansOfType(Mesh.class));
     assertEquals(Status.UP, context.getBean(HealthIndicator.class).health().getStatus());
+  }
+
+  private static ConfigurableApplicationContext startOther(String property, Class<?>... sources) {
+    String url = "mesh.url=" + context.getBean(TemporaryMesh.class).serve();
+    var other = new SpringApplicationBuilder(sources).properties(url, property).run();
+    await().atMost(TIMEOUT).until(() -> other.getBean(MeshConnection.class).status(), "UP"::equals);
+    return other;
+  }
+
+  @Test
+  @Tag("lane2")
+  void offRemovesAScheduleAndADashOnlyWarns() {
+    Logger log = Logger.getLogger(DeclaredSchedule.class.getName());
+    Set<Object> named = ConcurrentHashMap.newKeySet();
+    log.setFilter(line -> named.add(line.getParameters()[0]));
+    startOther("dunning=@yearly", Dunning.class).close();
+    startOther("dunning=-", Dunning.class).close();
+    log.setFilter(null);
+    assertEquals(Set.of("dunning"), named);
+    assertEquals(Overlap.SKIP, mesh.schedules().status("dunning").orElseThrow().timing().overlap());
+
+    startOther("dunning=off", Dunning.class).close();
+    assertTrue(mesh.schedules().status("dunning").isEmpty());
+  }
+
+  @Test
+  @Tag("lane2")
+  void aLazyApplicationRelaysTheRowsOfAnEarlierRun() {
+    String lazy = "spring.main.lazy-initialization=true";
+    try (var first = startOther(lazy, WithDatabase.class)) {
+      assertFalse(first.getBeanFactory().containsSingleton("meshOutbox"), "no bean injects it");
+      MeshOutbox stopped = first.getBean(MeshOutbox.class);
+      stopped.close();
+      stopped.enqueue(PACK.task("left").id("left"));
+    }
+    try (var second = startOther(lazy, WithDatabase.class, SignUps.class)) {
+      await()
+          .atMost(TIMEOUT)
+          .ignoreExceptions()
+          .until(() -> workflows.task(PACK, "left").result(), "packed left"::equals);
+      String signUps = second.getBeanNamesForType(SignUps.class)[0];
+      assertFalse(second.getBeanFactory().containsSingleton(signUps));
+    }
   }
 
   @Test
