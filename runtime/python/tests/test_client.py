@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
+import datetime
 import inspect
 import os
 import random
@@ -191,6 +192,16 @@ class Plain(unittest.IsolatedAsyncioTestCase):
         run = await done(client.run_schedule(name))
         self.assertEqual(Point(1), await done(client.result(run, PATIENCE, type=Point)))
         self.assertEqual([True, False], [await done(client.remove_schedule(name)) for _ in range(2)])
+
+    async def test_a_paused_schedule_is_filled_in(self) -> None:
+        client, name = self.client, self.name
+        await done(client.schedule(name, "@yearly", "echo", 7, overlap="skip", paused=True))
+        self.assertTrue((await done(client.get_schedule(name)))["paused"])
+        start = datetime.datetime(2020, 1, 1, tzinfo=datetime.timezone.utc)
+        tasks = await done(client.backfill_schedule(name, start, "2021-06-01T00:00:00Z", allow_overlap=True))
+        self.assertEqual([f"{name}:{year}-01-01T00:00:00Z" for year in (2020, 2021)], tasks)
+        self.assertEqual(7, await done(client.result(tasks[0], PATIENCE)))
+        await done(client.remove_schedule(name))
 
     async def test_a_watch_restarts_times_out_and_gives_up(self) -> None:
         (dead := self.proxy()).close()

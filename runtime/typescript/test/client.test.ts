@@ -136,6 +136,15 @@ describe("a client", atPeer, () => {
     assert.equal(await task.result(), "approved");
   });
 
+  it("fills in a paused schedule", async () => {
+    const [{ schedules }, name] = [direct, unique()];
+    await schedules.put(name, "@yearly", "echo", 7, { overlap: "skip", paused: true });
+    assert.equal((await schedules.get(name))?.paused, true);
+    const tasks = await schedules.backfill(name, new Date("2020-01-01"), new Date("2021-06-01"), { allowOverlap: true });
+    assert.deepEqual(await Promise.all(tasks.map((it) => it.result())), [7, 7]);
+    await schedules.remove(name);
+  });
+
   it("keeps schedules, and repeats no manual run", async (t) => {
     const [{ schedules }, name] = [await lossy(t), unique()];
     const names = [name, `${name}.2`];

@@ -11,6 +11,8 @@ import { TaskHandle } from "./handle.js";
 import type { ScheduleView } from "./views.js";
 
 export interface ScheduleOptions extends Abortable, Partial<Pick<ScheduleView, "zone" | "missed" | "overlap">> {
+  /** Also pauses the schedule, in the same step. False does not end a pause. */
+  readonly paused?: boolean;
   readonly task?: Omit<TaskOptions, "id" | "notBefore" | "after" | "afterAny">;
 }
 
@@ -24,12 +26,12 @@ export class Schedules {
 
   /** Adds or replaces a schedule, and returns its next time. `when` is a cron expression, or like "every 5m". */
   async put<P>(name: string, when: string, kind: Kind<P> | string, payload: NoInfer<P>, options: ScheduleOptions = {}): Promise<Date> {
-    const { signal, task = {}, ...rules } = checked("a schedule", options, "zone", "missed", "overlap", "task");
+    const { signal, task = {}, paused, ...rules } = checked("a schedule", options, "zone", "missed", "overlap", "paused", "task");
     const declared = kindOf(kind);
     checkPolicy(kind, this.#api.warn);
     const data = await encode(`the payload of schedule '${name}'`, payload, declared.payload, this.#api.rules(declared));
     const fields = taskFields(task);
-    const body = JSON.stringify({ ...rules, when, task: { ...fields, kind: declared.name, ...field("payload", data) } });
+    const body = JSON.stringify({ ...rules, ...(paused ? { paused } : {}), when, task: { ...fields, kind: declared.name, ...field("payload", data) } });
     const path = route`/v1/schedules/${name}` + query(guardsOf(fields));
     return new Date((await this.#api.json<{ next: string }>({ method: "PUT", path, body, signal })).next);
   }
@@ -56,6 +58,17 @@ export class Schedules {
   async run(name: string): Promise<TaskHandle> {
     const { task } = await this.#api.json<{ task: string }>({ method: "POST", path: route`/v1/schedules/${name}/run`, once: true });
     return new TaskHandle(this.#api, task);
+  }
+
+  /**
+   * Starts a task for each past time from `from` to `to`, both included, unless the mesh remembers its id. The tasks start at once,
+   * so a schedule that skips overlapping runs needs `allowOverlap`.
+   */
+  async backfill(name: string, from: Date, to: Date, options: Abortable & { readonly allowOverlap?: boolean } = {}): Promise<TaskHandle[]> {
+    const { allowOverlap, signal } = checked("backfill()", options, "allowOverlap");
+    const body = JSON.stringify({ from, to, allowOverlap });
+    const { tasks } = await this.#api.json<{ tasks: string[] }>({ method: "POST", path: route`/v1/schedules/${name}/backfill`, body, signal });
+    return tasks.map((id) => new TaskHandle(this.#api, id));
   }
 
   /** Removes a schedule. Returns false if there surely was none. */

@@ -206,6 +206,8 @@ public enum Behaviour {
   WARNINGS_OF_ENDINGS(LEVEL_4),
   /** A claimed task has a seed for the idempotency keys of its steps. Before, it has none. */
   SEEDS(LEVEL_4),
+  /** A schedule can be put and paused in one step. Before, that is refused. */
+  PAUSED_SCHEDULES(LEVEL_4),
   /** An entry can say how long its step took. Before, that is refused. */
   STEP_DURATIONS(LEVEL_4),
   /** Due tasks keep their order in a key when the clock is set back. Before, they may not. */

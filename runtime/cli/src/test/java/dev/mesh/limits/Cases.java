@@ -126,6 +126,10 @@ final class Cases {
               NO_PEER),
           heavy("`when` of a schedule", StorageTrials::scheduleTimes),
           heavy("schedules", StorageTrials::schedules),
+          new HeldBy(
+              "times in one backfill of a schedule",
+              "BackfillTest#takesAtMostAThousandTimes",
+              NO_PEER),
           new Untried(
               "pending runs of a schedule; open calls about schedules at a peer",
               "they pile up only while a ledger or a shard does not answer"),

@@ -76,6 +76,11 @@ class HttpAtLevel1Test {
   }
 
   @Test
+  void refusesAPausedSchedule() {
+    assertHas("needs feature level 4", run(2, "schedule add @daily --kind=echo --paused"));
+  }
+
+  @Test
   void refusesTheViewOfWorkersAndExplainsATaskWithoutBids() {
     assertHas("need feature level 4", run(2, "workers"));
     run(0, "submit --kind same --id explained --wait 30s");

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.node.TestNode;
+import dev.mesh.client.RemoteSchedule;
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.client.worker.RemoteWorkflows;
@@ -30,6 +31,8 @@ import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -324,6 +327,29 @@ abstract class KeyCases extends RemoteFixture {
     assertHas("retry 'caller:called', which starts it again", node.run(1, "retry", failed));
     node.run(0, "retry caller caller:called");
     assertEquals("!", workflows().task(parent, "caller").result());
+  }
+
+  @Test
+  void aBackfillGivesEachPastTimeOneTask() {
+    node.run(
+        0,
+        "schedule add @daily --name=past --kind=echo --payload=1 --serial-key=days --overlap=skip --paused");
+    assertTrue(mesh.schedules().status("past").orElseThrow().paused());
+    Instant first = Instant.parse("2020-01-01T00:00:00Z");
+    String backfill = "schedule backfill past --from=%s --to=2020-01-02T00:00:00Z".formatted(first);
+    assertHas("allow the overlap", node.run(1, backfill));
+    assertHas("past:" + first, node.run(0, backfill + " --allow-overlap"));
+
+    mesh.schedules().putPaused(RemoteSchedule.of("past", "@daily", Task.of("echo", 2).key("days")));
+    List<String> tasks =
+        mesh.schedules().backfill("past", first, first.plus(Duration.ofDays(2)), false);
+    assertEquals(
+        List.of(1, 1, 2),
+        tasks.stream()
+            .map(id -> mesh.result(id, Duration.ofMinutes(2)).as(Integer.class))
+            .toList());
+    mesh.schedules().remove("past");
+    assertHas("there is no schedule", node.run(1, backfill));
   }
 
   @Test

@@ -83,6 +83,7 @@ final class CommandOutput {
     print("schedule add", "--name=c --kind=echo --payload=a" + peer, "0 3 1 1 *");
     print("schedule list", peer);
     print("schedule run", "c" + peer);
+    print("schedule backfill", "c --from=2020-01-01T00:00:00Z --to=2020-02-01T00:00:00Z" + peer);
     print("schedule pause", "c" + peer);
     print("schedule resume", "c" + peer);
     print("schedule show", "c" + peer);

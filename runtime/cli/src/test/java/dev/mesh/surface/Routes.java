@@ -256,6 +256,11 @@ final class Routes {
     peer.ok("GET /v1/schedules/{name=s}");
     peer.ok("GET /v1/schedules");
     peer.ok("POST /v1/schedules/{name=s}/run");
+    peer.ok("PUT /v1/schedules/{name=t}", rules + "'paused':true,'task':{'kind':'echo'}}");
+    peer.ok(
+        "POST /v1/schedules/{name=t}/backfill",
+        "{'from':'2020-01-01T00:00:00Z','to':'2020-02-01T00:00:00Z','allowOverlap':true}");
+    peer.ok("DELETE /v1/schedules/{name=t}");
     String refused = "{'when':'@yearly','task':{'kind':'echo','notify':'https://a.invalid/'}}";
     peer.ok("PUT /v1/schedules/{name=s}", refused);
     peer.call("POST /v1/schedules/{name=s}/run").expect(400);

@@ -63,6 +63,7 @@ public final class RemoteSchedules {
       Optional<String> zone,
       Optional<String> missed,
       Optional<String> overlap,
+      @Wire.Sparse boolean paused,
       @Wire.Required("{\"kind\":\"echo\"}") ObjectNode task) {}
 
   /** The answer to a {@link Request}. */
@@ -72,6 +73,14 @@ public final class RemoteSchedules {
   /** The answer to {@link #runNow}. */
   @API(status = API.Status.INTERNAL)
   public record Started(String name, String task) {}
+
+  /** The request of {@link #backfill}. */
+  @API(status = API.Status.INTERNAL)
+  public record Backfill(Instant from, Instant to, @Wire.Sparse boolean allowOverlap) {}
+
+  /** The answer to a {@link Backfill}. */
+  @API(status = API.Status.INTERNAL)
+  public record Backfilled(String name, List<String> tasks) {}
 
   /** A {@link Status} as peers send it. */
   @API(status = API.Status.INTERNAL)
@@ -103,6 +112,18 @@ public final class RemoteSchedules {
 
   /** Creates or replaces a schedule, and returns its next time. */
   public Instant put(RemoteSchedule schedule) {
+    return store(schedule, false);
+  }
+
+  /**
+   * Puts and pauses a schedule in one step, so that it runs only after {@link #resume}. Returns the
+   * next time that it would have without the pause. Needs feature level 4.
+   */
+  public Instant putPaused(RemoteSchedule schedule) {
+    return store(schedule, true);
+  }
+
+  private Instant store(RemoteSchedule schedule, boolean pauses) {
     return put(
         schedule.name(),
         new Request(
@@ -110,6 +131,7 @@ public final class RemoteSchedules {
             Optional.of(schedule.zone().getId()),
             Optional.of(schedule.missed().name().toLowerCase(Locale.ROOT)),
             Optional.of(schedule.overlap().name().toLowerCase(Locale.ROOT)),
+            pauses,
             NewTask.writeWithoutId(schedule.task())));
   }
 
@@ -147,6 +169,19 @@ public final class RemoteSchedules {
   public String runNow(String name) {
     return read(client.writeForJson("POST", path(name) + "/run", new byte[0]), Started.class)
         .task();
+  }
+
+  /**
+   * Submits a task for each past time of a schedule, even if it is paused, and returns their ids,
+   * oldest first. A time whose id the mesh remembers does not run again, so the call is safe to
+   * repeat. The span includes both ends, and may have up to 1,000 times.
+   *
+   * @param allowsOverlap must be true for a schedule that skips overlapping runs, because the tasks
+   *     are submitted at once
+   */
+  public List<String> backfill(String name, Instant from, Instant to, boolean allowsOverlap) {
+    JsonNode request = Wire.write(new Backfill(from, to, allowsOverlap));
+    return read(client.post(path(name) + "/backfill", request), Backfilled.class).tasks();
   }
 
   /** Removes a schedule, and returns whether it existed. */

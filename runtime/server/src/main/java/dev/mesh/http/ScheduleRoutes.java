@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
-/** The routes below {@code /v1/schedules}: list, read, put, pause, run and remove schedules. */
+/** The routes below {@code /v1/schedules}: list, read, put, pause, run, backfill and remove. */
 final class ScheduleRoutes {
   private final ServedPeer mesh;
   private final Admission admission;
@@ -59,6 +59,7 @@ final class ScheduleRoutes {
             Route.post(
                 "/v1/schedules/{name}/resume",
                 call -> ok(mesh.schedules().resume(call.path("name")))),
+            Route.post("/v1/schedules/{name}/backfill", this::backfill),
             Route.post("/v1/schedules/{name}/run", call -> run(call.path("name"))));
     ScopeRule owned = ScopeRule.owning("name", "the schedule");
     return Stream.concat(Stream.of(list), byName.map(it -> it.scoped(owned))).toList();
@@ -117,7 +118,8 @@ final class ScheduleRoutes {
     return admission
         .admit(call.caller(), call.caller().scope().isPresent() ? task.id(name) : task)
         .thenApply(admitted -> read(name, asked, admitted))
-        .thenCompose(schedule -> mesh.schedules().put(schedule))
+        .thenCompose(
+            it -> asked.paused() ? mesh.schedules().putPaused(it) : mesh.schedules().put(it))
         .thenApply(
             next -> JsonResponses.ok(Wire.write(new RemoteSchedules.Stored(name, warning, next))));
   }
@@ -126,6 +128,15 @@ final class ScheduleRoutes {
     return mesh.schedules()
         .runNow(name)
         .thenApply(task -> JsonResponses.ok(Wire.write(new RemoteSchedules.Started(name, task))));
+  }
+
+  private CompletionStage<Response> backfill(Call call) {
+    String name = call.path("name");
+    RemoteSchedules.Backfill asked =
+        Wire.parse("a backfill", call.json(), RemoteSchedules.Backfill.class);
+    return mesh.schedules()
+        .backfill(name, asked.from(), asked.to(), asked.allowOverlap())
+        .thenApply(ids -> JsonResponses.ok(Wire.write(new RemoteSchedules.Backfilled(name, ids))));
   }
 
   private CompletionStage<Response> remove(String name) {

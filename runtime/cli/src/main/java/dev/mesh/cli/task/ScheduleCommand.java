@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 /** {@code mesh schedule}: runs commands and other tasks at set times. */
 @Command(
     name = "schedule",
-    synopsisSubcommandLabel = "(add | list | show | pause | resume | run | remove)",
+    synopsisSubcommandLabel = "(add | list | show | pause | resume | run | backfill | remove)",
     description =
         "Run a command or another task at set times. Each run happens once in the mesh, not once per peer.")
 public final class ScheduleCommand implements Runnable {
@@ -40,7 +40,7 @@ public final class ScheduleCommand implements Runnable {
 
   @Override
   public void run() {
-    throw wrongUsage("name an action: add, list, show, pause, resume, run or remove");
+    throw wrongUsage("name an action: add, list, show, pause, resume, run, backfill or remove");
   }
 
   private ParameterException wrongUsage(String message) {
@@ -71,6 +71,10 @@ public final class ScheduleCommand implements Runnable {
               description =
                   "Whether a run starts while an earlier run has not ended: allow (the default) or skip.")
           String overlap,
+      @Option(
+              names = "--paused",
+              description = "Also pause the schedule, so that it runs only once you resume it.")
+          boolean paused,
       @Option(names = "--retries", description = "How often to retry after a failure, 0 to 100.")
           Integer retries,
       @Option(names = "--kind", description = "Run a task of this kind instead of a command.")
@@ -130,8 +134,10 @@ public final class ScheduleCommand implements Runnable {
             Optional.ofNullable(zone),
             Optional.ofNullable(missed),
             Optional.ofNullable(overlap),
+            paused,
             task);
-    mesh.printUnlessJson("%s runs at %s".formatted(id, schedules(mesh).put(id, request)));
+    Instant next = schedules(mesh).put(id, request);
+    mesh.printUnlessJson(paused ? id + " is paused" : "%s runs at %s".formatted(id, next));
   }
 
   private static String randomName() {
@@ -211,6 +217,33 @@ public final class ScheduleCommand implements Runnable {
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
     mesh.printUnlessJson(schedules(mesh).runNow(name));
+  }
+
+  @Command(
+      name = "backfill",
+      description =
+          "Run a schedule for its past times, even if it is paused. Prints the ids of the tasks. A time whose id the mesh remembers does not run again.")
+  void backfill(
+      @Mixin ClientOptions mesh,
+      @Option(
+              names = "--from",
+              required = true,
+              paramLabel = "TIME",
+              description = "The earliest time, like 2026-03-01T00:00:00Z.")
+          Instant from,
+      @Option(names = "--to", paramLabel = "TIME", description = "The latest time. Default: now.")
+          Instant to,
+      @Option(
+              names = "--allow-overlap",
+              description = "Submit the tasks although the schedule skips overlapping runs.")
+          boolean allowsOverlap,
+      @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
+    List<String> tasks =
+        schedules(mesh).backfill(name, from, to == null ? Instant.now() : to, allowsOverlap);
+    if (tasks.isEmpty()) {
+      mesh.console().report("mesh: schedule '%s' has no past time in this span".formatted(name));
+    }
+    tasks.forEach(mesh::printUnlessJson);
   }
 
   @Command(name = "remove", description = "Remove a schedule. Tasks from earlier runs continue.")

@@ -8,6 +8,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.schedule.rules.Backfill;
 import dev.mesh.task.schedule.service.OldSchedules;
 import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Instant;
@@ -100,6 +101,18 @@ public final class Schedules {
    * @throws InvalidTaskException if the schedule has no time in the future
    */
   public CompletionStage<Instant> put(Schedule schedule) {
+    return store(schedule, false);
+  }
+
+  /**
+   * Puts and pauses a schedule in one step, so that it runs only after {@link #resume}. Returns the
+   * next time that it would have without the pause. Needs feature level 4.
+   */
+  public CompletionStage<Instant> putPaused(Schedule schedule) {
+    return store(schedule, true);
+  }
+
+  private CompletionStage<Instant> store(Schedule schedule, boolean pauses) {
     Instant next =
         schedule
             .next(client.now())
@@ -111,7 +124,11 @@ public final class Schedules {
     return call(
         () ->
             client
-                .put(schedule.name(), Definitions.of(schedule), schedule.task().payload().length())
+                .put(
+                    schedule.name(),
+                    Definitions.of(schedule),
+                    schedule.task().payload().length(),
+                    pauses)
                 .thenApply(stored -> stored.nextTime().orElse(next)));
   }
 
@@ -144,6 +161,20 @@ public final class Schedules {
    */
   public CompletionStage<String> runNow(String name) {
     return call(() -> client.runNow(Task.checkSchedule(name)));
+  }
+
+  /**
+   * Submits a task for each past time of a schedule, even if it is paused, and returns their ids,
+   * oldest first. A time whose id the mesh remembers does not run again, so the call is safe to
+   * repeat. The span includes both ends, and may have up to 1,000 times.
+   *
+   * @param allowsOverlap must be true for a schedule that skips overlapping runs, because the tasks
+   *     are submitted at once
+   */
+  public CompletionStage<List<String>> backfill(
+      String name, Instant from, Instant to, boolean allowsOverlap) {
+    return call(
+        () -> client.backfill(new Backfill(Task.checkSchedule(name), from, to, allowsOverlap)));
   }
 
   public CompletionStage<Optional<Schedule>> get(String name) {

@@ -46,6 +46,16 @@ public final class Changes {
     return events;
   }
 
+  /** Puts and pauses a schedule in one write, so that no time can run in between. */
+  public static List<Event> putPaused(
+      ScheduleTable table, String name, Definition definition, Reading clock) {
+    List<Event> events = new ArrayList<>(put(table, name, definition, clock));
+    if (table.find(name).filter(Entry::paused).isEmpty()) {
+      events.add(new Event.Paused(name, true));
+    }
+    return events;
+  }
+
   private static void checkRoom(
       ScheduleTable table, String name, Definition definition, Optional<Entry> known) {
     long growth =
@@ -105,9 +115,10 @@ public final class Changes {
   }
 
   private static Entry existing(ScheduleTable table, String name) {
-    return table
-        .find(name)
-        .orElseThrow(
-            () -> new TasksException(Code.NOT_FOUND, "there is no schedule '%s'".formatted(name)));
+    return table.find(name).orElseThrow(() -> notFound(name));
+  }
+
+  public static TasksException notFound(String name) {
+    return new TasksException(Code.NOT_FOUND, "there is no schedule '%s'".formatted(name));
   }
 }

@@ -1,6 +1,5 @@
 package dev.mesh.task.schedule.rules;
 
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -41,18 +40,8 @@ public record Entry(
         .toList();
   }
 
-  /**
-   * Returns the times. 0.2 counted whole days in UTC, whatever the zone. A schedule whose cursor is
-   * at such a time keeps these times, because a step to the zone's midnight would add or lose a
-   * run.
-   */
   Times times() {
-    Times times = definition.times();
-    if (!definition.when().startsWith(Times.EVERY) || times.includes(cursor.next())) {
-      return times;
-    }
-    Times inUtc = Times.parse(definition.when(), ZoneOffset.UTC);
-    return inUtc.includes(cursor.next()) ? inUtc : times;
+    return definition.timesThrough(cursor.next());
   }
 
   /** Returns the first scheduled time that has not come yet, or {@link Times#NEVER}. */

@@ -36,6 +36,10 @@ final class Answers {
       return new Answer(
           Changes.put(table, it.name(), it.definition(), clock),
           () -> found(table, it.name(), now));
+    } else if (call instanceof Call.PutPaused it) {
+      return new Answer(
+          Changes.putPaused(table, it.name(), it.definition(), clock),
+          () -> found(table, it.name(), now));
     } else if (call instanceof Call.Remove it) {
       Reply before = found(table, it.name(), now);
       return new Answer(Changes.remove(table, it.name()), () -> before);

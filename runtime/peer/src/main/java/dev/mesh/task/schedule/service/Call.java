@@ -15,6 +15,8 @@ sealed interface Call extends ScheduleShard.Command, WireMessage {
 
   record Put(String name, Definition definition, ActorRef<Reply> replyTo) implements Call {}
 
+  record PutPaused(String name, Definition definition, ActorRef<Reply> replyTo) implements Call {}
+
   record Remove(String name, ActorRef<Reply> replyTo) implements Call {}
 
   record Pause(String name, boolean paused, ActorRef<Reply> replyTo) implements Call {}

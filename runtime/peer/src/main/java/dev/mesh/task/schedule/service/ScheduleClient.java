@@ -9,6 +9,8 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.schedule.rules.Backfill;
+import dev.mesh.task.schedule.rules.Changes;
 import dev.mesh.task.schedule.rules.Definition;
 import dev.mesh.task.schedule.rules.Run;
 import dev.mesh.task.schedule.service.ShardCalls.Access;
@@ -72,15 +74,23 @@ public final class ScheduleClient implements Extension {
     return MeshClock.get(system).instant();
   }
 
-  public CompletionStage<Overview> put(String name, Definition definition, int payloadBytes) {
+  public CompletionStage<Overview> put(
+      String name, Definition definition, int payloadBytes, boolean pauses) {
     Optional<TasksException> refusal =
         connection.flatMap(
             it ->
                 sizeRefusal(it.peer(), name, definition, payloadBytes)
-                    .or(() -> levelRefusal(it.peer(), name, definition)));
+                    .or(() -> levelRefusal(it.peer(), name, definition))
+                    .or(() -> pauses ? pauseRefusal(it.peer()) : Optional.empty()));
     return refusal.isPresent()
         ? CompletableFuture.failedStage(refusal.get())
-        : find(name, Access.WRITE, to -> new Call.Put(name, definition, to))
+        : find(
+                name,
+                Access.WRITE,
+                to ->
+                    pauses
+                        ? new Call.PutPaused(name, definition, to)
+                        : new Call.Put(name, definition, to))
             .thenApply(Optional::orElseThrow);
   }
 
@@ -105,6 +115,17 @@ public final class ScheduleClient implements Extension {
                 new InvalidTaskException(
                     "the task of schedule '%s' has %s, which peers of 0.3 cannot store; finish the upgrade first"
                         .formatted(name, it)));
+  }
+
+  private Optional<TasksException> pauseRefusal(Environment peer) {
+    int level = FeatureGate.get(system).level();
+    if (Behaviour.PAUSED_SCHEDULES.isAt(level) || peer.readOnly().get().isPresent()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new InvalidTaskException(
+            "putting a paused schedule needs feature level %d, and the mesh is at level %d; finish the upgrade first, or pause the schedule in a second call"
+                .formatted(Behaviour.PAUSED_SCHEDULES.level(), level)));
   }
 
   private static Optional<TasksException> sizeRefusal(
@@ -165,6 +186,17 @@ public final class ScheduleClient implements Extension {
                     shards,
                     shard ->
                         call(shard, Access.READ, read).thenApply(it -> type.cast(it.reply()))));
+  }
+
+  /** Submits the tasks of past times, and returns their ids. */
+  public CompletionStage<List<String>> backfill(Backfill asked) {
+    return read(asked.name())
+        .thenCompose(
+            found -> {
+              Overview schedule = found.orElseThrow(() -> Changes.notFound(asked.name()));
+              List<Run> runs = asked.runs(schedule.definition(), schedule.nextMillis(), now());
+              return Submitter.submitAll(connection.orElseThrow().peer(), schedule, runs);
+            });
   }
 
   /** Begins a run, and returns the id of its task once the ledger has the task. */

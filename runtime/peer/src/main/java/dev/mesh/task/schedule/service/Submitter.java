@@ -1,6 +1,7 @@
 package dev.mesh.task.schedule.service;
 
 import dev.mesh.failures.Failures;
+import dev.mesh.persistence.Stages;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -11,11 +12,16 @@ import dev.mesh.task.schedule.rules.Run.Outcome;
 import dev.mesh.task.schedule.rules.Submissions.Attempt;
 import dev.mesh.task.schedule.rules.Submissions.Result;
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
-/** Carries out an {@link Attempt} with calls to the ledger. */
+/** Submits the tasks of runs to the ledger: of one {@link Attempt}, or of a backfill. */
 final class Submitter {
+  private static final int AT_ONCE = 20;
+
   private Submitter() {}
 
   /** Returns the outcome. The stage does not fail. */
@@ -39,6 +45,35 @@ final class Submitter {
                     ? it.withKey(Job.decode(attempt.definition().job()).key())
                     : it)
         .thenApply(outcome -> new Result(attempt.name(), outcome));
+  }
+
+  /** Submits the runs of a backfill until one fails, and returns the ids of their tasks. */
+  static CompletionStage<List<String>> submitAll(
+      Environment peer, Overview schedule, List<Run> runs) {
+    Job job = Job.decode(schedule.definition().job());
+    Optional<String> key = job.key();
+    Function<Run, CompletionStage<String>> submit =
+        run ->
+            peer.tasks()
+                .enqueue(job.task(run.taskId(schedule.name()), peer.meshTime().instant()))
+                .handle(
+                    (submitted, failure) -> {
+                      if (failure != null && !isTakenId(Failures.unwrap(failure))) {
+                        throw stoppedAt(run, Failures.unwrap(failure));
+                      }
+                      return run.withKey(key).taskId(schedule.name());
+                    });
+    int atOnce = key.isPresent() ? 1 : AT_ONCE; // a key runs its tasks as they arrive
+    return Stages.inLots(runs, atOnce, lot -> Stages.each(lot, submit))
+        .thenApply(lots -> lots.stream().flatMap(List::stream).toList());
+  }
+
+  private static TasksException stoppedAt(Run run, Throwable failure) {
+    return new TasksException(
+        failure instanceof TasksException it ? it.code() : Code.UNAVAILABLE,
+        "the backfill has stopped at %s, and is safe to repeat: %s"
+            .formatted(Instant.ofEpochMilli(run.time()), Failures.describe(failure)),
+        false);
   }
 
   private static Task taskOf(Attempt attempt, Instant now) {
@@ -74,13 +109,16 @@ final class Submitter {
   }
 
   /** A taken id means that an earlier attempt has succeeded; its deadline may differ. */
+  private static boolean isTakenId(Throwable failure) {
+    return failure instanceof TasksException it
+        && (it.code() == Code.CONFLICT || it.code() == Code.GONE);
+  }
+
   private static Run after(Throwable failure, Run run) {
-    if (failure instanceof TasksException it) {
-      if (it.code() == Code.CONFLICT || it.code() == Code.GONE) {
-        return run.with(Outcome.SUBMITTED);
-      } else if (it.isTemporary()) {
-        return run;
-      }
+    if (isTakenId(failure)) {
+      return run.with(Outcome.SUBMITTED);
+    } else if (failure instanceof TasksException it && it.isTemporary()) {
+      return run;
     }
     return run.refused(Failures.describe(failure));
   }

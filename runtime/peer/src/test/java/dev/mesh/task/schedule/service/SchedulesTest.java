@@ -168,6 +168,8 @@ class SchedulesTest {
     Reply.Late late = join(ScheduleClient.get(mesh.system()).late(100));
     assertTrue(late.first().stream().anyMatch(it -> it.name().equals(name)));
     assertSurvivesTheWire(late);
+    Overview stored = join(ScheduleClient.get(mesh.system()).read(name)).orElseThrow();
+    assertSurvivesTheWire(new Call.PutPaused(name, stored.definition(), mesh.system().ignoreRef()));
     assertSurvivesTheWire(new Call.ReadLate(1, mesh.system().ignoreRef()));
   }
 
