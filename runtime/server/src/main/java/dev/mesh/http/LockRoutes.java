@@ -55,15 +55,20 @@ final class LockRoutes {
         Route.get("/v1/locks", this::list).scoped(ScopeRule.FILTERED),
         Route.get("/v1/locks/{name}", this::find).scoped(owned),
         Route.post("/v1/locks/{name}", call -> answer(200, call, acquire(mesh.locks(), call)))
+            .with(Route.Trait.WAITS)
             .scoped(owned),
         Route.delete("/v1/locks/{name}", call -> answer(200, call, release(mesh.locks(), call)))
             .taking("session", "token")
+            .with(Route.Trait.URGENT)
             .scoped(owned));
   }
 
   /** The id of a session is its secret, so the caller who knows that id may use the session. */
   private static Route bySecret(Route route) {
-    return route.with(Route.Trait.SECRET_PATH).scoped(ScopeRule.NOTHING_OWNED);
+    return route
+        .with(Route.Trait.SECRET_PATH)
+        .with(Route.Trait.URGENT)
+        .scoped(ScopeRule.NOTHING_OWNED);
   }
 
   private static CompletionStage<LockJson.Session> open(Locks locks, JsonNode json) {

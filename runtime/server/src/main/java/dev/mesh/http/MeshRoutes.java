@@ -13,6 +13,7 @@ import dev.mesh.http.route.Router;
 import dev.mesh.http.route.ScopeRule;
 import dev.mesh.http.scope.Admission;
 import dev.mesh.http.trust.TrustRoutes;
+import dev.mesh.http.turns.TeamTurns;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.values.Transfers;
 import dev.mesh.http.values.TypedAnswers;
@@ -63,9 +64,10 @@ final class MeshRoutes implements AutoCloseable {
     this.events = new EventRoutes(mesh.events(), threads);
     Transfers transfers = new Transfers(mesh, threads);
     Inliner inliner = new Inliner(transfers);
+    TeamTurns turns = new TeamTurns(quotas::rateOf, quotas::hasSeveralTeams);
     this.routes =
         Stream.of( // the busiest come first, because the router tries them in this order
-                new TaskRoutes(mesh, settings, inliner, admission).routes(),
+                new TaskRoutes(mesh, settings, inliner, admission, turns).routes(),
                 new WorkRoutes(mesh, settings, inliner, admission).routes(),
                 new SignalRoutes(mesh, settings.maxWait(), inliner, admission).routes(),
                 new MemoryRoutes(mesh).routes(),
@@ -105,6 +107,7 @@ final class MeshRoutes implements AutoCloseable {
             routes,
             new AccessControl(
                 settings.host(), settings.keys().map(keys -> tokens), settings.sharedToken()),
+            turns,
             settings.isAudited());
   }
 

@@ -30,6 +30,7 @@ final class StatusRoutes {
   List<Route> routes() {
     return List.of(
         Route.get("/v1/health", Route.atOnce(call -> JsonResponses.ok(Wire.write(mesh.health()))))
+            .with(Route.Trait.URGENT)
             .scoped(ScopeRule.NOTHING_OWNED),
         Route.get("/v1/ready", Route.atOnce(call -> ready())).with(Route.Trait.PROBE),
         Route.get("/v1/status", call -> status()));

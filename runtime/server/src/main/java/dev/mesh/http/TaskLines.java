@@ -13,6 +13,8 @@ import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.scope.Admission;
+import dev.mesh.http.turns.Cost;
+import dev.mesh.http.turns.TeamQueue;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.persistence.Errors;
@@ -44,9 +46,10 @@ import java.util.stream.Stream;
  * skipped. With a wait, a task's line comes when the task has ended.
  *
  * <p>Lines are submitted in bounded batches, one batch at a time, which slows down a client that
- * sends faster than the mesh accepts. Some clients read no answers until they have sent everything,
- * so a bounded buffer keeps the answers for them. When the buffer is full, the server stops
- * reading. Used only on the request's event loop, unless a method says otherwise.
+ * sends faster than the mesh accepts. Each batch of a team takes a turn. Some clients read no
+ * answers until they have sent everything, so a bounded buffer keeps the answers for them. When the
+ * buffer is full, the server stops reading. Used only on the request's event loop, unless a method
+ * says otherwise.
  */
 final class TaskLines implements Exchange.BodyReader {
   static final String TYPE = "application/x-ndjson";
@@ -77,6 +80,7 @@ final class TaskLines implements Exchange.BodyReader {
   private final Tasks tasks;
   private final Function<byte[], Submission> parser;
   private final Admission admission;
+  private final Optional<TeamQueue> queue;
   private final HttpSettings settings;
   private final Optional<Duration> wait;
   private final Outlet out;
@@ -100,6 +104,7 @@ final class TaskLines implements Exchange.BodyReader {
       Tasks tasks,
       Function<byte[], Submission> parser,
       Admission admission,
+      Optional<TeamQueue> queue,
       HttpSettings settings,
       Inliner inliner,
       Optional<Duration> wait,
@@ -110,6 +115,7 @@ final class TaskLines implements Exchange.BodyReader {
     this.tasks = tasks;
     this.parser = parser;
     this.admission = admission;
+    this.queue = queue;
     this.settings = settings;
     this.wait = wait;
     this.out = out;
@@ -121,6 +127,7 @@ final class TaskLines implements Exchange.BodyReader {
       Tasks tasks,
       Function<byte[], Submission> parser,
       Admission admission,
+      Optional<TeamQueue> queue,
       HttpSettings settings,
       Inliner inliner,
       Optional<Duration> wait) {
@@ -129,7 +136,7 @@ final class TaskLines implements Exchange.BodyReader {
         TYPE,
         out -> {
           out.reportFailureAs(problem -> line(problem.json()));
-          new TaskLines(call, tasks, parser, admission, settings, inliner, wait, out).step();
+          new TaskLines(call, tasks, parser, admission, queue, settings, inliner, wait, out).step();
         });
   }
 
@@ -217,6 +224,10 @@ final class TaskLines implements Exchange.BodyReader {
   private boolean mayRead() {
     if (heldBytes >= 2 * settings.batchBytes() || answers.size() >= MAX_UNANSWERED) {
       return false;
+    } else if (queue.isPresent()
+        && !unsubmitted.isEmpty()
+        && !queue.get().fits(unsubmitted.size(), heldBytes)) {
+      return false; // parsing far ahead would keep the event loop from the other teams
     }
     // Only one may wait for the client, and the writer of a value does.
     CompletableFuture<Void> drained =
@@ -269,13 +280,17 @@ final class TaskLines implements Exchange.BodyReader {
   private List<Line> takeBatch() {
     List<Line> batch = new ArrayList<>(List.of(unsubmitted.remove()));
     long bytes = batch.get(0).size();
-    while (!unsubmitted.isEmpty()
-        && batch.size() < settings.batchTasks()
-        && bytes + unsubmitted.peek().size() <= settings.batchBytes()) {
+    while (!unsubmitted.isEmpty() && fits(batch.size() + 1, bytes + unsubmitted.peek().size())) {
       bytes += unsubmitted.peek().size();
       batch.add(unsubmitted.remove());
     }
     return batch;
+  }
+
+  private boolean fits(int count, long bytes) {
+    return count <= settings.batchTasks()
+        && bytes <= settings.batchBytes()
+        && (queue.isEmpty() || queue.get().fits(count, bytes));
   }
 
   /** Submits the lines of a batch that are within the caller's scope, and refuses the others. */
@@ -332,9 +347,8 @@ final class TaskLines implements Exchange.BodyReader {
       return;
     }
     isSubmitting = true;
-    List<Task> all = batch.stream().map(it -> it.sent().task()).toList();
-    CompletableFuture.completedStage(all)
-        .thenCompose(tasks::enqueueAll)
+    CompletableFuture.completedStage(batch)
+        .thenCompose(this::enqueue)
         .whenCompleteAsync(
             (outcomes, failure) -> {
               for (int i = 0; i < batch.size(); i++) {
@@ -351,6 +365,15 @@ final class TaskLines implements Exchange.BodyReader {
               step();
             },
             exchange.eventLoop());
+  }
+
+  private CompletionStage<List<Tasks.Outcome>> enqueue(List<Line> batch) {
+    List<Task> all = batch.stream().map(it -> it.sent().task()).toList();
+    if (queue.isEmpty()) {
+      return tasks.enqueueAll(all);
+    }
+    Cost cost = Cost.ofTasks(all.size(), batch.stream().mapToLong(Line::size).sum());
+    return queue.get().run(cost, exchange.eventLoop(), () -> tasks.enqueueAll(all));
   }
 
   private void answer(Line line, Tasks.Outcome outcome) {

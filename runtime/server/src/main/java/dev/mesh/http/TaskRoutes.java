@@ -17,6 +17,7 @@ import dev.mesh.http.route.Route;
 import dev.mesh.http.route.ScopeRule;
 import dev.mesh.http.scope.Admission;
 import dev.mesh.http.scope.Reach;
+import dev.mesh.http.turns.TeamTurns;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -58,8 +59,15 @@ final class TaskRoutes {
   private final Inliner inliner;
   private final Admission admission;
   private final Reach reach;
+  private final TeamTurns turns;
 
-  TaskRoutes(ServedPeer mesh, HttpSettings settings, Inliner inliner, Admission admission) {
+  TaskRoutes(
+      ServedPeer mesh,
+      HttpSettings settings,
+      Inliner inliner,
+      Admission admission,
+      TeamTurns turns) {
+    this.turns = turns;
     this.inliner = inliner;
     this.admission = admission;
     this.reach = new Reach(mesh);
@@ -152,7 +160,15 @@ final class TaskRoutes {
     return switch (type) {
       case TaskLines.TYPE ->
           CompletableFuture.completedStage(
-              TaskLines.response(call, tasks(), parser, admission, settings, inliner, wait));
+              TaskLines.response(
+                  call,
+                  tasks(),
+                  parser,
+                  admission,
+                  turns.queueOf(call.caller()),
+                  settings,
+                  inliner,
+                  wait));
       case JsonResponses.TYPE ->
           call.exchange().readBody().thenCompose(body -> submitOne(call, body, parser, wait));
       default ->

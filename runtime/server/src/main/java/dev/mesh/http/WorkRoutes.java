@@ -78,13 +78,18 @@ final class WorkRoutes {
 
   List<Route> routes() {
     return Stream.of(
-            Route.post("/v1/work", this::work).audited(Audit.Kind.QUIET),
+            Route.post("/v1/work", this::work).with(Route.Trait.WAITS).audited(Audit.Kind.QUIET),
             Route.post("/v1/work/reports", this::reports).audited(Audit.Kind.QUIET),
             Route.post(STEPS, this::storeSteps).audited(Audit.Kind.WORK),
             Route.get(STEPS, this::readSteps).taking("token", "from").needing(Role.WORK),
-            Route.post("/v1/tasks/{id}/progress", this::renew).audited(Audit.Kind.QUIET),
-            Route.post("/v1/tasks/{id}/return", this::giveBack).audited(Audit.Kind.WORK),
+            Route.post("/v1/tasks/{id}/progress", this::renew)
+                .with(Route.Trait.URGENT)
+                .audited(Audit.Kind.QUIET),
+            Route.post("/v1/tasks/{id}/return", this::giveBack)
+                .with(Route.Trait.URGENT)
+                .audited(Audit.Kind.WORK),
             Route.post(RESULT, this::result).audited(Audit.Kind.WORK))
+        .map(route -> route.with(Route.Trait.UNCOUNTED))
         .map(route -> route.scoped(ScopeRule.IN_HANDLER)) // see Caller.checkHolds
         .toList();
   }

@@ -50,6 +50,7 @@ public final class McpRoute {
    */
   public Route route() {
     return Route.post("/mcp", this::answer)
+        .with(Route.Trait.WAITS)
         .needing(Role.READ)
         .with(Route.Trait.OWN_PARAMETERS)
         .audited(Audit.Kind.QUIET)

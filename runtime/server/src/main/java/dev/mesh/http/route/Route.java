@@ -50,6 +50,12 @@ public record Route(
     CONDITIONAL,
     /** The names in the path are secrets, which the audit log must not have. */
     SECRET_PATH,
+    /** The route may wait for an event, even without the parameter {@code wait}. */
+    WAITS,
+    /** The route serves work that the mesh has accepted, so a team's rate does not count it. */
+    UNCOUNTED,
+    /** The route serves a lease or a health check, so a team's rate and turns do not apply. */
+    URGENT,
     /** The route only explains a common mistake, and is not offered. */
     MISTAKE
   }

@@ -10,6 +10,9 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route.Trait;
+import dev.mesh.http.turns.Cost;
+import dev.mesh.http.turns.TeamQueue;
+import dev.mesh.http.turns.TeamTurns;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.SafeForm;
@@ -25,9 +28,9 @@ import java.util.stream.Collectors;
 
 /**
  * Passes each request to the first route that matches. Before a route runs, the router identifies
- * the caller, checks the role and the query parameters, reads the body, and applies the rule for
- * scopes, in this order. It writes the outcome to the {@link Audit} log. HEAD is answered by the
- * route for GET. Thread-safe.
+ * the caller, checks the role and the query parameters, awaits the turn of the caller's team, reads
+ * the body, and applies the rule for scopes, in this order. It writes the outcome to the {@link
+ * Audit} log. HEAD is answered by the route for GET. Thread-safe.
  */
 public final class Router {
   private record Entry(Route route, String action, List<String> parts, boolean takesRest) {
@@ -77,12 +80,14 @@ public final class Router {
   private static final byte[] NO_BODY = {};
 
   private final AccessControl access;
+  private final TeamTurns turns;
   private final boolean isAudited;
   private final Map<String, List<Entry>> byMethod = new HashMap<>();
   private final List<Entry> entries;
 
-  public Router(List<Route> routes, AccessControl access, boolean isAudited) {
+  public Router(List<Route> routes, AccessControl access, TeamTurns turns, boolean isAudited) {
     this.access = access;
+    this.turns = turns;
     this.isAudited = isAudited;
     this.entries = routes.stream().map(Entry::of).toList();
     entries.forEach(
@@ -184,10 +189,25 @@ public final class Router {
     return CompletableFuture.completedFuture(Caller.ANONYMOUS);
   }
 
-  private static CompletionStage<Response> answer(Route route, Call call) {
+  private CompletionStage<Response> answer(Route route, Call call) {
     check(route, call);
     HeaderChecks.checkConditions(route, call.exchange());
     HeaderChecks.checkValues(call.exchange());
+    Optional<TeamQueue> queue = turns.queueOf(call.caller());
+    return queue.isEmpty() || route.has(Trait.URGENT)
+        ? readAndRun(route, call)
+        : queue
+            .get()
+            .run(costOf(route, call), call.exchange().eventLoop(), () -> readAndRun(route, call));
+  }
+
+  private static Cost costOf(Route route, Call call) {
+    Cost whole = Cost.ofRequest(call.exchange().bodyLength().orElse(0L));
+    Cost cost = route.has(Trait.UNCOUNTED) ? whole.withoutPermits() : whole;
+    return route.has(Trait.WAITS) || call.query().containsKey("wait") ? cost.waiting() : cost;
+  }
+
+  private static CompletionStage<Response> readAndRun(Route route, Call call) {
     return route.has(Trait.OWN_BODY)
         ? run(route, call)
         : call.exchange().readBody().thenCompose(body -> run(route, call.withBody(body)));

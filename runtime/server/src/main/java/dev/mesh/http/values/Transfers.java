@@ -50,8 +50,11 @@ public final class Transfers {
         Route.post("/v1/tasks/{id}/values", this::upload)
             .taking("kind")
             .with(Route.Trait.OWN_BODY)
+            .with(Route.Trait.UNCOUNTED)
             .scoped(reads),
-        Route.get("/v1/tasks/{id}/values/{name}", this::download).scoped(reads));
+        Route.get("/v1/tasks/{id}/values/{name}", this::download)
+            .with(Route.Trait.UNCOUNTED)
+            .scoped(reads));
   }
 
   /** Leaves the body in its socket until there is room for all of it, which its name needs. */
