@@ -208,6 +208,10 @@ public enum Behaviour {
   SEEDS(LEVEL_4),
   /** A schedule can be put and paused in one step. Before, that is refused. */
   PAUSED_SCHEDULES(LEVEL_4),
+  /** A task always keeps the time of its first submission. Before, a retried task may lose it. */
+  FIRST_SUBMISSION(LEVEL_4),
+  /** Tokens can expire and rotate. Before, both are refused. */
+  TOKEN_LIFETIMES(LEVEL_4),
   /** An entry can say how long its step took. Before, that is refused. */
   STEP_DURATIONS(LEVEL_4),
   /** Due tasks keep their order in a key when the clock is set back. Before, they may not. */

@@ -63,7 +63,7 @@ abstract class ValidityCases extends PassFixture {
   }
 
   /** Returns the text up to the line with a part. Keep-alive comments let the deadline work. */
-  private static String readUntil(String part, Iterator<String> lines) {
+  static String readUntil(String part, Iterator<String> lines) {
     StringBuilder text = new StringBuilder();
     Instant deadline = Instant.now().plusSeconds(30);
     while (text.indexOf(part) < 0) {
@@ -123,8 +123,25 @@ abstract class ValidityCases extends PassFixture {
   }
 
   @Test
-  void aPassOutlivesContinueAsNew() {
+  void aPassOutlivesTheRetryOfATaskThatNeverRan() {
+    submit("before");
+    admin.post("/v1/tasks", "{'id':'behind','kind':'behind','after':['before']}").json(202);
+    String pass = admin.pass("behind", "");
+    claim("before").report("result", "'error':'no'");
+    admin.get("/v1/tasks/behind?wait=60s").json(200);
+    admin.post("/v1/tasks/before/retry", "").json(200);
+    admin.post("/v1/tasks/behind/retry", "").json(200);
+
+    browser.get(pass, AS_PAGES).json(200);
+    admin.delete("/v1/tasks/behind").json(200);
+    browser.get(pass, AS_PAGES).json(200);
+  }
+
+  @Test
+  void aPassOutlivesContinueAsNewAfterARetry() {
     String pass = admin.pass(submit("continued"), "'signal':'s'");
+    claim("continued").report("result", "'error':'no'");
+    admin.post("/v1/tasks/continued/retry", "").json(200);
     RemoteMesh mesh = new RemoteMesh(peer.client(Credentials.of(folder.resolve("peer.pem"))));
     CompletableFuture<Void> lastRun = new CompletableFuture<>();
     try (RemoteWorker worker = RemoteWorker.of(mesh)) {

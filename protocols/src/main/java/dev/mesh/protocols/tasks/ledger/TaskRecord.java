@@ -58,6 +58,7 @@ public record TaskRecord(
   private static final int NO_AWARD = 0;
   private static final int SHORT_FORM = 1;
   private static final int LONG_FORM = 2;
+  private static final int RETRIED_WITHOUT_AWARD = 3;
 
   /**
    * The assignment of the task to a worker. An award begins an attempt, unless it wakes a handler
@@ -364,6 +365,15 @@ public record TaskRecord(
     return with(award, other, history);
   }
 
+  /** Returns the time of submission before any manual retry. A pass knows its task by that time. */
+  public long firstSubmittedAt() {
+    return tries.firstSubmittedAt() == 0 ? submittedAt : tries.firstSubmittedAt();
+  }
+
+  public TaskRecord withFirstSubmission(long at) {
+    return at == firstSubmittedAt() ? this : with(tries.withFirstSubmission(at));
+  }
+
   /** Returns the record with a note about the act of a person, which is no attempt. */
   public TaskRecord remarked(long at, String text) {
     return with(tries.with(0, 0, tries.notBefore(), Note.ofRepair(at, text)));
@@ -571,7 +581,7 @@ public record TaskRecord(
             out.i32(it.wakeUps()).i64(it.since());
           }
         });
-    tries.writeTo(out, form == LONG_FORM);
+    tries.writeTo(out, form >= LONG_FORM);
     history.writeTo(out);
     out.u8(end.isPresent() ? 1 : 0);
     end.ifPresent(it -> it.writeTo(out));
@@ -581,7 +591,7 @@ public record TaskRecord(
 
   private int formOfAward() {
     if (award.isEmpty()) {
-      return NO_AWARD;
+      return tries.firstSubmittedAt() == 0 ? NO_AWARD : RETRIED_WITHOUT_AWARD;
     }
     return award.get().wakeUps() > 0 || tries.needsLongForm() ? LONG_FORM : SHORT_FORM;
   }
@@ -598,8 +608,8 @@ public record TaskRecord(
     long order = in.i64();
     long submittedAt = in.i64();
     int form = in.u8();
-    Optional<Award> award = form == NO_AWARD ? Optional.empty() : Optional.of(readAward(in, form));
-    Tries tries = Tries.readFrom(in, form == LONG_FORM);
+    Optional<Award> award = (form == NO_AWARD || form == RETRIED_WITHOUT_AWARD) ? Optional.empty() : Optional.of(readAward(in, form));
+    Tries tries = Tries.readFrom(in, form >= LONG_FORM);
     History history = History.readFrom(in);
     Optional<End> end = in.optional(End::readFrom);
     Optional<Seed> storedSeed = in.hasMore() ? Optional.of(Seed.readFrom(in)) : Optional.empty();

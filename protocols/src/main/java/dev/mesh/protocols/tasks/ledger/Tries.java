@@ -140,6 +140,10 @@ public record Tries(
     return new Tries(0, 0, 0, List.copyOf(all), dropped, firstSubmittedAt).resubmitted(submittedAt);
   }
 
+  Tries withFirstSubmission(long at) {
+    return new Tries(failures, losses, notBefore, notes, dropped, at);
+  }
+
   Tries withoutLosses() {
     return new Tries(failures, 0, notBefore, notes, dropped, firstSubmittedAt);
   }

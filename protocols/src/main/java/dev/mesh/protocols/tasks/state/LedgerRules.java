@@ -530,7 +530,8 @@ final class LedgerRules {
    * @param source the row whose ties and waits the task keeps
    */
   void reopen(Optional<TaskRow> failed, TaskRow source, TaskRecord again) {
-    TaskRow task = state.workflows.retried(source.moved(again, entry.steady(), 0).fit());
+    TaskRecord next = state.workflows.following(source.record(), again);
+    TaskRow task = state.workflows.retried(source.moved(next, entry.steady(), 0).fit());
     task = state.dependencies.await(task, task.waits().tasks());
     task = task.isProxy() ? state.proxies.retried(task) : task;
     state.keys.reopened(task);

@@ -277,7 +277,8 @@ final class Repairs {
 
   /** Opens a task that has ended without failing. It keeps its streams. */
   private void restart(TaskRecord ended) {
-    TaskRow task = TaskRow.of(ended.restarted(state.order, entry.wall()), entry.steady());
+    TaskRecord again = ended.restarted(state.order, entry.wall());
+    TaskRow task = TaskRow.of(state.workflows.following(ended, again), entry.steady());
     if (state.ended.isKept(
         state.ended.pageOf(ended.id()))) { // otherwise its group may have begun again
       state.groups.update(task, 0, it -> it.plusEnded(ended.end().orElseThrow().status(), -1));

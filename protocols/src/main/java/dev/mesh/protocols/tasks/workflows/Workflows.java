@@ -427,6 +427,11 @@ public final class Workflows {
     return entry.has(Behaviour.SEEDS) ? task.with(seed) : task;
   }
 
+  /** Returns a task's next record, with the first submission of the record before. */
+  public TaskRecord following(TaskRecord before, TaskRecord next) {
+    return entry.has(Behaviour.FIRST_SUBMISSION) ? next.withFirstSubmission(before.firstSubmittedAt()) : next;
+  }
+
   // ---- continuing as new
 
   /** Returns a task with a new payload, and with only those entries that are still needed. */
@@ -451,7 +456,7 @@ public final class Workflows {
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), rules.windows.fitted(task, old, history));
     TaskRow continued =
-        task.with(seeded(fresh, fresh.seed().continued()))
+        task.with(seeded(following(task.record(), fresh), fresh.seed().continued()))
             .with(task.waits().overAt(entry.steady()))
             .continued();
     if (entry.has(Behaviour.CAREFUL_REPAIRS)) { // a repair removes the tags that a run has added

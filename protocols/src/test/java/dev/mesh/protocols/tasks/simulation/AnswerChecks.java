@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.HashMap;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.protocols.tasks.activity.WorkerView;
@@ -44,6 +45,7 @@ final class AnswerChecks {
   private final Model model;
   private final SimulatedLedger ledger;
   private final ListChecks lists;
+  private final Map<ModelTask, Long> firstSubmissions = new HashMap<>();
 
   AnswerChecks(World world, SimulatedLedger ledger) {
     this.world = world;
@@ -137,6 +139,14 @@ final class AnswerChecks {
         || (call instanceof ContentCall.SignalOrStart start && start.signal().isBrief());
   }
 
+  /** A pass knows its task by this time. */
+  private void checkFirstSubmission(Call call, ModelTask task, TaskRecord found) {
+    if (ledger.isAtLevel4() && !isBrief(call)) {
+      long first = firstSubmissions.computeIfAbsent(task, any -> found.firstSubmittedAt());
+      assertEquals(first, found.firstSubmittedAt(), () -> task + " has lost its first submission");
+    }
+  }
+
   private void checkFound(Call call, TaskRecord found) {
     if (call instanceof Call.Get && found.content().payload().isEmpty() && isAbsentCleanup(found)) {
       return;
@@ -147,6 +157,7 @@ final class AnswerChecks {
       assertEquals(it.id(), task.cleansUpAfter.id);
     }
     if (found.isOpen()) {
+      checkFirstSubmission(call, task, found);
       assertTrue(
           task.isOpen() && task.isHeld == found.isHeld(), () -> task + " is shown as " + found);
       assertEquals(

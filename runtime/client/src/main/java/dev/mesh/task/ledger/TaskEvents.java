@@ -39,8 +39,7 @@ final class TaskEvents {
     TaskRecord task = view.record();
     Tries tries = task.tries();
     TaskEvents history = new TaskEvents();
-    long first = tries.firstSubmittedAt();
-    history.remark(first == 0 ? task.submittedAt() : first, "submitted");
+    history.remark(task.firstSubmittedAt(), "submitted");
     history.addEarlier(tries);
     history.addLatest(task, TaskViews.startedAt(view));
     return history.entries;
