@@ -21,4 +21,24 @@ public record Credentials(Optional<String> token, Optional<SSLContext> tls) {
   public Credentials withToken(String value) {
     return new Credentials(Optional.of(value), tls);
   }
+
+  /**
+   * Returns the token without the white space around it, such as the line end of a file.
+   *
+   * @throws IllegalArgumentException if no header can hold it; the JDK's own error would show it
+   */
+  Optional<String> checkedToken() {
+    Optional<String> secret = token.map(String::strip);
+    if (!secret.orElse("").matches("[\\t -~\\x80-\\xff]*")) {
+      throw new IllegalArgumentException(
+          "the token has a line break inside, or another character that HTTP cannot send; give only what 'mesh token add' has printed");
+    }
+    return secret;
+  }
+
+  /** Leaves the secret out. */
+  @Override
+  public String toString() {
+    return "Credentials[token=%s, tls=%s]".formatted(token.map(any -> "hidden"), tls);
+  }
 }

@@ -120,7 +120,7 @@ public final class MeshClient {
     this.interceptors = new Interceptors();
     this.answerTimeout = answerTimeout;
     this.peers = Urls.ofPeers(peers);
-    this.token = credentials.token();
+    this.token = credentials.checkedToken();
     this.team = TeamPrefix.of(token);
     this.retryTimeout = retryTimeout;
     this.current = new AtomicInteger();

@@ -17,7 +17,7 @@ public final class SharedToken {
   private final byte[] secret;
 
   private SharedToken(String secret) {
-    this.secret = secret.getBytes(UTF_8);
+    this.secret = secret.strip().getBytes(UTF_8);
   }
 
   /**
@@ -40,6 +40,6 @@ public final class SharedToken {
 
   /** Compares in a time that does not depend on the secret. */
   public boolean matches(String sent) {
-    return MessageDigest.isEqual(sent.getBytes(UTF_8), secret);
+    return MessageDigest.isEqual(sent.strip().getBytes(UTF_8), secret);
   }
 }
