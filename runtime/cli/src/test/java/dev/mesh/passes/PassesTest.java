@@ -30,5 +30,8 @@ class PassesTest {
   class Validity extends ValidityCases {}
 
   @Nested
+  class Issuers extends TokenCases {}
+
+  @Nested
   class Drawn extends DrawnCases {}
 }

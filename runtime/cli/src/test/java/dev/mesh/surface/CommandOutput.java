@@ -191,6 +191,7 @@ final class CommandOutput {
     print("consensus unpin", "0" + samples);
     print("consensus prefer", "east" + samples);
     print("token add", "c" + peer);
+    print("token rotate", "c --ttl 1d" + peer);
     print("token list", peer);
     print("token revoke", "c" + peer);
     print("token add", "q --team q" + peer);

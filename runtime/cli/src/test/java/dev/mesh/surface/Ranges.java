@@ -72,6 +72,8 @@ final class Ranges {
           "0s ENDLESS GET /v1/tasks/{id=ended}?wait=#",
           "0s ENDLESS GET /v1/tasks/{id=ended}/stream?wait=#",
           "0s ENDLESS POST /v1/tasks/{id=ended}/signals/{name=s}?id=r&wait=#",
+          "0s 30d POST /v1/tokens/{name=none}/rotate | {'overlap':'#'}",
+          "1s 3650d POST /v1/tokens/{name=none}/rotate | {'ttl':'#'}",
           "1s 30d POST /v1/tasks/{id=ended}/passes | {'ttl':'#'}",
           "1s 3650d PUT /v1/kinds/{kind=range}/retention | {'retention':'#'}",
           "1s 3650d POST /v1/work/kinds/{kind=range} | {'retention':'#'}",

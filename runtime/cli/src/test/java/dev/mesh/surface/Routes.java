@@ -431,7 +431,8 @@ final class Routes {
     both("GET /v1/consensus/leaders");
     samples.ok("PUT /v1/consensus/leaders/zone", "{'zone':'east'}");
     both("DELETE /v1/consensus/leaders/zone");
-    peer.call("POST /v1/tokens").json("{'name':'n','role':'read'}").expect(201);
+    peer.call("POST /v1/tokens").json("{'name':'n','role':'read','ttl':'1d'}").expect(201);
+    peer.ok("POST /v1/tokens/{name=n}/rotate", "{'overlap':'1h','ttl':'2d'}");
     peer.call("POST /v1/tokens")
         .json(
             "{'name':'s','team':'a','onlyKinds':['a.b'],'mayStart':['c'],'mayNotify':['example.org']}")

@@ -64,6 +64,8 @@ class ScopesBelowLevel3Test {
     }
     assertHas("level 4", admin.get("/v1/quotas").text());
     admin.post("/v1/tokens", "name: c").ok();
+    assertHas("level 4", admin.post("/v1/tokens", "name: d, ttl: 1h").text());
+    assertHas("level 4", admin.post("/v1/tokens/c/rotate", "").text());
     assertEquals(1, admin.get("/v1/tokens").ok().size());
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.security;
 
 import com.typesafe.config.ConfigException;
+import dev.mesh.persistence.machine.memory.MemoryLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ import javax.security.auth.x500.X500Principal;
  */
 public final class RevokedKeys {
   /** The namespace of the shared memory whose keys are the ids of the revoked keys. */
-  public static final String NAMESPACE = "mesh.revoked-keys";
+  public static final String NAMESPACE = MemoryLimits.REVOKED_KEYS;
 
   private static final String FILE = "revoked-keys";
   private static final Pattern COMMON_NAME = Pattern.compile("(?:^|,)CN=([^,]+)");

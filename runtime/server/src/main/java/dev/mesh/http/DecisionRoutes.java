@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.decision.Protocol;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Scope;
+import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -27,10 +28,12 @@ final class DecisionRoutes {
 
   private final ServedPeer mesh;
   private final HttpSettings settings;
+  private final Tokens tokens;
 
-  DecisionRoutes(ServedPeer mesh, HttpSettings settings) {
+  DecisionRoutes(ServedPeer mesh, HttpSettings settings, Tokens tokens) {
     this.mesh = mesh;
     this.settings = settings;
+    this.tokens = tokens;
   }
 
   List<Route> routes() {
@@ -57,13 +60,13 @@ final class DecisionRoutes {
   }
 
   /** A scoped token sees the votes of its team's workflows, and those that name it as a voter. */
-  private static boolean sees(Caller caller, Decision decision) {
+  private boolean sees(Caller caller, Decision decision) {
     Motion motion = decision.motion();
     return caller
         .scope()
         .map(
             it ->
-                motion.voters().contains(caller.name().orElseThrow())
+                tokens.isVoter(caller, motion)
                     || (!it.isLimitedToKinds() && motion.task().filter(it::owns).isPresent()))
         .orElse(true);
   }

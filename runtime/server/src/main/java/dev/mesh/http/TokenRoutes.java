@@ -8,7 +8,8 @@ import dev.mesh.client.operator.TokenScope;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.access.Scope;
-import dev.mesh.http.access.Tokens;
+import dev.mesh.http.access.StoredToken;
+import dev.mesh.http.access.TokenStore;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -26,18 +27,18 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The routes below {@code /v1/tokens}: make, list and revoke tokens. */
+/** The routes below {@code /v1/tokens}: make, list, rotate and revoke tokens. */
 final class TokenRoutes {
   /** The most schedules that the answer to a revocation names. */
   private static final int MAX_NAMED = 20;
 
   private final ServedPeer mesh;
-  private final Tokens tokens;
+  private final TokenStore tokens;
   private final Quotas quotas;
 
-  TokenRoutes(ServedPeer mesh, Tokens tokens, Quotas quotas) {
+  TokenRoutes(ServedPeer mesh, Quotas quotas) {
     this.mesh = mesh;
-    this.tokens = tokens;
+    this.tokens = new TokenStore(mesh);
     this.quotas = quotas;
   }
 
@@ -46,6 +47,7 @@ final class TokenRoutes {
         Stream.of(
                 Route.get("/v1/tokens", call -> list()),
                 Route.post("/v1/tokens", this::add),
+                Route.post("/v1/tokens/{name}/rotate", this::rotate),
                 Route.delete("/v1/tokens/{name}", call -> revoke(call.path("name"))))
             .map(route -> route.needing(Role.ADMIN));
     return Stream.concat(
@@ -77,29 +79,44 @@ final class TokenRoutes {
     call.audit().about(asked.name());
     Role role = asked.role().map(Role::parse).orElse(Role.WORK);
     return tokens
-        .add(asked.name(), role, Scope.of(asked.scope()))
+        .add(asked.name(), role, Scope.of(asked.scope()), asked.ttl())
         .whenComplete(
             (made, failure) ->
                 asked.scope().team().filter(any -> failure == null).ifPresent(quotas::announce))
-        .thenApply(
-            secret -> new Token(asked.name(), role.text(), Optional.of(secret), Optional.empty()))
-        .thenApply(
-            token ->
-                JsonResponses.json(201, Wire.write(new TokenScope.Listed(token, asked.scope()))));
+        .thenApply(issued -> withSecret(201, issued));
+  }
+
+  private CompletionStage<Response> rotate(Call call) {
+    String name = call.path("name");
+    JsonNode json = call.json();
+    Token.Rotation asked =
+        Wire.parse(
+            "a rotation",
+            json.isMissingNode() ? JsonResponses.object() : json,
+            Token.Rotation.class);
+    return tokens
+        .rotate(name, asked.overlap(), asked.ttl())
+        .thenApply(issued -> withSecret(200, issued.orElseThrow(() -> notFound(name))));
+  }
+
+  private Response withSecret(int status, TokenStore.Issued issued) {
+    return JsonResponses.json(
+        status, Wire.write(shown(issued.token(), Optional.of(issued.secret()))));
   }
 
   private CompletionStage<Response> list() {
     return tokens
         .list(Consistency.LINEARIZABLE)
         .thenApply(
-            all -> JsonResponses.ok(Wire.write(all.stream().map(TokenRoutes::listed).toList())));
+            all ->
+                JsonResponses.ok(
+                    Wire.write(all.stream().map(it -> shown(it, Optional.empty())).toList())));
   }
 
   private CompletionStage<Response> revoke(String name) {
     return tokens
         .named(name)
-        .thenApply(
-            token -> token.flatMap(Tokens.Stored::scope).filter(it -> !it.isLimitedToKinds()))
+        .thenApply(token -> token.flatMap(StoredToken::scope).filter(it -> !it.isLimitedToKinds()))
         .thenCompose(team -> revoke(name, team));
   }
 
@@ -109,10 +126,7 @@ final class TokenRoutes {
         .thenCompose(
             existed -> {
               if (!existed) {
-                throw new Problem(
-                    404,
-                    "not-found",
-                    "there is no token '%s'; 'mesh token list' shows the names".formatted(name));
+                throw notFound(name);
               }
               return team.map(this::warnOfSchedules).orElse(CompletableFuture.completedStage(""));
             })
@@ -139,9 +153,22 @@ final class TokenRoutes {
         .exceptionally(failure -> ". The team's schedules go on; 'mesh schedule list' shows them");
   }
 
-  private static TokenScope.Listed listed(Tokens.Stored it) {
+  private static Problem notFound(String name) {
+    return new Problem(
+        404,
+        "not-found",
+        "there is no token '%s'; 'mesh token list' shows the names".formatted(name));
+  }
+
+  private TokenScope.Listed shown(StoredToken it, Optional<String> secret) {
     return new TokenScope.Listed(
-        new Token(it.name(), it.role().text(), Optional.empty(), Optional.of(it.created())),
+        new Token(
+            it.name(),
+            it.role().text(),
+            secret,
+            Optional.of(it.created()).filter(any -> secret.isEmpty()),
+            it.life().expires(),
+            it.life().overlapEnds(mesh.now())),
         limitsOf(it.scope()));
   }
 }

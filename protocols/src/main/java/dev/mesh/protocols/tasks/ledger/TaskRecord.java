@@ -608,7 +608,10 @@ public record TaskRecord(
     long order = in.i64();
     long submittedAt = in.i64();
     int form = in.u8();
-    Optional<Award> award = (form == NO_AWARD || form == RETRIED_WITHOUT_AWARD) ? Optional.empty() : Optional.of(readAward(in, form));
+    Optional<Award> award =
+        (form == NO_AWARD || form == RETRIED_WITHOUT_AWARD)
+            ? Optional.empty()
+            : Optional.of(readAward(in, form));
     Tries tries = Tries.readFrom(in, form >= LONG_FORM);
     History history = History.readFrom(in);
     Optional<End> end = in.optional(End::readFrom);

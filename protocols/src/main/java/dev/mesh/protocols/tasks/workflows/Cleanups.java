@@ -208,7 +208,8 @@ public final class Cleanups {
   }
 
   static TaskRow startingAt(TaskRow cleanup, long notBefore) {
-    Tries tries = new Tries(0, 0, notBefore, List.of(), 0, cleanup.record().tries().firstSubmittedAt());
+    Tries tries =
+        new Tries(0, 0, notBefore, List.of(), 0, cleanup.record().tries().firstSubmittedAt());
     return cleanup.with(cleanup.record().waiting(TaskRecord.Award.State.RETURNED, tries));
   }
 

@@ -429,7 +429,9 @@ public final class Workflows {
 
   /** Returns a task's next record, with the first submission of the record before. */
   public TaskRecord following(TaskRecord before, TaskRecord next) {
-    return entry.has(Behaviour.FIRST_SUBMISSION) ? next.withFirstSubmission(before.firstSubmittedAt()) : next;
+    return entry.has(Behaviour.FIRST_SUBMISSION)
+        ? next.withFirstSubmission(before.firstSubmittedAt())
+        : next;
   }
 
   // ---- continuing as new

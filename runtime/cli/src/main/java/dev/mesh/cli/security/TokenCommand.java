@@ -5,6 +5,7 @@ import dev.mesh.cli.client.Table;
 import dev.mesh.client.Reply;
 import dev.mesh.client.operator.Token;
 import dev.mesh.client.operator.TokenScope;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code mesh token}: makes, lists and revokes the bearer tokens of clients. */
+/** {@code mesh token}: makes, lists, rotates and revokes the bearer tokens of clients. */
 @Command(name = "token", description = "Let programs use a secure mesh, each under its own name.")
 public final class TokenCommand {
   /** The options that give a token a scope. */
@@ -66,9 +67,36 @@ public final class TokenCommand {
               description =
                   "read: change nothing. work (default): also use tasks, memory, locks and votes. admin: also manage peers and tokens.")
           String role,
+      @Option(
+              names = "--ttl",
+              paramLabel = "DURATION",
+              description = "Let the token expire after this time, like 90d. Default: never.")
+          Duration ttl,
       @Mixin Limits limits,
       @Mixin ClientOptions mesh) {
-    Reply<Token> answer = mesh.operator().addToken(name, role, limits.scope());
+    Reply<Token> answer =
+        mesh.operator().addToken(name, role, limits.scope(), Optional.ofNullable(ttl));
+    mesh.print(answer.json(), answer.value().token().orElse(""));
+  }
+
+  @Command(
+      name = "rotate",
+      description = "Print a new secret for a token, which keeps its rights and its passes.")
+  void rotate(
+      @Parameters(paramLabel = "NAME", description = "Name of the token.") String name,
+      @Option(
+              names = "--overlap",
+              paramLabel = "DURATION",
+              description = "How long the earlier secrets stay valid. Default: 1h.")
+          Duration overlap,
+      @Option(
+              names = "--ttl",
+              paramLabel = "DURATION",
+              description = "Let the token expire after this time. Default: its last ttl, if any.")
+          Duration ttl,
+      @Mixin ClientOptions mesh) {
+    Token.Rotation how = new Token.Rotation(Optional.ofNullable(overlap), Optional.ofNullable(ttl));
+    Reply<Token> answer = mesh.operator().rotateToken(name, how);
     mesh.print(answer.json(), answer.value().token().orElse(""));
   }
 
@@ -82,15 +110,19 @@ public final class TokenCommand {
                 it.token().name(),
                 it.token().role(),
                 it.token().created().orElse(""),
-                describe(it.scope())));
+                describe(it.scope(), it.token())));
   }
 
-  private static String describe(TokenScope scope) {
+  private static String describe(TokenScope scope, Token token) {
     return Stream.of(
             Map.entry("team ", scope.team().stream().toList()),
             Map.entry("only ", scope.onlyKinds()),
             Map.entry("may start ", scope.mayStart()),
-            Map.entry("may notify ", scope.mayNotify()))
+            Map.entry("may notify ", scope.mayNotify()),
+            Map.entry("until ", token.expires().map(String::valueOf).stream().toList()),
+            Map.entry(
+                "earlier secrets until ",
+                token.overlapEnds().map(String::valueOf).stream().toList()))
         .filter(it -> !it.getValue().isEmpty())
         .map(it -> it.getKey() + String.join(",", it.getValue()))
         .collect(Collectors.joining("; "));

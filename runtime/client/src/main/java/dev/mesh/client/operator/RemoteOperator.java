@@ -8,6 +8,7 @@ import dev.mesh.client.MeshClient;
 import dev.mesh.client.Reply;
 import dev.mesh.client.Urls;
 import dev.mesh.wire.Wire;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -135,9 +136,15 @@ public record RemoteOperator(MeshClient client) {
   }
 
   /** Makes a token. The request is not repeated, because only its answer has the secret. */
-  public Reply<Token> addToken(String name, String role, TokenScope scope) {
-    JsonNode body = Wire.write(new TokenScope.Request(name, Optional.of(role), scope));
+  public Reply<Token> addToken(String name, String role, TokenScope scope, Optional<Duration> ttl) {
+    JsonNode body = Wire.write(new TokenScope.Request(name, Optional.of(role), ttl, scope));
     return Reply.of(client.postOnce("/v1/tokens", body), Token.class);
+  }
+
+  /** Gives a token a new secret. Like {@link #addToken}, the request is not repeated. */
+  public Reply<Token> rotateToken(String name, Token.Rotation how) {
+    return Reply.of(
+        client.postOnce(path("/v1/tokens/%s/rotate", name), Wire.write(how)), Token.class);
   }
 
   public List<Reply<TokenScope.Listed>> tokens() {

@@ -1,6 +1,7 @@
 package dev.mesh.client.operator;
 
 import dev.mesh.wire.Wire;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,5 +27,6 @@ public record TokenScope(
   public record Request(
       @Wire.Required("\"reviewer\"") String name,
       Optional<String> role,
+      Optional<Duration> ttl,
       @Wire.Flat TokenScope scope) {}
 }

@@ -74,7 +74,7 @@ final class ReplicatedMemory implements Memory {
                   expected,
                   Bytes.wrap(value.clone()),
                   service.lifetime(options),
-                  service.settings().limits());
+                  service.settings().limits().forNamespace(namespace));
           return service
               .checkSessions(List.of(options))
               .thenCompose(alive -> propose(put.encode()))
@@ -135,7 +135,7 @@ final class ReplicatedMemory implements Memory {
         transaction.puts().stream()
             .map(it -> new Transact.Value(it.key(), it.value(), service.lifetime(it.options())))
             .toList(),
-        service.settings().limits());
+        service.settings().limits().forNamespace(namespace));
   }
 
   private Map<String, Long> versions(Transaction transaction, MemoryAnswer answer) {

@@ -33,7 +33,7 @@ public final class AccessControl {
   private static final String BEARER = "Bearer ";
 
   private static final String REVOKED =
-      "the token was revoked while this request was open; ask for one from 'mesh token add'";
+      "the token expired or was revoked while this request was open; ask for one from 'mesh token add'";
 
   private static final String MISSING =
       "the token is missing; send the header Authorization: Bearer TOKEN (the command line takes it from MESH_HTTP_TOKEN)";
@@ -58,7 +58,7 @@ public final class AccessControl {
 
   /**
    * Returns the caller of a request. A refusal is thrown, or fails the stage. If the caller's token
-   * is revoked while the request waits or streams, the request fails.
+   * expires or is revoked while the request waits or streams, the request fails.
    */
   public CompletionStage<Caller> identify(Exchange request) {
     checkOrigin(request);

@@ -17,7 +17,8 @@ import java.util.concurrent.CompletionStage;
  *
  * @param name the name of the caller's token; empty if the caller may use any name
  * @param scope present if the token has a team, or is limited to kinds
- * @param tokenHash identifies the token, whose name a later token may get
+ * @param tokenHash the hash of the token's first secret. It identifies the token, whose name a
+ *     later token may get
  * @param key the name of the caller's certificate, if the caller has no token
  */
 public record Caller(

@@ -1,6 +1,7 @@
 package dev.mesh.http.quotas;
 
 import dev.mesh.failures.Failures;
+import dev.mesh.http.access.StoredToken;
 import dev.mesh.http.access.Tokens;
 import dev.mesh.memory.Consistency;
 import dev.mesh.persistence.Stages;
@@ -95,7 +96,7 @@ public final class Quotas {
   }
 
   private CompletionStage<Map<String, TeamUse>> addMissing(
-      Map<String, TeamUse> known, List<Tokens.Stored> all) {
+      Map<String, TeamUse> known, List<StoredToken> all) {
     List<Team> missing =
         all.stream()
             .flatMap(token -> token.scope().flatMap(it -> it.limits().team()).stream())

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Scope;
+import dev.mesh.http.access.StoredToken;
 import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
@@ -193,7 +194,7 @@ public final class Admission {
               Set<String> allowed =
                   all.stream()
                       .filter(it -> it.scope().orElse(scope).prefix().equals(scope.prefix()))
-                      .map(Tokens.Stored::name)
+                      .map(StoredToken::name)
                       .collect(Collectors.toSet());
               for (JsonNode voter : voters) {
                 if (!allowed.contains(voter.asText())) {
