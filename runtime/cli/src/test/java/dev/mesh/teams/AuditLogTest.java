@@ -1,5 +1,8 @@
 package dev.mesh.teams;
 
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import static org.awaitility.Awaitility.await;
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -142,6 +145,65 @@ class AuditLogTest {
     assertEquals(
         "bob shop true", used.field("token") + " " + used.field("team") + " " + used.field("pass"));
     assertFalse((made.text() + used.text()).contains(path.substring("/v1/passes/".length())));
+  }
+
+  @Test
+  void aLineNamesTheKeysOfATransactionAndTheRightsOfAToken() {
+    bob.post("/v1/memory/shop.config", "put: [{ key: discount, value: hidden }], delete: [prices]").ok();
+    Line commit = assertLine("POST /v1/memory/{namespace}", "ok");
+    assertEquals("[\"discount\"]", commit.json().path("put").toString());
+    assertEquals("[\"prices\"]", commit.json().path("delete").toString());
+    assertFalse(commit.text().contains("hidden"), commit::text);
+
+    peer.token("contractor", "role: admin");
+    assertEquals("admin", assertLine("POST /v1/tokens", "ok").field("role"));
+    peer.token("mailer", "team: shop, onlyKinds: [shop.mail]");
+    Line scoped = assertLine("POST /v1/tokens", "ok");
+    assertEquals("work shop", scoped.field("role") + " " + scoped.field("forTeam"));
+    assertEquals("[\"shop.mail\"]", scoped.json().path("onlyKinds").toString());
+  }
+
+  private static String pass(String task, String fields) {
+    return bob.post("/v1/tasks/%s/passes".formatted(task), fields).ok().path("path").asText();
+  }
+
+  @Test
+  void aLineTellsWhichOfTwoPassesWasUsed() {
+    String id = open("refund");
+    peer.takeLines();
+    pass(id, "signal: s, signalId: ada, value: true");
+    String refusal = pass(id, "signal: s, signalId: ada, value: false");
+    List<String> made = peer.takeLines().stream().map(it -> it.field("passId")).toList();
+
+    peer.stranger.send("POST", refusal, "").is("ok");
+
+    Line used = assertLine("POST /v1/passes/{pass}", "ok");
+    assertEquals(1, made.indexOf(used.field("passId")));
+    assertEquals("ada", used.field("signalId"));
+  }
+
+  @Test
+  void aChangeHasItsOnlyLineWhileItsCallerStillWaits() {
+    assertLineBeforeAnswer("shop.w1", () -> bob.post("/v1/tasks?wait=55s", "id: shop.w1, kind: shop.idle"));
+    assertLineBeforeAnswer("shop.w2", () -> bob.tool("task_submit", "id: shop.w2, kind: shop.idle, wait: 45s"));
+    assertLineBeforeAnswer(open("w3"), () -> bob.send("POST", "/v1/tasks/shop.w3/signals/s?id=1&wait=55s", "1"));
+    assertLineBeforeAnswer("shop.w4", () -> bob.post("/v1/tasks/shop.w4/signals/s/start?id=1&wait=55s", "value: 1, task { kind: shop.idle }"));
+    String path = pass(open("w5"), "signal: s");
+    assertLineBeforeAnswer("shop.w5", () -> peer.stranger.send("POST", path + "?wait=55s", "1"));
+    String first = open("first");
+    assertLineBeforeAnswer("shop.w6", () -> bob.post("/v1/tasks?wait=55s", "id: shop.w6, kind: shop.idle, after: [%s]".formatted(first)));
+  }
+
+  private static void assertLineBeforeAnswer(String task, Runnable request) {
+    peer.takeLines();
+    CompletableFuture<Void> answer = CompletableFuture.runAsync(request, it -> new Thread(it).start());
+    List<Line> lines = await().atMost(Duration.ofSeconds(30)).until(peer::takeLines, it -> !it.isEmpty());
+    assertEquals(List.of(task + " ok"), lines.stream().map(it -> it.json().at("/ids/0").asText() + " " + it.field("outcome")).toList());
+    assertFalse(answer.isDone());
+
+    bob.delete("/v1/tasks/" + task).ok();
+    answer.join();
+    assertLine("DELETE /v1/tasks/{id}", "ok");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import dev.mesh.memory.Transaction;
 import static dev.mesh.http.route.Route.Trait.CONDITIONAL;
 
 import dev.mesh.client.RemoteMemory;
@@ -241,8 +242,10 @@ final class MemoryRoutes {
       throw Problem.invalid(
           "a transaction takes no If-Match or If-None-Match; name each key's version in 'compare'");
     }
-    return memory
-        .commit(MemoryForms.transaction(call.json()))
+    Transaction transaction = MemoryForms.transaction(call.json());
+ call.audit().details("put", transaction.puts().stream().map(Transaction.Put::key).toList());
+ call.audit().details("delete", transaction.deletions());
+ return memory.commit(transaction)
         .thenApply(versions -> ok(new MemoryJson.Committed(versions)));
   }
 

@@ -115,6 +115,7 @@ final class OperatorRoutes {
     }
     String group = call.path("group");
     String peer = peer(body, adds ? "add" : "remove");
+ call.audit().detail(adds ? "add" : "remove", peer);
     return answer(it -> adds ? it.add(group, peer) : it.remove(group, peer));
   }
 
@@ -122,6 +123,7 @@ final class OperatorRoutes {
     JsonNode body = call.json();
     JsonFields.refuseUnknown("a transfer", body, Set.of("to"));
     String peer = peer(body, "to");
+ call.audit().detail("to", peer);
     return answer(it -> it.transfer(call.path("group"), peer));
   }
 
@@ -145,6 +147,7 @@ final class OperatorRoutes {
           "the body must be {\"zone\":\"ZONE\"}, with 1 to %d characters"
               .formatted(MAX_ZONE_LENGTH));
     }
-    return answer(it -> it.preferZone(Optional.of(zone)));
+    call.audit().detail("zone", zone);
+return answer(it -> it.preferZone(Optional.of(zone)));
   }
 }

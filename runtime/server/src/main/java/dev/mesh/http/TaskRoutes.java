@@ -105,7 +105,7 @@ final class TaskRoutes {
 
   private CompletionStage<Response> cancel(Call call) {
     boolean ifOpen = call.flag("ifOpen").orElse(false);
-    CompletionStage<TaskView> task = call.caller().callsTo(tasks()).cancel(id(call), ifOpen);
+    CompletionStage<TaskView> task = call.caller().callsTo(tasks()).cancel(id(call), ifOpen).thenApply(call.audit()::changedTo);
     return answer(call, call.prefersAsync() ? task : task.thenCompose(this::awaitStop));
   }
 
@@ -212,12 +212,11 @@ final class TaskRoutes {
         .enqueueAndWatch(
             task.task(),
             wait,
-            open ->
-                answerOnStop(
+            open -> { call.audit().changed(); answerOnStop(
                     call,
                     () ->
                         new Submission.Accepted(
-                            new Tasks.Submitted(open.get(), false), task.warning())))
+                            new Tasks.Submitted(open.get(), false), task.warning())); })
         .handle(
             (watched, refusal) -> {
               if (refusal != null) {
@@ -247,7 +246,8 @@ final class TaskRoutes {
    */
   private CompletionStage<Response> await(
       Call call, Tasks tasks, Submission.Accepted sent, Duration wait) {
-    TaskView accepted = sent.submitted().view();
+    call.audit().changed();
+TaskView accepted = sent.submitted().view();
     if (accepted.result().flatMap(LargeValue::referredBy).isEmpty()) {
       answerOnStop(call, () -> sent);
     }

@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import dev.mesh.http.audit.Audit;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.operator.Done;
@@ -65,6 +66,14 @@ final class TokenRoutes {
         Wire.addTo(json.put("role", caller.role().text()), limitsOf(caller.scope())));
   }
 
+  private static void nameRights(Audit audit, Role role, TokenScope scope) {
+    audit.detail("role", role.text());
+    scope.team().ifPresent(it -> audit.detail("forTeam", it));
+    audit.details("onlyKinds", scope.onlyKinds());
+    audit.details("mayStart", scope.mayStart());
+    audit.details("mayNotify", scope.mayNotify());
+  }
+
   private static TokenScope limitsOf(Optional<Scope> scope) {
     return scope.map(Scope::limits).orElse(TokenScope.NONE);
   }
@@ -78,6 +87,7 @@ final class TokenRoutes {
     }
     call.audit().about(asked.name());
     Role role = asked.role().map(Role::parse).orElse(Role.WORK);
+ nameRights(call.audit(), role, asked.scope());
     return tokens
         .add(asked.name(), role, Scope.of(asked.scope()), asked.ttl())
         .whenComplete(

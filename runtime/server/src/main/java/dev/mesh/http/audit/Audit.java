@@ -1,5 +1,8 @@
 package dev.mesh.http.audit;
 
+import java.util.stream.Stream;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Collection;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
@@ -21,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * never has a value, a secret or the text of an error. Thread-safe.
  *
  * <p>The router writes one line for a request that changes something or is refused. A request with
- * several parts, such as a batch, writes a line for each part instead.
+ * several parts, such as a batch, writes a line for each part instead. A request that waits after its change calls {@link #changed} first.
  */
 public final class Audit {
   /** The logger of all lines but those of {@link #WORK}, at the level INFO. */
@@ -36,6 +39,9 @@ public final class Audit {
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
   private static final Logger WORK_LOG = LoggerFactory.getLogger(WORK);
   private static final int MAX_ID_CHARS = 220;
+
+  /** Enough for all keys of a transaction. */
+ private static final int MAX_NAMES = 128;
 
   /** The requests to a route that get a line, besides those that are refused for lack of rights. */
   public enum Kind {
@@ -53,10 +59,12 @@ public final class Audit {
   private final Exchange exchange;
   private final List<String> ids = new ArrayList<>(2);
   private final String action;
+  private String details = "";
   private volatile Kind kind;
   private volatile Caller caller = Caller.ANONYMOUS;
   private volatile boolean isByPass;
   private volatile boolean hasEnded;
+  private final AtomicBoolean hasChanged = new AtomicBoolean();
 
   public Audit(boolean isOn, Exchange exchange, String action, Kind kind) {
     this.isOn = isOn;
@@ -88,6 +96,44 @@ public final class Audit {
     }
   }
 
+  /** Adds a field with a name that would be ambiguous among the ids. Give each field once. */
+  public synchronized void detail(String field, String name) {
+    StringBuilder all = new StringBuilder(details);
+    field(all, field, name);
+    details = all.toString();
+  }
+
+  /** Adds a field with the first names of a list, unless the list is empty. */
+  public synchronized void details(String field, Collection<String> names) {
+    if (!names.isEmpty()) {
+      StringBuilder all = new StringBuilder(details);
+      Stream<String> cut = names.size() > MAX_NAMES ? Stream.of("...") : Stream.empty();
+ list(all, field, Stream.concat(names.stream().limit(MAX_NAMES), cut).toList());
+      details = all.toString();
+    }
+  }
+
+  /**
+   * Writes the line of a change that is made, so that a crash during a later wait cannot lose the
+   * line. The end of the request then adds only a refusal for lack of rights.
+   */
+  public void changed() {
+    if (!hasChanged.compareAndSet(false, true) || !isOn) {
+      return;
+    }
+    if (kind == Kind.CHANGE && LOG.isInfoEnabled()) {
+      LOG.info(line("ok"));
+    } else if (kind == Kind.WORK && WORK_LOG.isDebugEnabled()) {
+      WORK_LOG.debug(line("ok"));
+    }
+  }
+
+  /** Calls {@link #changed} between two stages, and passes the result of the change on. */
+  public <T> T changedTo(T result) {
+    changed();
+    return result;
+  }
+
   /** Returns the audit for one part of the request, which has its own action and outcome. */
   public Audit part(String partAction, Kind partKind) {
     Audit part = new Audit(isOn, exchange, partAction, partKind);
@@ -107,10 +153,7 @@ public final class Audit {
     hasEnded = true;
     if (failure != null) {
       write(Problem.of(failure));
-    } else if (kind == Kind.CHANGE && isOn && LOG.isInfoEnabled()) {
-      LOG.info(line("ok"));
-    } else if (kind == Kind.WORK && isOn && WORK_LOG.isDebugEnabled()) {
-      WORK_LOG.debug(line("ok"));
+    } else { changed();
     }
   }
 
@@ -143,7 +186,8 @@ public final class Audit {
 
   private void write(Problem problem) {
     boolean lacksRights = problem.status() == 401 || problem.status() == 403;
-    if ((lacksRights || kind != Kind.READ) && isOn && LOG.isInfoEnabled()) {
+    boolean isFailedChange = kind != Kind.READ && !hasChanged.get();
+ if ((lacksRights || isFailedChange) && isOn && LOG.isInfoEnabled()) {
       LOG.info(line(outcomeOf(problem)));
     }
   }
@@ -168,12 +212,19 @@ public final class Audit {
     field(line, "address", exchange.clientAddress());
     exchange.header("X-Forwarded-For").ifPresent(it -> field(line, "forwardedFor", it));
     field(line, "action", action);
-    line.append(",\"ids\":[");
-    for (int i = 0; i < ids.size(); i++) {
-      quote(line.append(i == 0 ? "" : ","), ids.get(i));
-    }
-    field(line.append(']'), "outcome", outcome);
+    list(line, "ids", ids);
+ field(line.append(details), "outcome", outcome);
     return line.append('}').toString();
+  }
+
+  private static void list(StringBuilder line, String name, Collection<String> values) {
+    line.append(",\"").append(name).append("\":[");
+    String separator = "";
+    for (String value : values) {
+      quote(line.append(separator), value);
+      separator = ",";
+    }
+    line.append(']');
   }
 
   private static void field(StringBuilder line, String name, String value) {

@@ -1,5 +1,6 @@
 package dev.mesh.http.passes;
 
+import java.util.regex.Pattern;
 import dev.mesh.http.body.Response;
 import dev.mesh.protocols.Bytes;
 
@@ -22,6 +23,16 @@ final class LinkPage {
       <body>%2$s
       """;
 
+  /**
+   * Matches a control or invisible character, like {@code dom.js} of the status page. Tabs, line breaks and the
+   * visible signs of Arabic and other scripts stay. So do the joiners, unless they follow an ASCII character.
+   */
+  private static final Pattern UNSEEN =
+      Pattern.compile(
+          "[\\p{Cc}\\p{Zl}\\p{Zp}\\p{Cf}&&[^\\t\\n\\r\\p{IsJoin_Control}"
+              + "\\x{600}-\\x{605}\\x{6DD}\\x{70F}\\x{890}\\x{891}\\x{8E2}\\x{110BD}\\x{110CD}]]"
+              + "|\\r(?!\\n)|(?<!\\P{ASCII})\\p{IsJoin_Control}");
+
   private LinkPage() {}
 
   static Response asking(String label) {
@@ -33,7 +44,8 @@ final class LinkPage {
   }
 
   private static Response page(int status, String text, String body) {
-    String safe = text.replace("&", "&amp;").replace("<", "&lt;");
+    String visible = UNSEEN.matcher(text).replaceAll(it -> "⟨U+%04X⟩".formatted(it.group().codePointAt(0)));
+ String safe = visible.replace("&", "&amp;").replace("<", "&lt;");
     return Response.of(
             status,
             "text/html; charset=utf-8",

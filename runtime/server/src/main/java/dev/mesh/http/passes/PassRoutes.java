@@ -1,5 +1,6 @@
 package dev.mesh.http.passes;
 
+import dev.mesh.http.access.Tokens;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.access.AccessControl;
 import dev.mesh.http.access.Role;
@@ -35,7 +36,8 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
   static final String PATH = "/v1/passes/";
 
   private static final String TEMPLATE = PATH + "{pass}";
-  private static final int MAX_BODY_BYTES = 64 * 1024;
+  private static final int PASS_ID_CHARS = 16;
+private static final int MAX_BODY_BYTES = 64 * 1024;
 
   /** A body up to this size passes even if the server's memory for requests is used up. */
   private static final int SMALL_BODY_BYTES = 4 * 1024;
@@ -73,12 +75,22 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     Duration ttl = asked.checkedTtl();
     CompletionStage<String> task = CompletableFuture.completedStage(Task.checkId(call.path("id")));
     if (grant.signal().isPresent()) { // a pass never exceeds its issuer
-      call.audit().about(grant.signal().get());
+      nameSignal(call, grant);
       call.caller().checkRole(Role.WORK);
       task = new Reach(mesh).changeable(call.caller(), call.path("id"));
     }
     return task.thenCompose(id -> passes.issue(call.caller(), id, grant, ttl))
-        .thenApply(issued -> JsonResponses.json(201, Wire.write(issued)));
+        .thenApply(issued -> { namePass(call, issued.path().substring(PATH.length())); return JsonResponses.json(201, Wire.write(issued)); });
+  }
+
+  /** Names a pass in the audit log by the start of its hash, which does not give the secret away. */
+  private static void namePass(Call call, String secret) {
+    call.audit().detail("passId", Tokens.hash(secret).substring(0, PASS_ID_CHARS));
+  }
+
+  private static void nameSignal(Call call, Pass.Grant grant) {
+    grant.signal().ifPresent(call.audit()::about);
+    grant.signalId().ifPresent(it -> call.audit().detail("signalId", it));
   }
 
   private static Response preflight(Call call) {
@@ -101,7 +113,8 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
 
   private CompletionStage<Void> check(Call call, Pass pass) {
     call.audit().about(pass.task());
-    pass.grant().signal().ifPresent(call.audit()::about);
+    namePass(call, call.path("pass"));
+nameSignal(call, pass.grant());
     return passes
         .issuerOf(pass)
         .thenCompose(
@@ -175,7 +188,7 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     }
     return call.exchange()
         .readLargeBody((int) length, Pass.tooLarge(MAX_BODY_BYTES))
-        .thenCompose(body -> send(pass, valueOf(pass, body), wait))
+        .thenCompose(body -> send(call, pass, valueOf(pass, body), wait))
         .thenApply(
             reply ->
                 accepts(call, "text/html")
@@ -192,7 +205,7 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     return pass.grant().value().orElseGet(() -> Pass.checkValue(body, MAX_BODY_BYTES));
   }
 
-  private CompletionStage<Optional<Bytes>> send(Pass pass, Bytes value, Optional<Duration> wait) {
+  private CompletionStage<Optional<Bytes>> send(Call call, Pass pass, Bytes value, Optional<Duration> wait) {
     OutgoingSignal signal =
         OutgoingSignal.of(pass.task(), pass.grant().signal().orElseThrow(), value)
             .id(pass.grant().signalId().orElseThrow());
@@ -200,6 +213,6 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
       return mesh.tasks().send(signal, true).thenApply(sent -> Optional.empty());
     }
     ReplyReads replies = (ReplyReads) mesh.tasks();
-    return replies.sendRequest(signal).thenCompose(sent -> replies.awaitReply(signal, wait.get()));
+    return replies.sendRequest(signal).thenApply(call.audit()::changedTo).thenCompose(sent -> replies.awaitReply(signal, wait.get()));
   }
 }

@@ -73,7 +73,7 @@ public record SignalRoutes(
     Optional<Duration> wait = call.waitUpTo(maxWait);
     if (wait.isPresent()) {
       return replies()
-          .sendRequest(signal.id(signalId(call)))
+          .sendRequest(signal.id(signalId(call))).thenApply(call.audit()::changedTo)
           .thenCompose(sent -> awaitReply(call, signal, wait.get(), factsOf(sent)));
     }
     boolean isBrief = call.prefersMinimal() && signal.id().isPresent();
@@ -87,7 +87,8 @@ public record SignalRoutes(
   }
 
   private static OutgoingSignal signalOf(Call call, String taskId, Bytes value) {
-    Optional<String> headers = call.header(SignalFields.HEADERS);
+    call.parameter("id").ifPresent(it -> call.audit().detail("signalId", it));
+Optional<String> headers = call.header(SignalFields.HEADERS);
     if (call.flag(SignalFields.WITH_HEADERS).orElse(false) && headers.isEmpty()) {
       throw Problem.invalid(
           "the request has %s, but no header %s; send that header, and let each proxy pass it on"
@@ -186,7 +187,7 @@ public record SignalRoutes(
     Optional<Duration> wait = call.waitUpTo(maxWait);
     boolean isBrief = call.prefersMinimal() || wait.isPresent();
     return mesh.tasks()
-        .sendOrStart(task, signal, isBrief)
+        .sendOrStart(task, signal, isBrief).thenApply(call.audit()::changedTo)
         .thenCompose(
             sent -> {
               ObjectNode facts = factsOf(sent).put("existing", sent.existing());

@@ -52,7 +52,7 @@ final class TaskTools {
         .thenCompose(
             it -> {
               call.audit.about(it.task().id());
-              return it.enqueue(call.tasks());
+              return it.enqueue(call.tasks()).thenApply(call.audit::changedTo);
             })
         .thenCompose(
             accepted ->
