@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.chaos.MemoryHttp;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
@@ -91,11 +92,13 @@ class ReplacedDisksIT {
       write(mesh.peer(1), "before");
       assertEquals(409, survivor.client().forget(ids).status(), "live peers cannot be forgotten");
       lost.forEach(PeerProcess::kill);
+      long lossMicros = 1_000 * System.currentTimeMillis();
       await("the lost peers are forgotten")
           .atMost(TestPeer.TIMEOUT)
           .until(() -> survivor.client().forget(ids).status() == 200);
       write(survivor, "alone");
       assertAllRead(survivor);
+      assertNumbersAbove(lossMicros, survivor);
 
       PeerProcess back = lost.get(0);
       back.start();
@@ -107,6 +110,25 @@ class ReplacedDisksIT {
       Voters.awaitCounts(survivor.client(), 2);
       assertAllRead(back);
     }
+  }
+
+  private static void assertNumbersAbove(long floor, PeerProcess peer) {
+    JsonNode session = post(peer, "/v1/sessions", "{'timeout':'60s'}").path("id");
+    post(peer, "/v1/tasks", "{'id':'t','kind':'book'}");
+    List<JsonNode> numbers =
+        List.of(
+            post(peer, "/v1/locks/l", "{'session':%s}".formatted(session)).at("/token"),
+            post(peer, "/v1/work", "{'worker':'w','kinds':['book'],'wait':'20s'}").at("/0/token"),
+            post(peer, "/v1/memory/n", "{'write':[{'key':'k','value':1}]}").at("/versions/k"));
+    assertTrue(numbers.stream().allMatch(it -> it.asLong() > floor), numbers::toString);
+  }
+
+  private static JsonNode post(PeerProcess peer, String path, String json) {
+    return await(path)
+        .atMost(TestPeer.TIMEOUT)
+        .until(
+            () -> peer.client().post(path, json.replace('\'', '"')), it -> it.status() / 100 == 2)
+        .body();
   }
 
   private void write(PeerProcess peer, String prefix) {

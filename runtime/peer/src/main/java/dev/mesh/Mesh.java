@@ -453,9 +453,10 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
 
   /**
    * Continues the mesh after a majority of its peers is lost for good, like {@code mesh forget}.
-   * Name all lost peers at once. The last writes may be lost, so fencing tokens may repeat. Each
-   * remaining peer {@link #mustBeReplaced}. The stage fails with {@link OperatorException} if a
-   * named peer answers, or if a majority runs: use {@link #leave(PeerId)} then.
+   * Name all lost peers at once. The last writes may be lost, so fencing tokens and versions leap
+   * to the time in microseconds. Each remaining peer {@link #mustBeReplaced}. The stage fails with
+   * {@link OperatorException} if a named peer answers, or if a majority runs: use {@link
+   * #leave(PeerId)} then.
    */
   public CompletionStage<DataLoss> forget(Set<PeerId> peers) {
     return FACADE.call(() -> operator.forget(Set.copyOf(peers)));

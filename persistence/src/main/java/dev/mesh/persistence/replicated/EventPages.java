@@ -136,7 +136,7 @@ final class EventPages {
   private Page read(SlicesPage page, GroupId group, long after) {
     if (page.restoredTo().isPresent()) {
       throw new IllegalStateException(
-          "the offset %1$d:%2$d is newer than the backup from which the mesh was restored; reset the projection, or change that part of its offset to %1$d:%3$d to keep what it has made of the lost events"
+          "the offset %1$d:%2$d is newer than the backup from which the mesh was restored, or was lost in 'mesh forget'; reset the projection, or change that part of its offset to %1$d:%3$d to keep what it has made of the lost events"
               .formatted(group.value(), after, page.restoredTo().get()));
     }
     List<Event> events = new ArrayList<>();

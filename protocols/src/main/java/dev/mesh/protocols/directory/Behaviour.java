@@ -204,6 +204,11 @@ public enum Behaviour {
   RESULTS_OF_ALL_CHILDREN(LEVEL_4),
   /** Warnings name the harm that an exact kind prevents. Before, a late child gets no warning. */
   WARNINGS_OF_ENDINGS(LEVEL_4),
+  /**
+   * After lost writes, streams and the states of keys skip the lost numbers. Before, only tokens
+   * do.
+   */
+  RAISED_POSITIONS(LEVEL_4),
   /** A claimed task has a seed for the idempotency keys of its steps. Before, it has none. */
   SEEDS(LEVEL_4),
   /** A schedule can be put and paused in one step. Before, that is refused. */

@@ -85,8 +85,8 @@ public sealed interface LockCommand {
   record Release(String session, String lock, long token) implements LockCommand {}
 
   /**
-   * Makes all later fencing tokens higher than {@code floor}. This command is used after a restore,
-   * and belongs to no session.
+   * Makes all later fencing tokens higher than {@code floor}. This command is used after a restore
+   * or a forget, and belongs to no session.
    */
   record RaiseTokens(long floor) implements LockCommand {
     @Override

@@ -1,9 +1,7 @@
 package dev.mesh.teams;
 
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import static org.awaitility.Awaitility.await;
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.teams.SecurePeer.Line;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -149,7 +149,10 @@ class AuditLogTest {
 
   @Test
   void aLineNamesTheKeysOfATransactionAndTheRightsOfAToken() {
-    bob.post("/v1/memory/shop.config", "put: [{ key: discount, value: hidden }], delete: [prices]").ok();
+    bob.post(
+            "/v1/memory/shop.config",
+            "write: [{ key: discount, value: hidden }, { key: prices, delete: true }]")
+        .ok();
     Line commit = assertLine("POST /v1/memory/{namespace}", "ok");
     assertEquals("[\"discount\"]", commit.json().path("put").toString());
     assertEquals("[\"prices\"]", commit.json().path("delete").toString());
@@ -184,21 +187,40 @@ class AuditLogTest {
 
   @Test
   void aChangeHasItsOnlyLineWhileItsCallerStillWaits() {
-    assertLineBeforeAnswer("shop.w1", () -> bob.post("/v1/tasks?wait=55s", "id: shop.w1, kind: shop.idle"));
-    assertLineBeforeAnswer("shop.w2", () -> bob.tool("task_submit", "id: shop.w2, kind: shop.idle, wait: 45s"));
-    assertLineBeforeAnswer(open("w3"), () -> bob.send("POST", "/v1/tasks/shop.w3/signals/s?id=1&wait=55s", "1"));
-    assertLineBeforeAnswer("shop.w4", () -> bob.post("/v1/tasks/shop.w4/signals/s/start?id=1&wait=55s", "value: 1, task { kind: shop.idle }"));
+    assertLineBeforeAnswer(
+        "shop.w1", () -> bob.post("/v1/tasks?wait=55s", "id: shop.w1, kind: shop.idle"));
+    assertLineBeforeAnswer(
+        "shop.w2", () -> bob.tool("task_submit", "id: shop.w2, kind: shop.idle, wait: 45s"));
+    assertLineBeforeAnswer(
+        open("w3"), () -> bob.send("POST", "/v1/tasks/shop.w3/signals/s?id=1&wait=55s", "1"));
+    assertLineBeforeAnswer(
+        "shop.w4",
+        () ->
+            bob.post(
+                "/v1/tasks/shop.w4/signals/s/start?id=1&wait=55s",
+                "value: 1, task { kind: shop.idle }"));
     String path = pass(open("w5"), "signal: s");
     assertLineBeforeAnswer("shop.w5", () -> peer.stranger.send("POST", path + "?wait=55s", "1"));
     String first = open("first");
-    assertLineBeforeAnswer("shop.w6", () -> bob.post("/v1/tasks?wait=55s", "id: shop.w6, kind: shop.idle, after: [%s]".formatted(first)));
+    assertLineBeforeAnswer(
+        "shop.w6",
+        () ->
+            bob.post(
+                "/v1/tasks?wait=55s",
+                "id: shop.w6, kind: shop.idle, after: [%s]".formatted(first)));
   }
 
   private static void assertLineBeforeAnswer(String task, Runnable request) {
     peer.takeLines();
-    CompletableFuture<Void> answer = CompletableFuture.runAsync(request, it -> new Thread(it).start());
-    List<Line> lines = await().atMost(Duration.ofSeconds(30)).until(peer::takeLines, it -> !it.isEmpty());
-    assertEquals(List.of(task + " ok"), lines.stream().map(it -> it.json().at("/ids/0").asText() + " " + it.field("outcome")).toList());
+    CompletableFuture<Void> answer =
+        CompletableFuture.runAsync(request, it -> new Thread(it).start());
+    List<Line> lines =
+        await().atMost(Duration.ofSeconds(30)).until(peer::takeLines, it -> !it.isEmpty());
+    assertEquals(
+        List.of(task + " ok"),
+        lines.stream()
+            .map(it -> it.json().at("/ids/0").asText() + " " + it.field("outcome"))
+            .toList());
     assertFalse(answer.isDone());
 
     bob.delete("/v1/tasks/" + task).ok();

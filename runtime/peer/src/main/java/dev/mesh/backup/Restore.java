@@ -6,8 +6,6 @@ import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.persistence.FileTrees;
 import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.machine.directory.FeatureGate;
-import dev.mesh.persistence.machine.journal.JournalCommand;
-import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.Store;
@@ -20,10 +18,7 @@ import dev.mesh.protocols.directory.InitialDirectory;
 import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.discovery.FoundedMesh;
 import dev.mesh.protocols.discovery.FoundingSet;
-import dev.mesh.protocols.locks.LockCommand;
 import dev.mesh.protocols.raft.log.Membership;
-import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Turns a backup into the data folder of a single peer that founds a new mesh. The peer and the
@@ -45,14 +39,7 @@ public final class Restore {
   private final Manifest manifest;
   private final Path draft;
   private final Migrator migrator;
-  private final long nowMillis = System.currentTimeMillis();
-
-  /**
-   * Fencing tokens, the memory's revisions and the journal's commit numbers continue above this
-   * value. The old mesh may have issued more tokens after the backup, so the value is the current
-   * time in microseconds. That is high enough, because no mesh issues a million tokens a second.
-   */
-  private final long tokenFloor = TimeUnit.MILLISECONDS.toMicros(nowMillis);
+  private final NumberFloor floor = new NumberFloor(System.currentTimeMillis());
 
   /**
    * The origin of the old mesh, from the directories in the checkpoints. A migrated backup has
@@ -125,7 +112,7 @@ public final class Restore {
         try (Store scratch = openStore(Files.createTempDirectory(draft, "ledgers"))) {
           LedgerRestore tasks = new LedgerRestore(scratch);
           copyGroups(store, founder, directory, Optional.of(tasks));
-          tasks.writeTo(store, founder, directory.ledgers(), tokenFloor);
+          tasks.writeTo(store, founder, directory.ledgers(), floor.value());
         }
       }
       metadata.save(
@@ -141,7 +128,7 @@ public final class Restore {
   }
 
   /**
-   * Copies the groups of the backup, and raises their numbers to {@link #tokenFloor}.
+   * Copies the groups of the backup, and raises their numbers to {@link #floor}.
    *
    * @param tasks takes the ledgers in place of the store
    */
@@ -150,19 +137,12 @@ public final class Restore {
       throws IOException {
     Map<GroupId, Bytes> raises = new HashMap<>();
     raises.put(
-        directory.groupNamed(LockService.GROUP).orElseThrow(),
-        CommandBatch.join(List.of(new LockCommand.RaiseTokens(tokenFloor).toBytes())));
-    List<Bytes> ofSlices =
-        List.of(
-            new MemoryCommand.RaiseRevision(tokenFloor).encode(),
-            new JournalCommand.RaiseNumbers(tokenFloor).encode());
+        directory.groupNamed(LockService.GROUP).orElseThrow(), CommandBatch.join(floor.ofLocks()));
     for (int group = 1; group <= directory.slicedGroups(); group++) {
-      raises.put(new GroupId(group), CommandBatch.join(ofSlices));
+      raises.put(new GroupId(group), CommandBatch.join(floor.ofSlices()));
     }
     if (tasks.isEmpty()) {
-      LedgerEntry entry = new LedgerEntry(0);
-      entry.add(new Change.RaiseTokens(tokenFloor));
-      raises.put(directory.ledger(), CommandBatch.join(List.of(entry.toUnstampedBytes(nowMillis))));
+      raises.put(directory.ledger(), CommandBatch.join(floor.ofLedger(floor.lossMillis())));
     }
     BackupFolder.forEachGroup(
         backup,

@@ -34,6 +34,7 @@ final class EffectExecutor {
       AdminRequests admins,
       StatusReporter status,
       ServiceRunner service,
+      TermOpening opening,
       FeatureGate gate) {}
 
   private final RaftReplica.Parts parts;
@@ -43,6 +44,7 @@ final class EffectExecutor {
   private final AdminRequests admins;
   private final StatusReporter status;
   private final ServiceRunner service;
+  private final TermOpening opening;
   private final ActorRef<GroupMessage> replica;
   private final Consumer<Input> core;
   private final Applier applier;
@@ -67,6 +69,7 @@ final class EffectExecutor {
     this.admins = collaborators.admins();
     this.status = collaborators.status();
     this.service = collaborators.service();
+    this.opening = collaborators.opening();
     this.gate = collaborators.gate();
     this.segments = new SegmentFiles(parts.storage().store().folder());
     this.replica = replica;
@@ -93,8 +96,13 @@ final class EffectExecutor {
     snapshots.checkRoom();
     clients.answerQueriesUpTo(raft.appliedIndex());
     clients.sendAnswers();
-    boolean serves = raft.role() == Role.LEADER && applier.appliedTerm() == raft.term();
+    boolean serves =
+        raft.role() == Role.LEADER && hasAppliedEarlierTerms() && opening.isOpen(raft.term());
     service.update(serves ? raft.term() : ServiceRunner.NOT_LEADING);
+  }
+
+  boolean hasAppliedEarlierTerms() {
+    return applier.appliedTerm() == raft.term();
   }
 
   /** Carries out one effect, but sends no answers to clients. */

@@ -16,6 +16,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.raft.Effect;
 import dev.mesh.protocols.raft.Input;
 import dev.mesh.protocols.raft.Message;
@@ -25,9 +26,11 @@ import dev.mesh.protocols.raft.Timer;
 import dev.mesh.protocols.raft.log.SnapshotMark;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -45,6 +48,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  *   <li>what is done for each effect of the core: {@link EffectExecutor}
  *   <li>commands and reads of clients, and their answers: {@link ClientRequests}
  *   <li>changes of members and of the leader: {@link AdminRequests}
+ *   <li>what a new leader proposes first: {@link TermOpening}
  *   <li>when the log is compacted: {@link LogCompactor}
  * </ul>
  *
@@ -83,6 +87,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
    *
    * @param local the entry point for proposals from this JVM
    * @param leaderService the service that runs while this replica is the leader
+   * @param openingCommands see {@link StateMachineFactory#openingCommands}
    * @param statusListener called on the replica's thread after each change of the replica's status
    */
   record Parts(
@@ -93,6 +98,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
       RaftTransport transport,
       LocalReplica local,
       Optional<LeaderService> leaderService,
+      Optional<Supplier<CompletionStage<List<Bytes>>>> openingCommands,
       Consumer<GroupStatus> statusListener) {}
 
   /**
@@ -113,6 +119,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private final EffectExecutor effects;
   private final BooleanSupplier isHeld;
   private final SealGate seal;
+  private final TermOpening opening;
   private boolean flushScheduled;
   private boolean stopped;
 
@@ -136,6 +143,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     Runnable onHoldEnded = () -> self.tell(Turn.FLUSH);
     this.isHeld = () -> isLeader() && hold.defers(onHoldEnded);
     this.seal = SealGate.get(context.getSystem());
+    this.opening = new TermOpening(parts.openingCommands(), clients, onHoldEnded);
     this.admins = new AdminRequests(parts.self(), raft);
     this.compactor = new LogCompactor(raft, machine, settings, parts.storage().store()::spareBytes);
     this.effects =
@@ -148,6 +156,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
                 admins,
                 new StatusReporter(parts),
                 new ServiceRunner(parts.leaderService(), this::propose),
+                opening,
                 gate),
             self,
             this::step);
@@ -292,7 +301,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
   /** Handles the input only if the group is idle. Returns whether the input was handled. */
   private boolean stepIdle(Input input) {
-    if (stopped || compactor.isNeeded()) {
+    if (stopped || compactor.isNeeded() || isOpening()) {
       return false;
     }
     Optional<List<Effect>> idle = raft.stepIdle(input);
@@ -345,9 +354,12 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private void flush() {
     compactor.nextCompaction().ifPresent(raft::step);
     raft.step(new Input.DiskBusy(parts.storage().log().busyReason()));
+    if (isOpening() && effects.hasAppliedEarlierTerms()) {
+      opening.advance(raft.term()).ifPresent(raft::step);
+    }
     if (seal.refuses(parts.group())) {
-      clients.refuseForSeal();
-    } else if (!isHeld.getAsBoolean()) {
+      clients.refuseGathered(MeshSeal.REFUSAL);
+    } else if (!isOpening() && !isHeld.getAsBoolean()) {
       clients.takeBatches().forEach(raft::step);
     }
     effects.execute(raft.flush());
@@ -356,6 +368,10 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private Behavior<GroupMessage> onMachineWritable(MachineWritable writable) {
     effects.resumeApplying();
     return this;
+  }
+
+  private boolean isOpening() {
+    return isLeader() && !opening.isOpen(raft.term());
   }
 
   private boolean isLeader() {

@@ -73,6 +73,7 @@ final class ReplicaOpener {
             transport(group, held.incarnation()),
             local,
             environment.machines().leaderService(group, name, machine),
+            environment.machines().openingCommands(group, name, machine),
             statusListener),
         environment.settings());
   }

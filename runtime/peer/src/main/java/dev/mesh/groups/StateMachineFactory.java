@@ -2,10 +2,13 @@ package dev.mesh.groups;
 
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.persistence.machine.StateMachine;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Discard;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** Opens the state machine of each group from this peer's store. */
 @FunctionalInterface
@@ -39,6 +42,16 @@ public interface StateMachineFactory {
    * service.
    */
   default Optional<LeaderService> leaderService(GroupId group, String name, StateMachine machine) {
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the source of the commands that a new leader gets applied before all others; empty if
+   * the group never has any. The source is asked once in each term, on the machine's thread, when
+   * the entries of earlier terms are applied.
+   */
+  default Optional<Supplier<CompletionStage<List<Bytes>>>> openingCommands(
+      GroupId group, String name, StateMachine machine) {
     return Optional.empty();
   }
 }

@@ -14,8 +14,8 @@ import java.util.Set;
 final class Outcomes {
   private static final String MAY_MOVE_BACK =
       "; the mesh will undo this if its ring assigns the Raft group otherwise";
-  private static final String REPEATED_TOKENS =
-      "; fencing tokens and versions may repeat; to raise them, make a backup and restore it";
+  private static final String RAISED_TOKENS =
+      "; fencing tokens and versions go on above the lost ones";
 
   private Outcomes() {}
 
@@ -46,7 +46,7 @@ final class Outcomes {
             + String.join(", ", peers.stream().map(PeerId::value).sorted().toList())
             + (incomplete.isEmpty() ? "" : "; the last writes may be lost in " + named(incomplete))
             + (empty.isEmpty() ? "" : "; all data is lost in " + named(empty))
-            + (incomplete.isEmpty() && empty.isEmpty() ? "" : REPEATED_TOKENS));
+            + (incomplete.isEmpty() && empty.isEmpty() ? "" : RAISED_TOKENS));
   }
 
   private static String named(List<String> groups) {

@@ -14,6 +14,7 @@ import dev.mesh.groups.admin.ReplicaBalancer;
 import dev.mesh.groups.calls.CommitSignals;
 import dev.mesh.groups.calls.GroupAdmin;
 import dev.mesh.groups.link.PeerActor;
+import dev.mesh.lock.service.LockService;
 import dev.mesh.peer.operations.Decommission;
 import dev.mesh.peer.operations.HealthCheck;
 import dev.mesh.peer.operations.MajorityRecovery;
@@ -382,6 +383,10 @@ final class GroupService {
     if (!remaining.peers().equals(latest.peers())) {
       // If this proposal is lost, it is sent again when the next directory arrives.
       propose(new DirectoryCommand.Forget(mesh.forgotten()));
+    } else if (latest.groupNamed(LockService.GROUP).isEmpty()
+        && metadata.lossMillis().isPresent()) {
+      // The lost peers may have granted the first locks, and only a survivor raises the tokens.
+      propose(new DirectoryCommand.CreateGroup(LockService.GROUP));
     }
     publish(remaining);
     admission.updateDirectory(remaining);

@@ -1,7 +1,9 @@
 package dev.mesh.peer;
 
+import dev.mesh.backup.NumberFloor;
 import dev.mesh.groups.StateMachineFactory;
 import dev.mesh.groups.calls.LeaderService;
+import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.persistence.machine.CompositeMachine;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.directory.DirectoryMachine;
@@ -10,6 +12,7 @@ import dev.mesh.persistence.machine.journal.JournalMachine;
 import dev.mesh.persistence.machine.memory.MemoryMachine;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
@@ -18,8 +21,10 @@ import dev.mesh.statemachine.inmemory.InMemoryMachine;
 import dev.mesh.statemachine.inmemory.MachineRegistry;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 
@@ -33,6 +38,7 @@ final class PeerMachines implements StateMachineFactory {
   private final Store store;
   private final TaskService tasks;
   private final Executor queries;
+  private final Optional<NumberFloor> floor;
   private final Consumer<Directory> directoryChanged;
 
   /**
@@ -46,6 +52,7 @@ final class PeerMachines implements StateMachineFactory {
       ActorSystem<?> system, Store store, TaskService tasks, Consumer<Directory> directoryChanged) {
     this.system = system;
     this.tasks = tasks;
+    this.floor = PeerMetadata.in(store).lossMillis().map(NumberFloor::new);
     this.store = store;
     this.directoryChanged = directoryChanged;
     this.queries = system.dispatchers().lookup(QUERIES);
@@ -68,6 +75,12 @@ final class PeerMachines implements StateMachineFactory {
     return name.equals(Directory.LEDGER)
         ? Optional.of(tasks.leaderService(group, (TaskMachine) machine))
         : Optional.empty();
+  }
+
+  @Override
+  public Optional<Supplier<CompletionStage<List<Bytes>>>> openingCommands(
+      GroupId group, String name, StateMachine machine) {
+    return floor.flatMap(it -> it.missingIn(group, name, machine));
   }
 
   @Override

@@ -16,6 +16,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -40,6 +42,21 @@ class RaftReplicaTest extends ThreeReplicas {
     for (PeerId peer : ALL) {
       assertEquals("99", ask(peer, last, "k99"));
     }
+  }
+
+  @Test
+  void aNewLeaderAppliesItsOpeningCommandsBeforeThoseThatWait() {
+    CompletableFuture<List<Bytes>> opening = new CompletableFuture<>();
+    openingCommands = Optional.of(() -> opening);
+    ALL.forEach(this::start);
+    LocalCall early = propose(locals.get(leader()), Bytes.utf8("k=client"));
+    join(call(router(), LocalCall.Kind.READ, "")); // the leader has flushed since the proposal
+
+    opening.complete(List.of(Bytes.utf8("k=opening"), Bytes.utf8("opened=yes")));
+
+    long index = join(early).index();
+    assertEquals("yes", ask(B, index, "opened"));
+    assertEquals("client", ask(B, index, "k"));
   }
 
   @Test

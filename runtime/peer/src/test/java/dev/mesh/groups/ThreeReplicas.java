@@ -34,9 +34,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -61,6 +63,8 @@ abstract class ThreeReplicas {
   final Map<PeerId, ActorRef<GroupMessage>> replicas = new ConcurrentHashMap<>();
   final Map<PeerId, LocalReplica> locals = new ConcurrentHashMap<>();
   final Map<PeerId, GroupStatus> statuses = new ConcurrentHashMap<>();
+
+  Optional<Supplier<CompletionStage<List<Bytes>>>> openingCommands = Optional.empty();
 
   @AfterEach
   void stop() {
@@ -102,6 +106,7 @@ abstract class ThreeReplicas {
                     transportOf(self),
                     local,
                     Optional.empty(),
+                    openingCommands,
                     status -> statuses.put(self, status)),
                 settings()),
             ReplicaStreams.loop()));

@@ -12,8 +12,7 @@ import org.junit.jupiter.api.Test;
 class OutcomesTest {
   private static final PeerId LOST = PeerId.of("b", 1);
   private static final String CONTINUES = "the mesh continues without " + LOST.value();
-  private static final String TOKENS =
-      "; fencing tokens and versions may repeat; to raise them, make a backup and restore it";
+  private static final String TOKENS = "; fencing tokens and versions go on above the lost ones";
 
   @Test
   void warnsOfRepeatedTokensIfForgottenPeersTakeWritesWithThem() {

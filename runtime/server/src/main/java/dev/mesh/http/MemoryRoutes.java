@@ -1,6 +1,5 @@
 package dev.mesh.http;
 
-import dev.mesh.memory.Transaction;
 import static dev.mesh.http.route.Route.Trait.CONDITIONAL;
 
 import dev.mesh.client.RemoteMemory;
@@ -18,6 +17,7 @@ import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MismatchException;
+import dev.mesh.memory.Transaction;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
@@ -243,10 +243,9 @@ final class MemoryRoutes {
           "a transaction takes no If-Match or If-None-Match; name each key's version in 'compare'");
     }
     Transaction transaction = MemoryForms.transaction(call.json());
- call.audit().details("put", transaction.puts().stream().map(Transaction.Put::key).toList());
- call.audit().details("delete", transaction.deletions());
- return memory.commit(transaction)
-        .thenApply(versions -> ok(new MemoryJson.Committed(versions)));
+    call.audit().details("put", transaction.puts().stream().map(Transaction.Put::key).toList());
+    call.audit().details("delete", transaction.deletions());
+    return memory.commit(transaction).thenApply(versions -> ok(new MemoryJson.Committed(versions)));
   }
 
   private CompletionStage<Response> delete(Memory memory, Call call) {

@@ -115,7 +115,7 @@ final class OperatorRoutes {
     }
     String group = call.path("group");
     String peer = peer(body, adds ? "add" : "remove");
- call.audit().detail(adds ? "add" : "remove", peer);
+    call.audit().detail(adds ? "add" : "remove", peer);
     return answer(it -> adds ? it.add(group, peer) : it.remove(group, peer));
   }
 
@@ -123,7 +123,7 @@ final class OperatorRoutes {
     JsonNode body = call.json();
     JsonFields.refuseUnknown("a transfer", body, Set.of("to"));
     String peer = peer(body, "to");
- call.audit().detail("to", peer);
+    call.audit().detail("to", peer);
     return answer(it -> it.transfer(call.path("group"), peer));
   }
 
@@ -148,6 +148,6 @@ final class OperatorRoutes {
               .formatted(MAX_ZONE_LENGTH));
     }
     call.audit().detail("zone", zone);
-return answer(it -> it.preferZone(Optional.of(zone)));
+    return answer(it -> it.preferZone(Optional.of(zone)));
   }
 }

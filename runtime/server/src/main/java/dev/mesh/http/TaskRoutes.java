@@ -105,7 +105,8 @@ final class TaskRoutes {
 
   private CompletionStage<Response> cancel(Call call) {
     boolean ifOpen = call.flag("ifOpen").orElse(false);
-    CompletionStage<TaskView> task = call.caller().callsTo(tasks()).cancel(id(call), ifOpen).thenApply(call.audit()::changedTo);
+    CompletionStage<TaskView> task =
+        call.caller().callsTo(tasks()).cancel(id(call), ifOpen).thenApply(call.audit()::changedTo);
     return answer(call, call.prefersAsync() ? task : task.thenCompose(this::awaitStop));
   }
 
@@ -212,11 +213,14 @@ final class TaskRoutes {
         .enqueueAndWatch(
             task.task(),
             wait,
-            open -> { call.audit().changed(); answerOnStop(
-                    call,
-                    () ->
-                        new Submission.Accepted(
-                            new Tasks.Submitted(open.get(), false), task.warning())); })
+            open -> {
+              call.audit().changed();
+              answerOnStop(
+                  call,
+                  () ->
+                      new Submission.Accepted(
+                          new Tasks.Submitted(open.get(), false), task.warning()));
+            })
         .handle(
             (watched, refusal) -> {
               if (refusal != null) {
@@ -247,7 +251,7 @@ final class TaskRoutes {
   private CompletionStage<Response> await(
       Call call, Tasks tasks, Submission.Accepted sent, Duration wait) {
     call.audit().changed();
-TaskView accepted = sent.submitted().view();
+    TaskView accepted = sent.submitted().view();
     if (accepted.result().flatMap(LargeValue::referredBy).isEmpty()) {
       answerOnStop(call, () -> sent);
     }

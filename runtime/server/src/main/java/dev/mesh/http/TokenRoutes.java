@@ -1,6 +1,5 @@
 package dev.mesh.http;
 
-import dev.mesh.http.audit.Audit;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.operator.Done;
@@ -12,6 +11,7 @@ import dev.mesh.http.access.Scope;
 import dev.mesh.http.access.StoredToken;
 import dev.mesh.http.access.TokenStore;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.quotas.Quotas;
@@ -87,7 +87,7 @@ final class TokenRoutes {
     }
     call.audit().about(asked.name());
     Role role = asked.role().map(Role::parse).orElse(Role.WORK);
- nameRights(call.audit(), role, asked.scope());
+    nameRights(call.audit(), role, asked.scope());
     return tokens
         .add(asked.name(), role, Scope.of(asked.scope()), asked.ttl())
         .whenComplete(

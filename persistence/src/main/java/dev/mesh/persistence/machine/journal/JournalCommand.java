@@ -236,8 +236,8 @@ public sealed interface JournalCommand {
   }
 
   /**
-   * Makes all later commit numbers higher than {@code floor}. This command is used after a restore,
-   * and belongs to no persistence id.
+   * Makes all later commit numbers higher than {@code floor}. This command is used after a restore
+   * or a forget, and belongs to no persistence id.
    */
   record RaiseNumbers(long floor) implements JournalCommand {
     static final int KIND = 9;

@@ -215,7 +215,7 @@ public sealed interface MemoryCommand {
 
   /**
    * Makes all later revisions higher than {@code floor}, and drops the stored changes. This command
-   * is used after a restore: no version repeats, and each resumed watch starts again.
+   * is used after a restore or a forget: no version repeats, and each resumed watch starts again.
    */
   record RaiseRevision(long floor) implements MemoryCommand {
     static final int KIND = 8;

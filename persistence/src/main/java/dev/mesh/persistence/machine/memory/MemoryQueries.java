@@ -200,6 +200,13 @@ final class MemoryQueries {
           bytes[0] += row.length + value.length();
           return bytes[0] < query.maxBytes();
         });
+    if (keys.isEmpty()) {
+      long revision = totals(view).revision();
+      if (query.since() < revision - MemoryMachine.CHANGES_KEPT) {
+        // The revision has leapt. A change without a name shows the gap to the idle watches.
+        keys.add(new MemoryQuery.ChangedKey(revision, "", ""));
+      }
+    }
     return new MemoryQuery.KeysPage(keys, bytes[0] >= query.maxBytes());
   }
 }

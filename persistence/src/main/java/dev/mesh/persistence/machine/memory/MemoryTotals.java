@@ -7,7 +7,8 @@ import dev.mesh.protocols.Bytes;
 /**
  * How much the memory of one group holds.
  *
- * @param revision the revision of the last change; it counts the changes, and leaps in a restore
+ * @param revision the revision of the last change; it counts the changes, and leaps in a restore or
+ *     a forget
  * @param keys the number of existing keys, over all namespaces of the group
  * @param bytes the total size of all entries, counting namespace, key and value
  */

@@ -123,8 +123,10 @@ public final class Readers {
       return true;
     }
     EventLog log = state.attachments().streams().open(id, Channel.CHUNKS, "");
-    // A number beyond the end is that of an earlier task with this id.
-    long after = call.after() < 0 || call.after() > log.last() ? 0 : call.after();
+    // A number that the log has never had is of an earlier task with this id, or of a lost write.
+    boolean isForeign =
+        call.after() < 0 || call.after() > log.last() || log.hasSkipped(call.after());
+    long after = isForeign ? 0 : call.after();
     boolean hasGap = after != call.after() || after + 1 < log.first();
     List<StreamEvent> events = log.after(after, state.bounds().pageBytes());
     if (events.isEmpty() && task.get().isOpen() && !hasGap && !isOver) {

@@ -8,7 +8,7 @@ import dev.mesh.protocols.Bytes;
  * A chunk that a handler has emitted, or a reset: a step runs again, and readers must drop its
  * earlier chunks.
  *
- * @param number the place in the task's stream, from 1
+ * @param number the place in the task's stream, from 1; it leaps after lost writes
  * @param step the name of the step; empty text outside steps
  * @param resetsFrom 0 for a chunk. A reset withdraws the chunks of its step from this number up to
  *     its own

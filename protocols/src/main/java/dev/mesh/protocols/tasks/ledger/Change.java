@@ -169,7 +169,10 @@ public sealed interface Change {
   @Code(28)
   record Seal(String call) implements Change {}
 
-  /** Makes all later fencing tokens higher than {@code floor}. Only a restore writes this. */
+  /**
+   * Makes all later fencing tokens higher than {@code floor}. Only a restore or a forget writes
+   * this.
+   */
   @Code(13)
   record RaiseTokens(long floor) implements Nameless {}
 

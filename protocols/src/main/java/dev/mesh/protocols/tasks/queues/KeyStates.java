@@ -114,6 +114,18 @@ public final class KeyStates {
     }
     count += Integer.signum(length) - Integer.signum(before);
     bytes += length - before;
+    storeTotals();
+  }
+
+  /** Makes all later versions higher than {@code floor}. */
+  public void raiseVersions(long floor) {
+    if (floor > latestVersion) {
+      latestVersion = floor;
+      storeTotals();
+    }
+  }
+
+  private void storeTotals() {
     rows.put(TOTALS, new BinaryWriter(24).i64(count).i64(bytes).i64(latestVersion).done());
   }
 

@@ -142,7 +142,7 @@ final class LedgerRules {
         .on(
             Change.GroupCancelled.class,
             it -> doneIf(state.groups.endCancel(it.name(), it.order())))
-        .always(Change.RaiseTokens.class, it -> state.token = Math.max(state.token, it.floor()))
+        .always(Change.RaiseTokens.class, it -> state.raiseNumbers(it.floor()))
         // other ledgers
         .on(Change.Grant.class, it -> state.limits.grant(it.ticket()))
         .on(Change.YieldPermit.class, it -> yieldPermit(it.id(), false))

@@ -506,6 +506,19 @@ public final class LedgerState {
     return entry.stamp();
   }
 
+  public long latestToken() {
+    return token;
+  }
+
+  /** Skips the numbers that lost writes may have used, up to a time in microseconds. */
+  void raiseNumbers(long floor) {
+    token = Math.max(token, floor);
+    if (has(Behaviour.RAISED_POSITIONS)) {
+      keyRows.states().raiseVersions(floor);
+      attachments.streams().raiseFloor(floor);
+    }
+  }
+
   /** Returns whether the state has work for further entries, even for empty ones. */
   public boolean hasWorkLeft() {
     return dependencies.hasWorkLeft()

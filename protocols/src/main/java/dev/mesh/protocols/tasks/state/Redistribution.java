@@ -52,6 +52,7 @@ public final class Redistribution {
         sources.stream().flatMap(it -> it.paused.stream()).toList());
     state.entry.begin(state.stamp(), ledger);
     state.raiseLevel((int) greatest(LedgerState::level));
+    state.raiseNumbers(floor);
     sources.forEach(it -> state.compat.copy(it.compat));
     sources.forEach(it -> state.teams.copy(it.teams));
     sources.forEach(it -> state.exactKinds.copy(it.exactKinds));

@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps what a task has outside its record in step with that record: the uses of large values, the
@@ -217,6 +218,14 @@ public final class Attachments {
     return streams.find(id, Channel.CHUNKS).map(it -> chunksIn(it, kind));
   }
 
+  private Chunks openChunks(TaskRow task) {
+    EventLog log = streams.open(task.id(), Channel.CHUNKS, task.kind());
+    if (log.last() == 0) { // all chunks so far may be lost
+      log.skipLostNumbers(TimeUnit.MILLISECONDS.toMicros(task.record().submittedAt()));
+    }
+    return chunksIn(log, task.kind());
+  }
+
   private Chunks chunksIn(EventLog log, String kind) {
     return new Chunks(log, compat.has(kind, Behaviour.TEXT_THAT_COUNTS));
   }
@@ -232,10 +241,7 @@ public final class Attachments {
       }
     }
     Optional<Chunks> chunks =
-        hasChunk
-            ? Optional.of(
-                chunksIn(streams.open(task.id(), Channel.CHUNKS, task.kind()), task.kind()))
-            : chunksOf(task.id(), task.kind());
+        hasChunk ? Optional.of(openChunks(task)) : chunksOf(task.id(), task.kind());
     chunks.ifPresent(it -> it.follow(token, history, commands));
   }
 }

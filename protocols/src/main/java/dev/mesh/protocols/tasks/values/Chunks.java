@@ -77,6 +77,7 @@ public final class Chunks {
     BinaryReader in = new BinaryReader(log.marks());
     if (in.hasMore()) {
       lastToken = in.i64();
+      log.skipLostNumbers(lastToken);
       lastOfRun = in.i64();
       freshFrom = in.i64();
       resets.addAll(in.list(StreamEvent::readFrom));

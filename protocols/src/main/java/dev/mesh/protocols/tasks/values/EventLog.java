@@ -16,6 +16,9 @@ import java.util.Set;
  * The latest events of one task, numbered from 1. Small events share a row, a block, so that a full
  * log has a bounded number of rows. An instance serves one read or one change, which ends with
  * {@link #store}.
+ *
+ * <p>The numbers may leap, see {@link #skipLostNumbers}. A block always begins at the number after
+ * the last event of the block before, even if that number was skipped.
  */
 public final class EventLog {
   /** A block takes further events up to this size, or up to a quarter of a smaller log. */
@@ -33,6 +36,7 @@ public final class EventLog {
   private long latestBlock = 1;
   private long last;
   private long bytes;
+  private boolean skipsLostNumbers;
   private Bytes marks = Bytes.EMPTY;
   private final List<StreamEvent> added = new ArrayList<>();
 
@@ -90,6 +94,10 @@ public final class EventLog {
     return all.rows.get(blocks.plus(start)).map(EventLog::decode).orElse(List.of());
   }
 
+  private static long numberAfter(List<StreamEvent> block) {
+    return block.get(block.size() - 1).number() + 1;
+  }
+
   private static long bytesOf(List<StreamEvent> events) {
     return events.stream().mapToLong(StreamEvent::bytes).sum();
   }
@@ -102,9 +110,16 @@ public final class EventLog {
       List<StreamEvent> block = block(start);
       block.stream().filter(it -> it.number() > number).forEach(events::add);
       size += bytesOf(block);
-      start = block.get(block.size() - 1).number() + 1;
+      start = numberAfter(block);
     }
     return events;
+  }
+
+  /** Returns whether a leap in the kept part of the log has left this number out. */
+  public boolean hasSkipped(long number) {
+    return number >= first
+        && number <= Math.min(last, all.floor())
+        && block(blockWith(number)).stream().noneMatch(it -> it.number() == number);
   }
 
   private long blockWith(long number) {
@@ -139,8 +154,19 @@ public final class EventLog {
 
   // ---- changing
 
+  /**
+   * Lets further events skip the numbers that lost writes may have used, unless the log is newer
+   * than the loss.
+   *
+   * @param age a fencing token or a time in microseconds; both pass {@link Streams#floor} at a loss
+   */
+  void skipLostNumbers(long age) {
+    skipsLostNumbers = age <= all.floor();
+  }
+
   public StreamEvent append(String step, long resetsFrom, Bytes data) {
-    StreamEvent event = new StreamEvent(++last, step, resetsFrom, data);
+    last = 1 + (skipsLostNumbers ? Math.max(last, all.floor()) : last);
+    StreamEvent event = new StreamEvent(last, step, resetsFrom, data);
     added.add(event);
     return event;
   }
@@ -169,9 +195,9 @@ public final class EventLog {
     for (StreamEvent event : added) {
       if (size >= Math.min(BLOCK_BYTES, all.maxBytes / 4)) {
         write(block);
+        latestBlock = numberAfter(block);
         block.clear();
         size = 0;
-        latestBlock = event.number();
       }
       block.add(event);
       size += event.bytes();
@@ -195,7 +221,7 @@ public final class EventLog {
       }
       all.rows.delete(blocks.plus(first));
       bytes -= bytesOf(oldest);
-      first += oldest.size();
+      first = numberAfter(oldest);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.values;
 
 import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -20,12 +21,17 @@ public final class Streams {
     IDS
   }
 
+  private static final Key FLOOR = Table.COUNTERS.key().plus("streams");
+
   final BufferedRows rows;
   final Space space;
   final int maxBytes;
 
   /** False if no task has a stream, which spares each task a read when it ends. */
   boolean mayHaveRows;
+
+  /** The time of the latest loss of writes, in microseconds; 0 if there was none. */
+  private long floor;
 
   /**
    * @param maxBytes how much a log keeps of its latest events, at least
@@ -34,7 +40,20 @@ public final class Streams {
     this.rows = rows;
     this.space = space;
     this.maxBytes = maxBytes;
+    this.floor = rows.get(FLOOR).map(it -> new BinaryReader(it).i64()).orElse(0L);
     this.mayHaveRows = !rows.first(Table.STREAMS.key(), 1).isEmpty();
+  }
+
+  long floor() {
+    return floor;
+  }
+
+  /** Lets the streams of all present tasks go on above {@code next}, a time in microseconds. */
+  public void raiseFloor(long next) {
+    if (next > floor) {
+      floor = next;
+      rows.put(FLOOR, new BinaryWriter(Long.BYTES).i64(floor).done());
+    }
   }
 
   static Key keyOf(Table table, String id, Channel channel) {

@@ -115,6 +115,16 @@ class KeySpaceTest {
   }
 
   @Test
+  void theVersionsOfStatesSkipThoseOfLostWrites() {
+    desk.level = Build.LEVEL_4;
+    store("k~1", 1);
+    long floor = LostNumbersTest.loseWrites(desk);
+    desk.offer(A, 1);
+    store("k~2", 1);
+    assertEquals(floor + 1, versionOf("k"));
+  }
+
+  @Test
   void theValuesOfBlockedHeadsPushNoFailureOut() {
     for (int i = 0; i < 12; i++) {
       fail("k" + i + "~1", upload(i));

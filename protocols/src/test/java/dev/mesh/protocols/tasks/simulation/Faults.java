@@ -121,16 +121,18 @@ final class Faults {
     old.forEach(ledger -> ledger.checks.beforeRestore());
     world.peers.forEach(SimulatedPeer::crash);
     world.ledgers.clear();
+    // Some restores raise nothing, so that the old counters must be taken over.
+    long floor = count == 3 ? 0 : 1_000 * backup.get(0).stamp().wall();
     for (int number = 0; number < count; number++) {
       LedgerId id = new LedgerId(number, count);
       MemoryRows disk = new MemoryRows();
       LedgerState state = new LedgerState(disk, world.scenario.bounds());
-      new Redistribution(backup, state, id, () -> disk.store(state)).run(0);
+      new Redistribution(backup, state, id, () -> disk.store(state)).run(floor);
       state.checkInvariants();
       world.ledgers.add(new SimulatedLedger(world, id, disk.rows));
     }
     world.ledgers.forEach(
-        it -> it.checks.afterRestore(old.stream().map(one -> one.checks).toList()));
+        it -> it.checks.afterRestore(old.stream().map(one -> one.checks).toList(), floor));
     world.peers.forEach(SimulatedPeer::replaceDisk);
     world.peers.forEach(SimulatedPeer::start);
     world.ledgers.forEach(SimulatedLedger::elect);

@@ -147,7 +147,8 @@ final class LogChecks implements LedgerEntry.Applier {
   }
 
   /** Takes over what each new ledger gets from all old ones. */
-  void afterRestore(List<LogChecks> old) {
+  void afterRestore(List<LogChecks> old, long floor) {
+    latestToken = floor;
     for (LogChecks other : old) {
       latestToken = Math.max(latestToken, other.latestToken);
       other.paused.forEach(paused::putIfAbsent);

@@ -8,7 +8,7 @@ import org.apiguardian.api.API;
  * An event of a task's stream: a chunk, or a reset that withdraws chunks because their try does not
  * count.
  *
- * @param number the place in the stream, from 1
+ * @param number the place in the stream, from 1; it leaps after lost writes
  * @param step the step that has emitted the chunk; empty text outside steps
  * @param resetsFrom 0 for a chunk. A reset withdraws the earlier chunks of its step from this
  *     number on

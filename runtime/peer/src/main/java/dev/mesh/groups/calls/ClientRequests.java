@@ -3,10 +3,10 @@ package dev.mesh.groups.calls;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.raft.Effect;
 import dev.mesh.protocols.raft.Input;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -139,15 +139,21 @@ public final class ClientRequests {
   }
 
   /**
-   * Keeps everything that was gathered out of the log. The routers get their calls back, and fail
-   * them once their own peers know of the seal.
+   * Keeps everything that was gathered out of the log. The routers get their calls back. In a
+   * sealed mesh, they fail the calls once their own peers know of the seal.
    */
-  public void refuseForSeal() {
+  public void refuseGathered(String why) {
     for (Input.Propose batch : takeBatches()) {
       List<Caller> refused = proposing.remove(batch.id());
-      proposals(refused).forEach(it -> it.refused(MeshSeal.REFUSAL));
+      proposals(refused).forEach(it -> it.refused(why));
       reroute(refused);
     }
+  }
+
+  /** Returns a proposal at the base level that overtakes everything that was gathered. */
+  public Input.Propose ahead(List<Bytes> first, LeaderService.Proposal proposal) {
+    proposing.put(++lastId, Collections.nCopies(first.size(), new Service(proposal)));
+    return new Input.Propose(lastId, CommandBatch.join(first));
   }
 
   private void endBatch() {

@@ -34,6 +34,7 @@ public final class PeerMetadata {
   // The metadata keys. A list of peers is stored as text, with one line for each peer.
   private static final String PROMISE = "promise";
   private static final String FORGOTTEN = "forgotten";
+  private static final String LOSS = "loss-millis";
   private static final String CONTACTS = "contacts";
   private static final String ADDRESS = "address";
   private static final String DIRECTORY = "directory";
@@ -139,9 +140,17 @@ public final class PeerMetadata {
     Batch changes = new Batch();
     if (!mesh.forgotten().equals(forgotten())) {
       HeldReplicas.forgetErased(store, changes);
+      if (identity.founders().isPresent()) { // a newcomer has lost nothing
+        put(LOSS, System.currentTimeMillis());
+      }
     }
     identity.putMeta(FORGOTTEN, utf8(text(mesh.forgotten())), changes);
     identity.putFounders(mesh.founders());
+  }
+
+  /** Returns when this peer last went on to a new generation of its mesh, which may lack writes. */
+  public Optional<Long> lossMillis() {
+    return Optional.of(number(LOSS)).filter(it -> it > 0);
   }
 
   private List<PeerId> forgotten() {

@@ -80,6 +80,19 @@ class PeerMetadataTest {
   }
 
   @Test
+  void onlyASurvivorNotesTheTimeOfALoss() {
+    PeerMetadata metadata = PeerMetadata.in(store);
+    List<PeerId> founders = List.of(new PeerId("a"), new PeerId("b"), new PeerId("c"));
+    FoundedMesh joined = FoundedMesh.by(FoundingSet.of(founders)).without(founders.subList(0, 1));
+    metadata.save(joined);
+    metadata.save(joined);
+    assertEquals(Optional.empty(), metadata.lossMillis());
+
+    metadata.save(joined.without(founders.subList(1, 2)));
+    assertTrue(metadata.lossMillis().isPresent());
+  }
+
+  @Test
   void inANewGenerationAGroupCanStartAgainWhereItsReplicaWasErased() {
     PeerMetadata metadata = PeerMetadata.in(store);
     PeerId self = metadata.self("a");

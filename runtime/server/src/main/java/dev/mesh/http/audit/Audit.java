@@ -1,8 +1,5 @@
 package dev.mesh.http.audit;
 
-import java.util.stream.Stream;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.Collection;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
@@ -14,8 +11,11 @@ import dev.mesh.wire.InstantText;
 import dev.mesh.wire.Refusal;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * never has a value, a secret or the text of an error. Thread-safe.
  *
  * <p>The router writes one line for a request that changes something or is refused. A request with
- * several parts, such as a batch, writes a line for each part instead. A request that waits after its change calls {@link #changed} first.
+ * several parts, such as a batch, writes a line for each part instead. A request that waits after
+ * its change calls {@link #changed} first.
  */
 public final class Audit {
   /** The logger of all lines but those of {@link #WORK}, at the level INFO. */
@@ -41,7 +42,7 @@ public final class Audit {
   private static final int MAX_ID_CHARS = 220;
 
   /** Enough for all keys of a transaction. */
- private static final int MAX_NAMES = 128;
+  private static final int MAX_NAMES = 128;
 
   /** The requests to a route that get a line, besides those that are refused for lack of rights. */
   public enum Kind {
@@ -108,7 +109,7 @@ public final class Audit {
     if (!names.isEmpty()) {
       StringBuilder all = new StringBuilder(details);
       Stream<String> cut = names.size() > MAX_NAMES ? Stream.of("...") : Stream.empty();
- list(all, field, Stream.concat(names.stream().limit(MAX_NAMES), cut).toList());
+      list(all, field, Stream.concat(names.stream().limit(MAX_NAMES), cut).toList());
       details = all.toString();
     }
   }
@@ -153,7 +154,8 @@ public final class Audit {
     hasEnded = true;
     if (failure != null) {
       write(Problem.of(failure));
-    } else { changed();
+    } else {
+      changed();
     }
   }
 
@@ -187,7 +189,7 @@ public final class Audit {
   private void write(Problem problem) {
     boolean lacksRights = problem.status() == 401 || problem.status() == 403;
     boolean isFailedChange = kind != Kind.READ && !hasChanged.get();
- if ((lacksRights || isFailedChange) && isOn && LOG.isInfoEnabled()) {
+    if ((lacksRights || isFailedChange) && isOn && LOG.isInfoEnabled()) {
       LOG.info(line(outcomeOf(problem)));
     }
   }
@@ -213,7 +215,7 @@ public final class Audit {
     exchange.header("X-Forwarded-For").ifPresent(it -> field(line, "forwardedFor", it));
     field(line, "action", action);
     list(line, "ids", ids);
- field(line.append(details), "outcome", outcome);
+    field(line.append(details), "outcome", outcome);
     return line.append('}').toString();
   }
 

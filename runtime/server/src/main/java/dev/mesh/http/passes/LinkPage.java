@@ -1,8 +1,8 @@
 package dev.mesh.http.passes;
 
-import java.util.regex.Pattern;
 import dev.mesh.http.body.Response;
 import dev.mesh.protocols.Bytes;
+import java.util.regex.Pattern;
 
 /**
  * The pages that a person sees who opens a pass as a link. Opening sends nothing, because mail
@@ -24,8 +24,9 @@ final class LinkPage {
       """;
 
   /**
-   * Matches a control or invisible character, like {@code dom.js} of the status page. Tabs, line breaks and the
-   * visible signs of Arabic and other scripts stay. So do the joiners, unless they follow an ASCII character.
+   * Matches a control or invisible character, like {@code dom.js} of the status page. Tabs, line
+   * breaks and the visible signs of Arabic and other scripts stay. So do the joiners, unless they
+   * follow an ASCII character.
    */
   private static final Pattern UNSEEN =
       Pattern.compile(
@@ -44,8 +45,9 @@ final class LinkPage {
   }
 
   private static Response page(int status, String text, String body) {
-    String visible = UNSEEN.matcher(text).replaceAll(it -> "⟨U+%04X⟩".formatted(it.group().codePointAt(0)));
- String safe = visible.replace("&", "&amp;").replace("<", "&lt;");
+    String visible =
+        UNSEEN.matcher(text).replaceAll(it -> "⟨U+%04X⟩".formatted(it.group().codePointAt(0)));
+    String safe = visible.replace("&", "&amp;").replace("<", "&lt;");
     return Response.of(
             status,
             "text/html; charset=utf-8",

@@ -1,9 +1,9 @@
 package dev.mesh.http.passes;
 
-import dev.mesh.http.access.Tokens;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.access.AccessControl;
 import dev.mesh.http.access.Role;
+import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -37,7 +37,7 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
 
   private static final String TEMPLATE = PATH + "{pass}";
   private static final int PASS_ID_CHARS = 16;
-private static final int MAX_BODY_BYTES = 64 * 1024;
+  private static final int MAX_BODY_BYTES = 64 * 1024;
 
   /** A body up to this size passes even if the server's memory for requests is used up. */
   private static final int SMALL_BODY_BYTES = 4 * 1024;
@@ -80,10 +80,16 @@ private static final int MAX_BODY_BYTES = 64 * 1024;
       task = new Reach(mesh).changeable(call.caller(), call.path("id"));
     }
     return task.thenCompose(id -> passes.issue(call.caller(), id, grant, ttl))
-        .thenApply(issued -> { namePass(call, issued.path().substring(PATH.length())); return JsonResponses.json(201, Wire.write(issued)); });
+        .thenApply(
+            issued -> {
+              namePass(call, issued.path().substring(PATH.length()));
+              return JsonResponses.json(201, Wire.write(issued));
+            });
   }
 
-  /** Names a pass in the audit log by the start of its hash, which does not give the secret away. */
+  /**
+   * Names a pass in the audit log by the start of its hash, which does not give the secret away.
+   */
   private static void namePass(Call call, String secret) {
     call.audit().detail("passId", Tokens.hash(secret).substring(0, PASS_ID_CHARS));
   }
@@ -114,7 +120,7 @@ private static final int MAX_BODY_BYTES = 64 * 1024;
   private CompletionStage<Void> check(Call call, Pass pass) {
     call.audit().about(pass.task());
     namePass(call, call.path("pass"));
-nameSignal(call, pass.grant());
+    nameSignal(call, pass.grant());
     return passes
         .issuerOf(pass)
         .thenCompose(
@@ -205,7 +211,8 @@ nameSignal(call, pass.grant());
     return pass.grant().value().orElseGet(() -> Pass.checkValue(body, MAX_BODY_BYTES));
   }
 
-  private CompletionStage<Optional<Bytes>> send(Call call, Pass pass, Bytes value, Optional<Duration> wait) {
+  private CompletionStage<Optional<Bytes>> send(
+      Call call, Pass pass, Bytes value, Optional<Duration> wait) {
     OutgoingSignal signal =
         OutgoingSignal.of(pass.task(), pass.grant().signal().orElseThrow(), value)
             .id(pass.grant().signalId().orElseThrow());
@@ -213,6 +220,9 @@ nameSignal(call, pass.grant());
       return mesh.tasks().send(signal, true).thenApply(sent -> Optional.empty());
     }
     ReplyReads replies = (ReplyReads) mesh.tasks();
-    return replies.sendRequest(signal).thenApply(call.audit()::changedTo).thenCompose(sent -> replies.awaitReply(signal, wait.get()));
+    return replies
+        .sendRequest(signal)
+        .thenApply(call.audit()::changedTo)
+        .thenCompose(sent -> replies.awaitReply(signal, wait.get()));
   }
 }

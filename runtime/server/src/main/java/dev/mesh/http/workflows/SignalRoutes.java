@@ -73,7 +73,8 @@ public record SignalRoutes(
     Optional<Duration> wait = call.waitUpTo(maxWait);
     if (wait.isPresent()) {
       return replies()
-          .sendRequest(signal.id(signalId(call))).thenApply(call.audit()::changedTo)
+          .sendRequest(signal.id(signalId(call)))
+          .thenApply(call.audit()::changedTo)
           .thenCompose(sent -> awaitReply(call, signal, wait.get(), factsOf(sent)));
     }
     boolean isBrief = call.prefersMinimal() && signal.id().isPresent();
@@ -88,7 +89,7 @@ public record SignalRoutes(
 
   private static OutgoingSignal signalOf(Call call, String taskId, Bytes value) {
     call.parameter("id").ifPresent(it -> call.audit().detail("signalId", it));
-Optional<String> headers = call.header(SignalFields.HEADERS);
+    Optional<String> headers = call.header(SignalFields.HEADERS);
     if (call.flag(SignalFields.WITH_HEADERS).orElse(false) && headers.isEmpty()) {
       throw Problem.invalid(
           "the request has %s, but no header %s; send that header, and let each proxy pass it on"
@@ -187,7 +188,8 @@ Optional<String> headers = call.header(SignalFields.HEADERS);
     Optional<Duration> wait = call.waitUpTo(maxWait);
     boolean isBrief = call.prefersMinimal() || wait.isPresent();
     return mesh.tasks()
-        .sendOrStart(task, signal, isBrief).thenApply(call.audit()::changedTo)
+        .sendOrStart(task, signal, isBrief)
+        .thenApply(call.audit()::changedTo)
         .thenCompose(
             sent -> {
               ObjectNode facts = factsOf(sent).put("existing", sent.existing());

@@ -48,7 +48,12 @@ final class ConsensusTool {
                 voter.isEmpty()
                     ? CompletableFuture.completedStage(it)
                     : decisions.vote(it, voter.get(), approves).thenApply(Decision::id))
-        .thenCompose(it -> { call.audit.about(it); call.audit.changed(); return decisions.await(it, wait); })
+        .thenCompose(
+            it -> {
+              call.audit.about(it);
+              call.audit.changed();
+              return decisions.await(it, wait);
+            })
         .thenCompose(it -> awaitAssignment(call, it))
         .thenApply(ConsensusTool::write);
   }

@@ -89,7 +89,8 @@ final class MessageTools {
     Duration wait = call.waitTime();
     call.audit.countAs(done.isEmpty() ? Audit.Kind.READ : Audit.Kind.WORK);
     return swarm
-        .updateMailbox(name, it -> it.acknowledge(done)).thenApply(call.audit::changedTo)
+        .updateMailbox(name, it -> it.acknowledge(done))
+        .thenApply(call.audit::changedTo)
         .thenCompose(
             mailbox ->
                 mailbox.messages().isEmpty() && !wait.isZero()

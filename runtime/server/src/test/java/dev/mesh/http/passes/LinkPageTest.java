@@ -1,7 +1,8 @@
 package dev.mesh.http.passes;
 
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
 
 class LinkPageTest {
   private static final String JOINER = Character.toString(0x200D);
