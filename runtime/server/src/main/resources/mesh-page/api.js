@@ -25,6 +25,9 @@ export async function identify() {
 }
 
 export const hasRole = role => !caller || ROLES.indexOf(caller.role) >= ROLES.indexOf(role);
+export const team = () => caller?.team;
+export const onlyKinds = () => caller?.onlyKinds ?? [];
+export const isScoped = () => Boolean(team()) || onlyKinds().length > 0;
 export const mayActAs = name => hasRole('work') && (caller?.name ?? name) === name;
 export const pause = millis => new Promise(resolve => setTimeout(resolve, millis));
 

@@ -26,7 +26,7 @@ const TYPES = {
   'failures': { tone: 'bad', topic: 'new failures', label: 'Show the failed tasks', href: kind => tasksOf('failed', kind) },
 };
 
-/** Shows the alerts in an answer of /v1/status. */
+/** Shows the alerts in an answer of /v1/status or /v1/overview. */
 export function alerts({ alerts: all = [], moreAlerts, uncheckedAlerts = [] }) {
   const isFirst = alert => all.filter(it => it.type === alert.type).indexOf(alert) < ALERTS_OF_TYPE;
   const others = all.filter(it => !isFirst(it));

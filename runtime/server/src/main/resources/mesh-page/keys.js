@@ -1,6 +1,6 @@
 // The keys and their space, the blocked ones, and the state, the head and the queue of one key.
 
-import { call, hasRole } from './api.js';
+import { call, hasRole, isScoped } from './api.js';
 import { badge, confirmed, el, field, figure, form, number, table, time } from './dom.js';
 import { formatted } from './json.js';
 import { pageLinks, prefixFilter, withQuery } from './paging.js';
@@ -19,7 +19,7 @@ export function keys({ query, live }) {
   }
   return [
     el('h1', 'Keys'),
-    live('/v1/status', ({ tasks }) => tasks?.keys && space(tasks.keys), () => ''),
+    !isScoped() && live('/v1/status', ({ tasks }) => tasks?.keys && space(tasks.keys), () => ''),
     form('Show key', open, field('Key', { name: 'name', required: true, pattern: '[A-Za-z0-9._\\-]{1,100}' })),
     el('h2', 'Blocked keys'),
     live('/v1/blocked-keys', ({ count, keys: blocked }) => [

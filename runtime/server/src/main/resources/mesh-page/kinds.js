@@ -1,6 +1,6 @@
 // The kinds of tasks and their largest tenants on the overview, from the answers of /v1/activity and /v1/tenants.
 
-import { call } from './api.js';
+import { call, team } from './api.js';
 import { badge, duration, el, field, figure, fill, firstLines, form, millisOf, number, table } from './dom.js';
 
 const WIDTH = 120;
@@ -34,7 +34,7 @@ export function kinds(live, prefix, renderProblem) {
   const part = live(prefix ? `/v1/activity?${new URLSearchParams({ prefix })}` : '/v1/activity', activity => {
     latest = activity;
     const names = activity.kinds.flatMap(it => it.workers).filter(it => it.outside).map(it => it.name);
-    if (names.some(name => !known.has(name))) lookUp(names);
+    if (!team() && names.some(name => !known.has(name))) lookUp(names);
     return render(activity, prefix, agents);
   }, renderProblem);
   return part;
@@ -55,8 +55,9 @@ function render({ all, paused, kinds: shown, moreKinds }, prefix, agents) {
   const minutes = minutesToShow(shown);
   const busiest = shown.toSorted((a, b) => weight(b) - weight(a)).slice(0, MAX_UNFOLDED_KINDS);
   const quieter = shown.filter(it => !busiest.includes(it));
+  const none = team() ? 'The kinds of your team have no tasks yet.' : 'The mesh has no tasks yet.';
   const tableOf = rows => el('div.kinds',
-    table(rows, prefix ? `No kind begins with "${prefix}".` : 'The mesh has no tasks yet.', columns(paused, minutes, agents)));
+    table(rows, prefix ? `No kind begins with "${prefix}".` : none, columns(paused, minutes, agents)));
   const unlisted = paused.filter(name => !shown.some(it => it.kind === name));
   return [
     el('div.grid.sums',
@@ -64,6 +65,7 @@ function render({ all, paused, kinds: shown, moreKinds }, prefix, agents) {
       figure('Running', tasksOf({ status: 'running' }, number(all.running))),
       figure('Failed', tasksOf({ status: 'failed' }, failedCount(all.failed))),
       figure('Longest wait', millisOf(all.oldestWait) ? duration(millisOf(all.oldestWait)) : 'none')),
+    team() && el('p.quiet.small', 'These figures count the kinds of your team, whoever has started the tasks.'),
     el('h2', 'Kinds of tasks'),
     el('p.quiet.small',
       shown.length > 0 && `A bar for each of the last ${minutes} minutes: open tasks, ended tasks (failed ones on top), and the mean and longest run. `,
@@ -73,7 +75,7 @@ function render({ all, paused, kinds: shown, moreKinds }, prefix, agents) {
     quieter.length > 0 && el('details.quieter', el('summary', summaryOf(quieter, paused)), tableOf(quieter)),
     unlisted.length > 0 && [
       el('h2', 'Other paused kinds'),
-      table(unlisted.map(kind => ({ kind })), '', { Kind: it => it.kind, Action: it => pauseButton(it.kind, true) }),
+      table(unlisted.map(kind => ({ kind })), '', { Kind: it => it.kind, ...!team() && { Action: it => pauseButton(it.kind, true) } }),
     ],
   ];
 }
@@ -129,7 +131,7 @@ function columns(paused, minutes, agents) {
     Completed: it => rate(it, minutes),
     'Run time': it => runTimes(it.lastHour, minutes),
     Workers: it => workers(it, agents),
-    Action: it => pauseButton(it.kind, paused.includes(it.kind)),
+    ...!team() && { Action: it => pauseButton(it.kind, paused.includes(it.kind)) },
   };
 }
 

@@ -3,12 +3,13 @@
 // A view is a function that returns elements. Its argument has `live(path, render)`, which returns an
 // element that is rendered again whenever the answer of that route changes, and `closed`, which aborts when the view is left.
 
-import { identify, pause, readEvents, useToken } from './api.js';
+import { identify, isScoped, pause, readEvents, useToken } from './api.js';
 import { badge, el, field, fill, form, number } from './dom.js';
 
 /**
  * The navigation. `#/NAME` shows the view that is named like its `file`, and `#/NAME/ID` shows that file's view `one`.
  * The files in `uses` are fetched along with `file`; the browser would otherwise discover them level by level.
+ * A scoped token cannot read a view that is `ofMesh`.
  */
 const SECTIONS = {
   Work: [
@@ -20,21 +21,21 @@ const SECTIONS = {
         'task', 'taskapi', 'timeline', 'values', 'votes',
       ],
     },
-    { name: 'workers', label: 'Workers', file: 'workers' },
+    { name: 'workers', label: 'Workers', file: 'workers', ofMesh: true },
     { name: 'task-groups', label: 'Groups', file: 'groups', one: 'group', uses: ['paging'] },
     { name: 'keys', label: 'Keys', file: 'keys', one: 'key', uses: ['json', 'paging', 'taskapi'] },
     { name: 'schedules', label: 'Schedules', file: 'schedules', one: 'schedule', uses: ['paging'] },
   ],
   Coordination: [
     { name: 'memory', label: 'Memory', file: 'memory', uses: ['paging'] },
-    { name: 'agents', label: 'Agents', file: 'agents', uses: ['paging'] },
+    { name: 'agents', label: 'Agents', file: 'agents', ofMesh: true, uses: ['paging'] },
     { name: 'locks', label: 'Locks', file: 'locks', uses: ['paging'] },
     { name: 'decisions', label: 'Decisions', file: 'decisions', uses: ['taskapi', 'votes'] },
   ],
   Cluster: [
-    { name: 'peers', label: 'Peers', file: 'peers', uses: ['replication'] },
-    { name: 'replication', label: 'Replication', file: 'replication' },
-    { name: 'metrics', label: 'Metrics', file: 'metrics' },
+    { name: 'peers', label: 'Peers', file: 'peers', ofMesh: true, uses: ['replication'] },
+    { name: 'replication', label: 'Replication', file: 'replication', ofMesh: true },
+    { name: 'metrics', label: 'Metrics', file: 'metrics', ofMesh: true },
   ],
 };
 const VIEWS = Object.values(SECTIONS).flat();
@@ -56,18 +57,30 @@ async function show() {
   const address = location.hash.replace(/^#\/groups\/?$/, '#/replication').replace(/^#\/groups\b/, '#/task-groups');
   if (address !== location.hash) history.replaceState(null, '', address);
   const [, name = '', id, query] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(address) ?? [];
-  document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${name}` ? 'page' : null);
+  navigation(name);
   main.replaceChildren();
   visit?.abort();
   visit = new AbortController();
   const closed = visit.signal;
   const [view] = await Promise.all([load(name, id), identify()]);
   if (closed.aborted) return;
+  navigation(name);
+  const shown = VIEWS.some(it => it.name === name && !isOffered(it)) ? refusal : view;
   parts = new Map([['/v1/health', [{ element: connection, render: healthBadge, renderProblem: problem }, release]]]);
-  main.replaceChildren(el('div', view({ id: decode(id), query: new URLSearchParams(query), live, closed })));
+  main.replaceChildren(el('div', shown({ id: decode(id), query: new URLSearchParams(query), live, closed })));
   document.title = `${main.querySelector('h1').textContent} · Mesh`;
   connect();
   number(0); // loads the locale while the peer reads the data
+}
+
+const isOffered = view => !(view.ofMesh && isScoped());
+const refusal = () => [el('h1', 'This view shows the whole mesh'), el('p', 'It needs a token without a scope.')];
+
+function navigation(current) {
+  fill(document.querySelector('header nav'), Object.entries(SECTIONS).map(([title, views]) => views.some(isOffered) && el('div',
+    el('p', title),
+    views.filter(isOffered).map(it => el('a', { href: `#/${it.name}` }, it.label)))));
+  document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${current}` ? 'page' : null);
 }
 
 /** Loads the files of one view only, so that the first view does not wait for the others. */
@@ -159,8 +172,5 @@ addEventListener('meshwrite', () => {
 });
 document.querySelector('#skip').onclick = () => main.focus();
 document.addEventListener('visibilitychange', connect);
-fill(document.querySelector('header nav'), Object.entries(SECTIONS).map(([title, views]) => el('div',
-  el('p', title),
-  views.map(it => el('a', { href: `#/${it.name}` }, it.label)))));
 show();
 setTimeout(() => VIEWS.forEach(it => load(it.name)), PRELOAD_MILLIS);

@@ -1,19 +1,29 @@
 // The overview: what needs attention, whether the work gets done, and the peers.
 
+import { onlyKinds, team } from './api.js';
 import { badge, el, figure, number, toneOf } from './dom.js';
 import { alerts, failures } from './failures.js';
 import { kinds, tenants } from './kinds.js';
 import { graph } from './peers.js';
 
 export function overview({ query, live }) {
+  if (onlyKinds().length > 0) {
+    return [el('h1', 'Overview'), el('p', 'Your token works only with single tasks. An overview needs a token without --only-kinds.')];
+  }
   return [
-    el('h1', 'Overview'),
+    el('h1', team() ? `Overview of ${team()}` : 'Overview'),
     live('/v1/health', health => health.status !== 'ok' &&
       el('div.card.verdict', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
-    live('/v1/status', verdict),
+    team() ? live('/v1/overview', alerts) : live('/v1/status', verdict),
     kinds(live, query.get('prefix') ?? '', unreadable('The kinds of tasks')),
     live('/v1/tenants', tenants, unreadable('The tenants')),
     live('/v1/failures', body => failures(body), unreadable('The failed tasks')),
+    !team() && peers(live),
+  ];
+}
+
+function peers(live) {
+  return [
     el('h2', 'Peers'),
     live('/v1/metrics', ({ load, store }) => el('div.grid',
       figure('Peers up', load?.peers),

@@ -1,6 +1,6 @@
 // The routes and addresses of tasks, which their views share.
 
-import { call, exactJson } from './api.js';
+import { call, exactJson, team } from './api.js';
 import { duration, el } from './dom.js';
 
 export const OPEN = ['queued', 'awarded', 'running'];
@@ -9,7 +9,9 @@ export const ID_PATTERN = '[A-Za-z0-9._:~\\-]+';
 const search = filter => new URLSearchParams(Object.entries(filter)
   .flatMap(([name, values]) => [values].flat().filter(Boolean).map(value => [name, value])));
 
-export const listPath = filter => `/v1/tasks?${search(filter)}`;
+/** A team's list of its own kind also has the tasks that others have started, as the counts do. */
+export const isOfAnyOwner = ({ kind, withoutChildren }) => Boolean(team() && kind?.startsWith(`${team()}.`) && !withoutChildren);
+export const listPath = filter => `/v1/tasks?${search({ ...filter, anyOwner: isOfAnyOwner(filter) })}`;
 export const taskPath = id => `/v1/tasks/${encodeURIComponent(id)}`;
 export const listAddress = filter => `#/tasks?${search(filter)}`;
 export const taskAddress = id => `#/tasks/${id}`;

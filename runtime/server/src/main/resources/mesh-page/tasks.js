@@ -1,11 +1,11 @@
 // The list of tasks. Its filter and its page are in the address.
 
-import { call, exactJson } from './api.js';
+import { call, exactJson, team } from './api.js';
 import { forFilter, forSelection } from './bulk.js';
 import { ago, badge, el, field, fill, form, number, preview, table, time } from './dom.js';
 import { headline } from './output.js';
 import {
-  ID_PATTERN, OPEN, between, isOrderedById, listAddress, listPath, stateWord, tagLinks, taskAddress, taskLink, withTag,
+  ID_PATTERN, OPEN, between, isOfAnyOwner, isOrderedById, listAddress, listPath, stateWord, tagLinks, taskAddress, taskLink, withTag,
 } from './taskapi.js';
 
 export { task } from './task.js';
@@ -66,6 +66,7 @@ function tabs(filter, live) {
   });
   show();
   if (tag.length > 0 || idPrefix || since || until || withoutChildren || kind && group) return element;
+  if (team() && !group && !isOfAnyOwner(filter)) return element; // the mesh does not count a team's ids
   return [element, el('div', { hidden: true }, group
     ? live(`/v1/groups/${encodeURIComponent(group)}`, showWithSum, () => show())
     : live('/v1/counts', it => showWithSum(kind ? it.kinds.find(one => one.kind === kind) ?? {} : it.all), () => show()))];

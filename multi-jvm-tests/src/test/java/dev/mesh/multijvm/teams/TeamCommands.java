@@ -13,6 +13,7 @@ import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.client.worker.WorkerOptions;
+import dev.mesh.task.Task;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Workflows;
@@ -40,7 +41,8 @@ final class TeamCommands {
     try (Workflows workflows = workflows()) {
       retriesAndVotes(workflows);
     }
-    for (String it : List.of("status", "peers", "events", "serial", "run --json -- true ::: a")) {
+    seesTheWorkOfItsKinds();
+    for (String it : List.of("peers", "events", "run --json -- true ::: a")) {
       assertHas("token", command(REFUSED, it));
     }
     System.out.println(PASSED);
@@ -70,6 +72,27 @@ final class TeamCommands {
     assertHas("billing." + id, Files.readString(Path.of("open.jsonl")));
     command(0, "cancel", id);
     assertHas("cancelled by billing", command(0, "task", id));
+  }
+
+  private static void seesTheWorkOfItsKinds() throws IOException {
+    RemoteMesh shop = client("TOKEN_shop");
+    shop.submit(Task.of("billing.order", "1").id("shop.exported"));
+    command(0, "submit --kind billing.order --id billing.exported");
+    for (String kinds : List.of("", " --kind billing.order")) {
+      command(0, "export all.jsonl" + kinds);
+      List<String> lines = Files.readAllLines(Path.of("all.jsonl"));
+      for (String id : List.of("shop.exported", "billing.exported")) {
+        // Only an export that knows the feature level has the stand-in for a seed.
+        assertEquals(1, lines.stream().filter(it -> it.contains("export:" + id)).count(), id);
+      }
+    }
+    assertFalse(command(0, "tasks --kind billing.order").contains("shop.exported"));
+    assertHas("shop.exported", command(0, "tasks --kind billing.order --any-owner"));
+    await().atMost(TIMEOUT).untilAsserted(() -> assertHas("billing.order", command(0, "status")));
+    assertHas("\"alerts\":", command(0, "status --json"));
+    command(0, "serial");
+    command(0, "cancel shop.exported");
+    command(0, "cancel billing.exported");
   }
 
   private static void sharesNames() {
@@ -107,11 +130,14 @@ final class TeamCommands {
   }
 
   private static Workflows workflows() {
+    return RemoteWorkflows.of(client("MESH_HTTP_TOKEN"), WorkerOptions.DEFAULT);
+  }
+
+  private static RemoteMesh client(String tokenVariable) {
     Credentials credentials =
-        Credentials.of(Path.of(System.getenv("MESH_KEYS")))
-            .withToken(System.getenv("MESH_HTTP_TOKEN"));
+        Credentials.of(Path.of(System.getenv("MESH_KEYS"))).withToken(System.getenv(tokenVariable));
     MeshClient client =
         new MeshClient(List.of(URI.create(System.getenv("MESH_URL"))), credentials, TIMEOUT);
-    return RemoteWorkflows.of(new RemoteMesh(client), WorkerOptions.DEFAULT);
+    return new RemoteMesh(client);
   }
 }

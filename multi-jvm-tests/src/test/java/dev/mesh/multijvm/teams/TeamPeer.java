@@ -41,6 +41,14 @@ final class TeamPeer implements AutoCloseable {
     return node.run(exitCode, command, "--keys=" + folder.resolve("peer.pem"));
   }
 
+  String url() {
+    return node.node().url();
+  }
+
+  String token(String name) {
+    return tokens.get(name);
+  }
+
   RemoteMesh client(String token) {
     return new RemoteMesh(
         node.client(Credentials.of(folder.resolve("ca.pem")).withToken(tokens.get(token))));

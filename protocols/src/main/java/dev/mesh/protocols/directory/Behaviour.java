@@ -219,6 +219,9 @@ public enum Behaviour {
   TOKEN_LIFETIMES(LEVEL_4),
   /** An entry can say how long its step took. Before, that is refused. */
   STEP_DURATIONS(LEVEL_4),
+
+  /** A team can list its blocked keys and its tenants. Before, that is refused. */
+  TEAM_BACKLOGS(LEVEL_4),
   /** Due tasks keep their order in a key when the clock is set back. Before, they may not. */
   FOLLOWERS_IN_KEY_ORDER(LEVEL_4),
   /** An exact task stays open until its work is stopped and undone. Before, it has a clean-up. */

@@ -19,6 +19,7 @@ import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.client.operator.Status;
 import dev.mesh.client.operator.Status.Findings;
 import dev.mesh.client.operator.Upgrade;
+import dev.mesh.client.operator.WorkOverview;
 import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.TaskCounts;
@@ -46,6 +47,7 @@ import picocli.CommandLine.Option;
     description = {
       "Report whether the mesh works, what is wrong and how to fix it, and whether one more peer"
           + " can safely be stopped.",
+      "With a team's token: report the counts and the alerts of the team's work.",
       "Exit code 0: healthy, 1: degraded, 3: no quorum."
     })
 final class StatusCommand implements Callable<Integer> {
@@ -176,7 +178,26 @@ final class StatusCommand implements Callable<Integer> {
         .flatMap(GroupInfo::leader);
   }
 
+  private int reportToTeam(RemoteOperator client, Console console) {
+    Reply<Health> health = client.health();
+    Reply<WorkOverview> work = client.overview();
+    if (mesh.json()) {
+      JsonNode both = ((ObjectNode) health.json()).setAll((ObjectNode) work.json());
+      console.print(both);
+    } else {
+      beginReport(console);
+      console.print("status  " + health.value().status());
+      work.value().tasks().map(BacklogText::summary).orElse(NOT_COUNTED).forEach(console::print);
+      AlertText.linesOf(work.value().alerts(), mesh::withAddress).forEach(console::print);
+      work.value().tasks().ifPresent(it -> BacklogText.kinds(it).forEach(console::print));
+    }
+    return health.value().status().equals(Health.OK) ? ExitCode.DONE : ExitCode.NO_QUORUM;
+  }
+
   private int report(RemoteOperator client, Console console) {
+    if (!ClientOptions.team().text().isEmpty()) {
+      return reportToTeam(client, console);
+    }
     Report report = Report.read(client);
     if (mesh.json()) {
       console.print(report.json());

@@ -113,6 +113,9 @@ final class Routes {
     both("GET /v1/tasks/{id=t1}");
     both("GET /v1/counts");
     peer.ok("GET /v1/activity?prefix=traced");
+    peer.ok("GET /v1/overview");
+    samples.ok("GET /v1/overview");
+    peer.ok("GET /v1/tasks?kind=echo&anyOwner=true&limit=1");
     both("GET /v1/tasks?ids=t1,unknown&wait=1s");
     both("GET /v1/tasks/{id=t1}/handler");
   }

@@ -2,6 +2,7 @@ package dev.mesh.surface;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.alerts.FailureReport;
+import dev.mesh.alerts.Sight;
 import dev.mesh.backup.Manifest;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.client.operator.Done;
@@ -225,6 +226,11 @@ final class SamplePeer implements AutoCloseable {
     }
 
     @Override
+    public int featureLevel() {
+      return 1;
+    }
+
+    @Override
     protected Optional<Tasks> tasksIfStarted() {
       return Optional.of(one(Tasks.class));
     }
@@ -245,12 +251,12 @@ final class SamplePeer implements AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Alerts> alerts() {
+    public CompletionStage<Alerts> alerts(Sight sight) {
       return later(Alerts.class);
     }
 
     @Override
-    public CompletionStage<FailureReport> failures() {
+    public CompletionStage<FailureReport> failures(Sight sight) {
       return later(FailureReport.class);
     }
 

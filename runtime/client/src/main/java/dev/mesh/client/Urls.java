@@ -76,6 +76,13 @@ public final class Urls {
     return isWanted ? "&withoutChildren=true" : "";
   }
 
+  /**
+   * Returns the text that follows {@link #tasks} in a list that may have the ids of other teams.
+   */
+  public static String anyOwner(boolean isWanted) {
+    return isWanted ? "&anyOwner=true" : "";
+  }
+
   /** Returns the text that follows {@link #tasks} in a list that may have only stuck tasks. */
   public static String onlyStuck(boolean isWanted) {
     return isWanted ? "&stuck=true" : "";

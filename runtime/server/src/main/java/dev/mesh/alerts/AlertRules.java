@@ -42,6 +42,12 @@ public final class AlertRules {
   private static final Duration NEW_FAILURE = Duration.ofMinutes(15);
   private static final int MAX_ERROR_CHARS = 120;
 
+  private static final Map<String, String> FOR_TEAMS =
+      Map.of(
+          Alert.SEALED, "the mesh is sealed for a final backup",
+          Alert.STALLED_LEDGER, "a ledger makes no progress, so its tasks wait",
+          Alert.KEY_SPACE, "the keys of all teams take most of the space for tasks");
+
   private AlertRules() {}
 
   /**
@@ -62,6 +68,20 @@ public final class AlertRules {
     return Alerts.first(
         seal.finding().map(it -> new Alert(Alert.SEALED, "mesh", it.what(), it.remedy())).stream()
             .toList());
+  }
+
+  /** Words the alerts of the whole mesh for a team. Their details may name the work of others. */
+  public static Alerts forTeam(Alerts all) {
+    return new Alerts(
+        all.listed().stream().map(AlertRules::withoutDetails).toList(),
+        all.more(),
+        all.unchecked());
+  }
+
+  private static Alert withoutDetails(Alert alert) {
+    return Optional.ofNullable(FOR_TEAMS.get(alert.type()))
+        .map(what -> new Alert(alert.type(), alert.subject(), what, "tell the mesh's operator"))
+        .orElse(alert);
   }
 
   /** Returns the kinds that {@link #ofKinds} may complain of, those with most waiting first. */

@@ -20,23 +20,25 @@ import java.util.stream.Stream;
  * sample also has the last {@value #OF_OTHER_KIND} of up to {@value #OTHER_KINDS} other kinds, so
  * that a flood of one kind does not hide the others.
  *
- * @param failedByKind how many failed tasks the mesh keeps of each kind that has any
+ * @param failedByKind how many failed tasks the mesh keeps of each kind that has any. A team lacks
+ *     this number for the kinds of others
  */
 public record FailureSample(List<FailedTask> tasks, Map<String, Long> failedByKind) {
   private static final int OTHER_KINDS = 20;
   private static final int OF_OTHER_KIND = 10;
   private static final TaskSearch NEWEST = TaskSearch.all().status(TaskStatus.FAILED).newestFirst();
 
-  public static CompletionStage<FailureSample> read(Tasks tasks, TaskCounts counts) {
+  /** Reads the sample, given the counts of the whole mesh. */
+  public static CompletionStage<FailureSample> read(Tasks tasks, TaskCounts counts, Sight sight) {
     Map<String, Long> failed =
-        counts.kinds().stream()
+        sight.narrow(counts).kinds().stream()
             .filter(kind -> kind.states().failed() > 0)
             .collect(Collectors.toMap(TaskCounts.Kind::name, kind -> kind.states().failed()));
     FailureSample none = new FailureSample(List.of(), failed);
-    return failed.isEmpty()
+    return counts.kinds().stream().allMatch(kind -> kind.states().failed() == 0)
         ? CompletableFuture.completedStage(none)
-        : tasks
-            .search(NEWEST.limit(Tasks.MAX_LIST))
+        : sight
+            .search(tasks, NEWEST.limit(Tasks.MAX_LIST))
             .thenCompose(
                 page ->
                     page.next().isPresent()
@@ -66,11 +68,13 @@ public record FailureSample(List<FailedTask> tasks, Map<String, Long> failedByKi
   boolean hasAllOf(String kind) {
     return tasks.size() < Tasks.MAX_LIST
         || tasks.stream().filter(it -> it.kind().equals(kind)).count()
-            >= failedByKind.getOrDefault(kind, 0L);
+            >= failedByKind.getOrDefault(kind, Long.MAX_VALUE);
   }
 
   /** Returns the number of failed tasks that the mesh keeps. The counts may lag behind the list. */
   long failed() {
-    return Math.max(tasks.size(), failedByKind.values().stream().mapToLong(it -> it).sum());
+    long uncounted = tasks.stream().filter(it -> !failedByKind.containsKey(it.kind())).count();
+    return Math.max(
+        tasks.size(), uncounted + failedByKind.values().stream().mapToLong(it -> it).sum());
   }
 }

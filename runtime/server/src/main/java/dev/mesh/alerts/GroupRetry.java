@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
 
 /**
  * Runs the tasks of a {@link FailureGroup} again, in the {@link RetryOrder}. One call examines at
@@ -43,6 +44,8 @@ public final class GroupRetry {
 
   private final NamedCalls calls;
   private final Tasks tasks;
+  private final Sight sight;
+  private final BiPredicate<String, String> mayChange;
   private final String group;
   private final Map<String, List<String>> predecessors = new LinkedHashMap<>();
   private int pages;
@@ -51,7 +54,10 @@ public final class GroupRetry {
   private int handled;
   private Optional<String> refusal = Optional.empty();
 
-  private GroupRetry(NamedCalls calls, String group) {
+  private GroupRetry(
+      NamedCalls calls, Sight sight, BiPredicate<String, String> mayChange, String group) {
+    this.sight = sight;
+    this.mayChange = mayChange;
     this.calls = calls;
     this.tasks = calls.tasks();
     this.group = group;
@@ -61,14 +67,20 @@ public final class GroupRetry {
    * Retries the tasks of a group. The stage fails if the mesh becomes unavailable; some tasks may
    * run again by then.
    *
+   * @param mayChange says by id and kind whether the caller may retry a task that it sees
    * @param until leaves out tasks that were submitted or retried from then on. A task that fails
    *     again is thus not retried by the next call, too
    * @param after the cursor of the call before
    */
   public static CompletionStage<Outcome> run(
-      NamedCalls calls, String group, Instant until, Optional<String> after) {
+      NamedCalls calls,
+      Sight sight,
+      BiPredicate<String, String> mayChange,
+      String group,
+      Instant until,
+      Optional<String> after) {
     TaskSearch all = TaskSearch.all().status(TaskStatus.FAILED).until(until).limit(Tasks.MAX_LIST);
-    GroupRetry retry = new GroupRetry(calls, group);
+    GroupRetry retry = new GroupRetry(calls, sight, mayChange, group);
     return retry
         .find(after.map(all::after).orElse(all))
         .thenCompose(next -> retry.retryAll().thenApply(done -> retry.outcome(next)));
@@ -76,13 +88,13 @@ public final class GroupRetry {
 
   /** Collects the tasks of the group, and returns the cursor if the bound has ended the search. */
   private CompletionStage<Optional<String>> find(TaskSearch search) {
-    return tasks
-        .search(search)
+    return sight
+        .search(tasks, search)
         .thenCompose(
             page -> {
               for (TaskDetails task : page.tasks()) {
                 if (FailedTask.of(task).group().equals(group)) {
-                  predecessors.put(task.view().id(), task.after());
+                  collect(task);
                 }
               }
               pages++;
@@ -90,6 +102,21 @@ public final class GroupRetry {
                   ? find(search.after(page.next().get()))
                   : CompletableFuture.completedStage(page.next());
             });
+  }
+
+  private void collect(TaskDetails task) {
+    if (mayChange.test(task.view().id(), task.view().kind())) {
+      predecessors.put(task.view().id(), task.after());
+    } else {
+      refuse(
+          "task '%s' is not of a kind that your token may start; retry its parent"
+              .formatted(task.view().id()));
+    }
+  }
+
+  private synchronized void refuse(String reason) {
+    refused++;
+    refusal = refusal.or(() -> Optional.of(reason));
   }
 
   private CompletionStage<?> retryAll() {
@@ -137,9 +164,7 @@ public final class GroupRetry {
       retried++;
       return true;
     }
-    TasksException cause = refusalIn(failure);
-    refused++;
-    refusal = refusal.or(() -> Optional.of(cause.getMessage()));
+    refuse(refusalIn(failure).getMessage());
     return false;
   }
 

@@ -7,6 +7,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import dev.mesh.wire.Wire;
@@ -32,12 +33,14 @@ final class FailureRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/v1/failures", call -> list()),
-        Route.post("/v1/failures/{id}/retry", this::retry).taking("after"));
+        Route.get("/v1/failures", this::list).scoped(ScopeRule.FILTERED),
+        Route.post("/v1/failures/{id}/retry", this::retry)
+            .taking("after")
+            .scoped(ScopeRule.FILTERED));
   }
 
-  private CompletionStage<Response> list() {
-    return mesh.failures().thenApply(report -> JsonResponses.ok(Wire.write(report)));
+  private CompletionStage<Response> list(Call call) {
+    return mesh.failures(call.sight()).thenApply(report -> JsonResponses.ok(Wire.write(report)));
   }
 
   private CompletionStage<Response> retry(Call call) {
@@ -54,6 +57,8 @@ final class FailureRoutes {
     Tasks tasks = mesh.tasks();
     return GroupRetry.run(
             call.caller().callsTo(tasks),
+            call.sight(),
+            (task, kind) -> call.caller().scope().map(it -> it.mayChange(task, kind)).orElse(true),
             id,
             Instant.ofEpochMilli(until),
             cursor.map(it -> it.group(2)))

@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import dev.mesh.alerts.Sight;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
@@ -30,36 +31,39 @@ final class KindRoutes {
 
   List<Route> routes() {
     return List.of(
+        Route.get("/v1/kinds", call -> answer(paused(call.sight()))).scoped(ScopeRule.FILTERED),
+        Route.get("/v1/counts", call -> counts(call.sight())).scoped(ScopeRule.FILTERED),
         Route.get(
-                "/v1/kinds",
-                call ->
-                    answer(
-                        tasks()
-                            .paused()
-                            .thenApply(all -> all.stream().filter(call::owns).toList())))
+                "/v1/activity", call -> activity(call.sight(), call.parameter("prefix").orElse("")))
+            .taking("prefix")
             .scoped(ScopeRule.FILTERED),
-        Route.get(
-            "/v1/counts",
-            call ->
-                tasks()
-                    .counts()
-                    .thenCombine(tasks().keySpace(), CountsJson::write)
-                    .thenApply(JsonResponses::ok)),
-        Route.get("/v1/activity", call -> activity(call.parameter("prefix").orElse("")))
-            .taking("prefix"),
         Route.post("/v1/kinds/{kind}/pause", call -> answer(tasks().pause(call.path("kind"))))
             .needing(Role.ADMIN),
         Route.post("/v1/kinds/{kind}/resume", call -> answer(tasks().resume(call.path("kind"))))
             .needing(Role.ADMIN));
   }
 
-  private CompletionStage<Response> activity(String prefix) {
+  private CompletionStage<List<String>> paused(Sight sight) {
+    return tasks().paused().thenApply(all -> all.stream().filter(sight::has).toList());
+  }
+
+  private CompletionStage<Response> counts(Sight sight) {
+    return tasks()
+        .counts()
+        .thenCombine(
+            tasks().keySpace(),
+            (all, keys) -> CountsJson.write(sight.narrow(all), keys.filter(any -> sight.isAll())))
+        .thenApply(JsonResponses::ok);
+  }
+
+  private CompletionStage<Response> activity(Sight sight, String prefix) {
     if (!(tasks() instanceof ActivityReads reads)) {
       throw Problem.starting(mesh.health());
     }
-    CompletionStage<List<String>> paused = tasks().paused();
+    CompletionStage<List<String>> paused = paused(sight);
     return tasks()
         .counts()
+        .thenApply(sight::narrow)
         .thenApply(counts -> new ActivityJson(counts, prefix, mesh.peers()))
         .thenCompose(json -> reads.activity(json.shownKinds()).thenCombine(paused, json::write))
         .thenApply(JsonResponses::ok);

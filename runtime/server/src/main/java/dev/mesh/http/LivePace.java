@@ -17,7 +17,8 @@ final class LivePace {
   private static final Duration MAX_PAUSE = Duration.ofSeconds(20);
 
   /** The paths whose reads ask every replica of every Raft group. */
-  private static final List<String> SURVEYS = List.of("/v1/status", "/v1/consensus");
+  private static final List<String> SURVEYS =
+      List.of("/v1/status", "/v1/overview", "/v1/consensus");
 
   /** The pause after a slow read, such as a search, as a multiple of the read's duration. */
   private static final int YOUNG_FACTOR = 4;

@@ -37,7 +37,7 @@ final class LiveRoutes {
   private static final Pattern PATH =
       Pattern.compile(
           "/v1/(health|status|peers|consensus|metrics|tasks|kinds|failures|groups|schedules|workers"
-              + "|counts|activity|memory|agents|decisions|locks|serial-keys|blocked-keys|tenants)"
+              + "|overview|counts|activity|memory|agents|decisions|locks|serial-keys|blocked-keys|tenants)"
               + "(/[\\w.:%~!*'()$-]++)*+(\\?[\\w.:%~!*'()$+,=&-]*+)?");
 
   private static final int MAX_PATH_LENGTH = 4000;

@@ -1,12 +1,14 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.alerts.Sight;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.metrics.History;
 import dev.mesh.metrics.Metric;
@@ -66,7 +68,8 @@ final class MetricRoutes implements AutoCloseable {
             call -> mesh.measure().thenApply(it -> JsonResponses.ok(Metric.json(it.values())))),
         reportAs("/v1/history", Report::history),
         reportAs("/v1/report", report -> report.json(true)),
-        Route.get("/metrics", call -> scrape()));
+        Route.get("/metrics", call -> call.sight().isAll() ? scrape() : scrapeTeam(call.sight()))
+            .scoped(ScopeRule.FILTERED));
   }
 
   private Route reportAs(String path, Function<Report, JsonNode> form) {
@@ -89,7 +92,7 @@ final class MetricRoutes implements AutoCloseable {
 
   private CompletionStage<Response> scrape() {
     CompletionStage<Optional<TaskCounts>> counts = mesh.countsIfQuick();
-    CompletionStage<Alerts> alerts = mesh.alerts();
+    CompletionStage<Alerts> alerts = mesh.alerts(Sight.ALL);
     CompletionStage<Optional<KeySpace>> space = mesh.keySpaceIfQuick();
     return CompletableFuture.completedStage(mesh)
         .thenComposeAsync(ServedPeer::measure, threads)
@@ -101,6 +104,21 @@ final class MetricRoutes implements AutoCloseable {
                             alerts,
                             (it, raised) -> prometheus().scrape(measured, it, keys, raised),
                             threads)))
+        .thenApply(text -> Response.of(200, TEXT, Bytes.utf8(text)));
+  }
+
+  private CompletionStage<Response> scrapeTeam(Sight team) {
+    CompletionStage<Optional<TaskCounts>> counts =
+        mesh.countsIfQuick().thenApply(all -> all.map(team::narrow));
+    CompletionStage<Alerts> alerts = mesh.alerts(team);
+    return mesh.workersIfQuick()
+        .thenApply(
+            known ->
+                known.map(all -> all.demands().stream().filter(it -> team.has(it.kind())).toList()))
+        .thenCompose(
+            demands ->
+                counts.thenCombineAsync(
+                    alerts, (it, raised) -> Prometheus.scrapeWork(it, demands, raised), threads))
         .thenApply(text -> Response.of(200, TEXT, Bytes.utf8(text)));
   }
 

@@ -1,8 +1,10 @@
 package dev.mesh.http;
 
+import dev.mesh.alerts.Sight;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.client.operator.Health;
 import dev.mesh.client.operator.Status;
+import dev.mesh.client.operator.WorkOverview;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.CountsJson;
@@ -18,7 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The routes that report the state of the mesh: {@code health}, {@code ready} and {@code status}.
+ * The routes that report the state of the mesh: {@code health}, {@code ready}, {@code overview} and
+ * {@code status}.
  */
 final class StatusRoutes {
   private final ServedPeer mesh;
@@ -33,6 +36,7 @@ final class StatusRoutes {
             .with(Route.Trait.URGENT)
             .scoped(ScopeRule.NOTHING_OWNED),
         Route.get("/v1/ready", Route.atOnce(call -> ready())).with(Route.Trait.PROBE),
+        Route.get("/v1/overview", call -> overview(call.sight())).scoped(ScopeRule.FILTERED),
         Route.get("/v1/status", call -> status()));
   }
 
@@ -47,8 +51,17 @@ final class StatusRoutes {
     return isReady ? response : response.withHeader("Retry-After", "1");
   }
 
+  private CompletionStage<Response> overview(Sight sight) {
+    int level = mesh.featureLevel();
+    return mesh.countsIfQuick()
+        .thenApply(counts -> counts.map(it -> CountsJson.brief(sight.narrow(it), Optional.empty())))
+        .thenCombine(
+            mesh.alerts(sight), (counts, alerts) -> new WorkOverview(level, counts, alerts))
+        .thenApply(it -> JsonResponses.ok(Wire.write(it)));
+  }
+
   private CompletionStage<Response> status() {
-    CompletionStage<Alerts> alerts = mesh.alerts();
+    CompletionStage<Alerts> alerts = mesh.alerts(Sight.ALL);
     CompletionStage<Optional<KeySpace>> keys = mesh.keySpaceIfQuick();
     return mesh.diagnose()
         .thenCombine(

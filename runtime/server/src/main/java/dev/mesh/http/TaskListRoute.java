@@ -9,6 +9,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.protocols.DurationText;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -27,6 +29,7 @@ import java.util.stream.Stream;
 final class TaskListRoute {
   private static final String WITHOUT_CHILDREN = "withoutChildren";
   private static final String STUCK = "stuck";
+  private static final String ANY_OWNER = "anyOwner";
   private static final Set<String> PARAMETERS =
       Set.of(
           "status",
@@ -36,6 +39,7 @@ final class TaskListRoute {
           "tag",
           "withState",
           STUCK,
+          ANY_OWNER,
           WITHOUT_CHILDREN,
           "since",
           "until",
@@ -51,11 +55,35 @@ final class TaskListRoute {
     return Stream.concat(PARAMETERS.stream(), Stream.of(other)).toArray(String[]::new);
   }
 
+  /** Returns the rule that keeps a list to a team's ids, or to one of its kinds. */
+  static ScopeRule ruleOf(Call request) {
+    if (!isOfAnyOwner(request)) {
+      return ScopeRule.listing("idPrefix");
+    }
+    return (call, scope) -> {
+      scope.checkWholeTeam().checkClaim(call.parameter("kind").orElseThrow());
+      if (call.flag(WITHOUT_CHILDREN).orElse(false)) {
+        throw Problem.invalid(
+            "your token cannot look for the parents of other teams' tasks; leave out 'withoutChildren' or 'anyOwner'");
+      }
+      return CompletableFuture.completedStage(call);
+    };
+  }
+
+  private static boolean isOfAnyOwner(Call call) {
+    boolean isWanted = call.flag(ANY_OWNER).orElse(false);
+    if (isWanted && call.parameter("kind").isEmpty()) {
+      throw Problem.invalid("'anyOwner' lists the tasks of one kind; add 'kind'");
+    }
+    return isWanted;
+  }
+
   /** Answers a request for a list. */
   static CompletionStage<Response> list(
       Call call, Tasks tasks, Instant now, BooleanSupplier isReadOnly) {
     TaskSearch search = read(call, now);
     boolean hidesChildren = call.flag(WITHOUT_CHILDREN).orElse(false);
+    String filters = Urls.withoutChildren(hidesChildren) + Urls.anyOwner(isOfAnyOwner(call));
     if (call.flag(STUCK).orElse(false)) {
       if (hidesChildren) {
         throw Problem.invalid(
@@ -68,10 +96,7 @@ final class TaskListRoute {
     return (hidesChildren
             ? ChildFilter.search(tasks, search, ChildFilter.MAX_HIDDEN)
             : tasks.search(search))
-        .thenApply(
-            page ->
-                write(
-                    page, search, Urls.withoutChildren(hidesChildren), isReadOnly.getAsBoolean()));
+        .thenApply(page -> write(page, search, filters, isReadOnly.getAsBoolean()));
   }
 
   private static TaskSearch read(Call call, Instant now) {

@@ -86,7 +86,7 @@ final class TaskRoutes {
             .taking(TaskListRoute.parametersWith("wait"))
             .scoped(
                 (call, scope) ->
-                    (isByIds(call) ? ScopeRule.IN_HANDLER : ScopeRule.listing("idPrefix"))
+                    (isByIds(call) ? ScopeRule.IN_HANDLER : TaskListRoute.ruleOf(call))
                         .apply(call, scope)),
         Route.delete("/v1/tasks/{id}", this::cancel).taking("ifOpen").scoped(reach.changes()),
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))).scoped(reach.reads()),

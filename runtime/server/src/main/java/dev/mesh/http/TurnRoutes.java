@@ -7,6 +7,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.http.route.ScopeRule;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.KeySearch;
 import dev.mesh.task.Task;
@@ -30,8 +31,17 @@ record TurnRoutes(ServedPeer mesh) {
         Route.delete("/v1/serial-keys/{key}/state", this::deleteState)
             .taking("version")
             .needing(Role.ADMIN),
-        Route.get("/v1/blocked-keys", call -> answer(mesh.workLists().blockedKeys())),
-        Route.get("/v1/tenants", call -> answer(mesh.workLists().tenants())));
+        Route.get("/v1/blocked-keys", call -> answer(mesh.workLists().blockedKeys(prefixOf(call))))
+            .scoped(ScopeRule.FILTERED),
+        Route.get("/v1/tenants", call -> answer(mesh.workLists().tenants(prefixOf(call))))
+            .scoped(ScopeRule.FILTERED));
+  }
+
+  private String prefixOf(Call call) {
+    if (!call.sight().isAll()) {
+      mesh.checkHas(Behaviour.TEAM_BACKLOGS, "a team's lists of blocked keys and tenants");
+    }
+    return call.sight().prefix();
   }
 
   private CompletionStage<Response> list(Call call) {

@@ -1,6 +1,7 @@
 package dev.mesh.metrics;
 
 import dev.mesh.client.operator.Alerts;
+import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -15,8 +16,10 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.lang.ref.Reference;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +86,21 @@ public final class Prometheus implements AutoCloseable {
       }
     }
     return registry.scrape();
+  }
+
+  /** Returns only the series of some tasks and alerts, without those of the peer. */
+  public static String scrapeWork(
+      Optional<TaskCounts> counts, Optional<List<Demand>> demands, Alerts raised) {
+    PrometheusMeterRegistry own = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    TaskMeters ofTasks = new TaskMeters(own);
+    try {
+      ofTasks.update(counts, Optional.empty(), demands);
+      new AlertMeters(own).update(raised);
+      return own.scrape();
+    } finally {
+      Reference.reachabilityFence(ofTasks); // its meters hold it only weakly
+      own.close();
+    }
   }
 
   private Meter register(Metric metric) {

@@ -3,12 +3,14 @@ package dev.mesh.served;
 import dev.mesh.alerts.AlertRules;
 import dev.mesh.alerts.FailureReport;
 import dev.mesh.alerts.FailureSample;
+import dev.mesh.alerts.Sight;
 import dev.mesh.alerts.WaitingKind;
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -19,6 +21,7 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
 import dev.mesh.task.json.Answers;
+import dev.mesh.task.schedule.rules.LateSchedule;
 import dev.mesh.task.schedule.service.Reply;
 import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Duration;
@@ -32,8 +35,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Reads the facts for the {@link AlertRules}. It reads only on demand, and callers share the reads,
- * so more open pages cost no more reads. Thread-safe.
+ * Reads the facts for the {@link AlertRules}, within one {@link Sight}. It reads only on demand,
+ * and callers share the reads, so more open pages cost no more reads. Thread-safe.
  */
 final class NodeAlerts {
   private static final Duration MAX_AGE = Duration.ofSeconds(10);
@@ -42,6 +45,9 @@ final class NodeAlerts {
   private static final long TIMEOUT_MILLIS = 1_000;
 
   private static final int MAX_KINDS = 300;
+
+  /** The most late schedules of the mesh among which a team finds its own. */
+  private static final int MAX_LATE = 200;
 
   /** The failed tasks are read again at once when their number has changed by this factor. */
   private static final double FAILED_STEP = 1.02;
@@ -63,6 +69,7 @@ final class NodeAlerts {
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
   private final ServedPeer mesh;
+  private final Sight sight;
   private final CachedRead<KindFacts> kinds = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Optional<Answer.Workers>> workers =
       new CachedRead<>(MAX_AGE, System::nanoTime);
@@ -71,10 +78,11 @@ final class NodeAlerts {
 
   private final CachedRead<Answers.BlockedKeys> keys = new CachedRead<>(MAX_AGE, System::nanoTime);
 
-  private final CachedRead<TaskPage> stuck = new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<Alerts> stuck = new CachedRead<>(MAX_AGE, System::nanoTime);
 
-  NodeAlerts(ServedPeer mesh) {
+  NodeAlerts(ServedPeer mesh, Sight sight) {
     this.mesh = mesh;
+    this.sight = sight;
   }
 
   /** Reads the seal from this peer's directory. */
@@ -104,13 +112,14 @@ final class NodeAlerts {
   private CompletionStage<Alerts> alerts(Tasks tasks, ScheduleClient client, TaskCounts counts) {
     CompletionStage<Alerts> late =
         schedules
-            .get(client, () -> client.late(Alerts.MAX_OF_TYPE))
-            .thenApply(it -> AlertRules.ofSchedules(it.first(), it.count()));
+            .get(client, () -> client.late(sight.isAll() ? Alerts.MAX_OF_TYPE : MAX_LATE))
+            .thenApply(this::ofSchedules);
     CompletionStage<Alerts> space =
         mesh.keySpace(tasks).thenApply(it -> it.map(AlertRules::ofKeySpace).orElse(Alerts.NONE));
     CompletionStage<Alerts> failed =
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
-    List<TaskCounts.Kind> suspects = AlertRules.suspects(counts).stream().limit(MAX_KINDS).toList();
+    List<TaskCounts.Kind> suspects =
+        AlertRules.suspects(sight.narrow(counts)).stream().limit(MAX_KINDS).toList();
     CompletionStage<Answer.Workers> known =
         workers
             .get(namesOf(suspects), () -> ServedPeer.readWorkers(tasks))
@@ -126,22 +135,51 @@ final class NodeAlerts {
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
   }
 
+  private Alerts ofSchedules(Reply.Late all) {
+    if (sight.isAll()) {
+      return AlertRules.ofSchedules(all.first(), all.count());
+    }
+    List<LateSchedule> own = all.first().stream().filter(it -> sight.has(it.name())).toList();
+    return AlertRules.ofSchedules(own.stream().limit(Alerts.MAX_OF_TYPE).toList(), own.size())
+        .plus(all.count() > all.first().size() ? Alerts.unknown(Alert.LATE_SCHEDULE) : Alerts.NONE);
+  }
+
   private CompletionStage<Alerts> ofStuck(Tasks tasks, TaskCounts counts) {
     long failed = counts.kinds().stream().mapToLong(it -> it.states().failed()).sum();
     return failed == 0
         ? CompletableFuture.completedStage(Alerts.NONE)
-        : stuck
-            .get(failed, () -> tasks.searchStuck(TaskSearch.all().limit(Tasks.MAX_LIST)))
-            .thenApply(
-                page -> AlertRules.ofStuck(page.tasks().stream().map(TaskDetails::view).toList()));
+        : stuck.get(failed, () -> readStuck(tasks));
+  }
+
+  /** No index has stuck tasks by kind. Beyond one page of them, a team finds only its own ids. */
+  private CompletionStage<Alerts> readStuck(Tasks tasks) {
+    TaskSearch all = TaskSearch.all().limit(Tasks.MAX_LIST);
+    return tasks
+        .searchStuck(all)
+        .thenCompose(
+            page ->
+                sight.isAll() || page.next().isEmpty()
+                    ? CompletableFuture.completedStage(stuckIn(page))
+                    : tasks
+                        .searchStuck(all.idPrefix(sight.prefix()))
+                        .thenApply(own -> stuckIn(own).plus(Alerts.unknown(Alert.STUCK_TASK))));
+  }
+
+  private Alerts stuckIn(TaskPage page) {
+    return AlertRules.ofStuck(
+        page.tasks().stream().filter(sight::hasTask).map(TaskDetails::view).toList());
   }
 
   /** Only a failed task can block a key. */
   private CompletionStage<Alerts> ofKeys(TaskCounts counts) {
+    if (!sight.isAll() && !mesh.has(Behaviour.TEAM_BACKLOGS)) {
+      return CompletableFuture.completedStage(Alerts.unknown(Alert.BLOCKED_KEY));
+    }
     long failed = counts.kinds().stream().mapToLong(it -> it.states().failed()).sum();
     return failed == 0
         ? CompletableFuture.completedStage(Alerts.NONE)
-        : keys.get(failed, () -> mesh.workLists().blockedKeys()).thenApply(AlertRules::ofKeys);
+        : keys.get(failed, () -> mesh.workLists().blockedKeys(sight.prefix()))
+            .thenApply(AlertRules::ofKeys);
   }
 
   private static CompletionStage<Alerts> ifQuick(CompletionStage<Alerts> found, String... types) {
@@ -156,6 +194,7 @@ final class NodeAlerts {
     return AlertRules.ofWorkers(
         known.workers().stream()
             .filter(it -> it.id().isOutside() || peers.contains(it.id().name()))
+            .map(sight::narrow)
             .toList());
   }
 
@@ -218,8 +257,13 @@ final class NodeAlerts {
   }
 
   private CompletionStage<FailureSample> sample(Tasks tasks, TaskCounts counts) {
+    return failures.get(
+        List.of(failedStep(counts), failedStep(sight.narrow(counts))),
+        () -> FailureSample.read(tasks, counts, sight));
+  }
+
+  private static long failedStep(TaskCounts counts) {
     long failed = counts.kinds().stream().mapToLong(it -> it.states().failed()).sum();
-    long step = (long) (Math.log1p((double) failed) / Math.log(FAILED_STEP));
-    return failures.get(step, () -> FailureSample.read(tasks, counts));
+    return (long) (Math.log1p((double) failed) / Math.log(FAILED_STEP));
   }
 }

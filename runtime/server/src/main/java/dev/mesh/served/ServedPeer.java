@@ -2,7 +2,9 @@ package dev.mesh.served;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.Mesh;
+import dev.mesh.alerts.AlertRules;
 import dev.mesh.alerts.FailureReport;
+import dev.mesh.alerts.Sight;
 import dev.mesh.client.Release;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.client.operator.Health;
@@ -74,7 +76,7 @@ public class ServedPeer {
   private final MetricRecorder recorder;
   private final Milestones milestones;
   private final ReadOnlyPeriods readOnlyPeriods = new ReadOnlyPeriods();
-  private final NodeAlerts alerts;
+  private final AlertReaders alertReaders;
   private final CachedRead<Diagnosis> diagnoses = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Optional<KeySpace>> keySpaces =
       new CachedRead<>(MAX_AGE, System::nanoTime);
@@ -98,7 +100,7 @@ public class ServedPeer {
     this.hooks = hooks;
     this.recorder = new MetricRecorder(this, store);
     this.milestones = new Milestones(this, hooks);
-    this.alerts = new NodeAlerts(this);
+    this.alertReaders = new AlertReaders(this);
     events.subscribe(readOnlyPeriods::onEvent);
   }
 
@@ -272,6 +274,11 @@ public class ServedPeer {
         .isPresent();
   }
 
+  /** Returns the feature level of the mesh. */
+  public int featureLevel() {
+    return values().level();
+  }
+
   /** Returns whether all peers know a feature; false while this peer starts. */
   public boolean has(Behaviour feature) {
     return tasksIfStarted()
@@ -380,17 +387,19 @@ public class ServedPeer {
   }
 
   /** Returns the signs that work does not get done. The stage neither hangs nor fails. */
-  public CompletionStage<Alerts> alerts() {
+  public CompletionStage<Alerts> alerts(Sight sight) {
+    NodeAlerts alerts = alertReaders.of(sight);
     return tasksIfStarted()
         .flatMap(tasks -> mesh().map(it -> alerts.alerts(tasks, ScheduleClient.get(it.system()))))
         .orElse(CompletableFuture.completedStage(NodeAlerts.WORK_UNKNOWN))
         .thenCombine(alerts.ofLedgers(), Alerts::plus)
-        .thenApply(alerts.ofSeal()::plus);
+        .thenApply(alerts.ofSeal()::plus)
+        .thenApply(all -> sight.isAll() ? all : AlertRules.forTeam(all));
   }
 
   /** Groups the newest failed tasks by their errors. */
-  public CompletionStage<FailureReport> failures() {
-    return alerts.failures(tasks());
+  public CompletionStage<FailureReport> failures(Sight sight) {
+    return alertReaders.of(sight).failures(tasks());
   }
 
   protected Operator operator() {

@@ -42,13 +42,18 @@ class GroupRetryTest {
   private FailureReport report(int failedOfA) {
     var counts =
         new TaskCounts(List.of(failed("a", failedOfA), failed("b", 1)), FakeTasks.RETENTION);
-    return FailureReport.of(join(FailureSample.read(tasks, counts)));
+    return FailureReport.of(join(FailureSample.read(tasks, counts, Sight.ALL)));
   }
 
   private GroupRetry.Outcome retry(String group, Optional<String> after) {
     return join(
         GroupRetry.run(
-            new NamedCalls(tasks, Optional.empty()), group, Instant.EPOCH.plusSeconds(1), after));
+            new NamedCalls(tasks, Optional.empty()),
+            Sight.ALL,
+            (id, kind) -> true,
+            group,
+            Instant.EPOCH.plusSeconds(1),
+            after));
   }
 
   @Test

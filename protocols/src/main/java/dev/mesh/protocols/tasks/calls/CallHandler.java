@@ -121,6 +121,7 @@ public final class CallHandler {
     on(Call.SubmitAfterCall.class, submissions::submit);
     on(KeyCall.GetKey.class, keys::get);
     on(KeyCall.GetBacklogs.class, keys::getBacklogs);
+    on(KeyCall.GetBacklogsOf.class, keys::getBacklogsOf);
     on(KeyCall.Skip.class, keys::skip);
     on(KeyCall.GetKeySpace.class, keys::getSpace);
     on(KeyCall.ListKeys.class, keys::list);

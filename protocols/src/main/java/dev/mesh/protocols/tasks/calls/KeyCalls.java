@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.state.KeyLists;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.List;
 import java.util.Optional;
 
 /** Handles the calls that read keys and tenants, free a blocked key, or delete a state. */
@@ -49,8 +50,19 @@ final class KeyCalls {
         new Answer.Backlogs(
             call.number(),
             keys.blockedKeys(),
-            keys.blockers(Answer.Backlogs.MAX),
+            keys.blockers("", Answer.Backlogs.MAX),
             state.tenants().largest(Answer.Backlogs.MAX)));
+  }
+
+  void getBacklogsOf(PeerId caller, KeyCall.GetBacklogsOf call) {
+    List<String> blockers = state.keys().blockers(call.prefix(), KeyCall.GetBacklogsOf.MAX_COUNTED);
+    answers.send(
+        caller,
+        new Answer.Backlogs(
+            call.number(),
+            blockers.size(),
+            blockers.stream().limit(Answer.Backlogs.MAX).toList(),
+            state.tenants().largest(call.prefix(), Answer.Backlogs.MAX)));
   }
 
   void getSpace(PeerId caller, KeyCall.GetKeySpace call) {

@@ -18,6 +18,13 @@ public sealed interface KeyCall extends Call {
   @Code(36)
   record GetBacklogs(long number) implements KeyCall, Read {}
 
+  /** Asks the same for the keys and tenants that begin with a prefix. It needs level 4. */
+  @Code(94)
+  record GetBacklogsOf(long number, String prefix) implements KeyCall, Read {
+    /** The most blocked keys that the answer counts. */
+    public static final int MAX_COUNTED = 10_000;
+  }
+
   /** Asks for the space of the keys. This call and the next three need level 3. */
   @Code(60)
   record GetKeySpace(long number) implements KeyCall, Read {}

@@ -71,9 +71,11 @@ public final class KeyRows {
     return blocked.size();
   }
 
-  /** Returns the ids of the failed heads of the first blocked keys. */
-  public List<String> blockers(int limit) {
-    return rows.first(Table.BLOCKED_KEYS.key(), Math.min(limit, blocked.size())).stream()
+  /** Returns the ids of the failed heads of the first blocked keys with this prefix. */
+  public List<String> blockers(String prefix, int limit) {
+    return rows
+        .first(Table.BLOCKED_KEYS.key().endingIn(prefix), Math.min(limit, blocked.size()))
+        .stream()
         .map(it -> it.value().asUtf8())
         .toList();
   }

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,11 +28,14 @@ public final class TenantTable {
 
   /** Sorts by the power of two, so that a row moves only when its number has doubled or halved. */
   private static Key sizeKeyOf(TenantUse use) {
+    return sectionOf(use).endingIn(use.tenant());
+  }
+
+  private static Key sectionOf(TenantUse use) {
     return Table.TENANTS_BY_SIZE
         .key()
         .plus(Long.numberOfLeadingZeros(use.tasks()))
-        .plus(use.kind())
-        .endingIn(use.tenant());
+        .plus(use.kind());
   }
 
   public TenantUse get(String kind, String tenant) {
@@ -44,7 +48,24 @@ public final class TenantTable {
 
   /** Returns some tenants. No other tenant has twice as many tasks as any of these. */
   public List<TenantUse> largest(int limit) {
-    return rows.first(Table.TENANTS_BY_SIZE.key(), limit).stream()
+    return firstBySize(Table.TENANTS_BY_SIZE.key(), Table.TENANTS_BY_SIZE.key().end(), limit);
+  }
+
+  /** Does the same among the tenants with a prefix. It seeks twice for each size of each kind. */
+  public List<TenantUse> largest(String prefix, int limit) {
+    List<TenantUse> found = new ArrayList<>();
+    List<TenantUse> next = largest(1);
+    while (!next.isEmpty() && found.size() < limit) {
+      Key section = sectionOf(next.get(0));
+      Key wanted = section.endingIn(prefix);
+      found.addAll(firstBySize(wanted, wanted.end(), limit - found.size()));
+      next = firstBySize(section.end(), Table.TENANTS_BY_SIZE.key().end(), 1);
+    }
+    return found;
+  }
+
+  private List<TenantUse> firstBySize(Key from, Key to, int limit) {
+    return rows.first(from, to, limit).stream()
         .map(it -> read(Key.wrap(it.value().toArray())).orElseThrow())
         .toList();
   }

@@ -80,7 +80,7 @@ final class AnswerChecks {
     } else if (answer instanceof Answer.Queue it) {
       new KeySpaceChecks(world, ledger).checkQueue((KeyCall.ListQueue) call, it);
     } else if (answer instanceof Answer.Backlogs it) {
-      lists.checkBacklogs(it);
+      lists.checkBacklogs(call instanceof KeyCall.GetBacklogsOf of ? of.prefix() : "", it);
     } else if (answer instanceof Answer.CompatKinds it) {
       assertEquals(List.copyOf(ledger.checks.kindsOf04), it.kinds());
     } else if (answer instanceof Answer.Workers it) {

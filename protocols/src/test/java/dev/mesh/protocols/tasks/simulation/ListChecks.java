@@ -109,9 +109,15 @@ final class ListChecks {
     }
   }
 
-  void checkBacklogs(Answer.Backlogs answer) {
+  void checkBacklogs(String prefix, Answer.Backlogs answer) {
     assertEquals(
-        world.keys.blockers().map(it -> it.id).filter(ledger.id::keeps).collect(Collectors.toSet()),
+        world
+            .keys
+            .blockers()
+            .map(it -> it.id)
+            .filter(id -> id.startsWith(prefix))
+            .filter(ledger.id::keeps)
+            .collect(Collectors.toSet()),
         Set.copyOf(answer.blockers()));
     assertEquals(answer.blockers().size(), answer.blockedKeys());
     Map<String, Long> expected = new TreeMap<>();
@@ -121,6 +127,7 @@ final class ListChecks {
             task ->
                 task.spec
                     .tenant()
+                    .filter(it -> it.name().startsWith(prefix))
                     .ifPresent(it -> expected.merge(task.kind + " " + it.name(), 1L, Long::sum)));
     Map<String, Long> shown = new TreeMap<>();
     answer.tenants().forEach(it -> shown.put(it.kind() + " " + it.tenant(), it.tasks()));

@@ -71,7 +71,10 @@ final class Queries {
             key.isEmpty()
                 ? new OperatorCall.GetRetentions(number)
                 : new KeyCall.GetKey(number, key),
-        KeyCall.GetBacklogs::new,
+        number ->
+            world.ledgerOf(id).isAtLevel4() && number % 2 == 0
+                ? new KeyCall.GetBacklogsOf(number, key.isEmpty() ? "tenant1" : key)
+                : new KeyCall.GetBacklogs(number),
         number -> new OperatorCall.ReadHistory(number, id, draws.chance(70) ? 0 : draws.below(5)),
         number ->
             new ListCall.FindTasks(

@@ -1,6 +1,7 @@
 package dev.mesh.cli.client;
 
 import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Alerts;
 import dev.mesh.client.operator.Status;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,13 +21,24 @@ public final class AlertText {
    * @param hints completes the commands in a remedy
    */
   public static List<String> lines(Status status, UnaryOperator<String> hints) {
+    Alerts all = status.alerts();
+    List<Alert> ofWork = all.listed().stream().filter(it -> !isPrintedAsProblem(it)).toList();
+    // Without counts, another line says that the ledgers have not answered.
+    List<String> unchecked = status.tasks().isPresent() ? all.unchecked() : List.of();
+    return linesOf(new Alerts(ofWork, all.more(), unchecked), hints);
+  }
+
+  private static boolean isPrintedAsProblem(Alert alert) {
+    return alert.type().equals(Alert.SEALED) || alert.type().equals(Alert.STALLED_LEDGER);
+  }
+
+  /** Does the same as {@link #lines} for alerts of all types. */
+  public static List<String> linesOf(Alerts alerts, UnaryOperator<String> hints) {
     List<String> lines = new ArrayList<>();
     Map<String, Integer> seen = new HashMap<>();
-    int more = status.alerts().count();
-    for (Alert alert : status.alerts().listed()) {
-      if (alert.type().equals(Alert.SEALED) || alert.type().equals(Alert.STALLED_LEDGER)) {
-        more--; // printed as a problem
-      } else if (seen.merge(alert.type(), 1, Integer::sum) <= MAX_OF_TYPE) {
+    int more = alerts.count();
+    for (Alert alert : alerts.listed()) {
+      if (seen.merge(alert.type(), 1, Integer::sum) <= MAX_OF_TYPE) {
         lines.add("  " + alert.what());
         lines.add("    -> " + hints.apply(alert.remedy()));
         more--;
@@ -35,9 +47,8 @@ public final class AlertText {
     if (more > 0) {
       lines.add("  and %d more; --json lists up to 25 of each type".formatted(more));
     }
-    List<String> unchecked = status.alerts().unchecked();
-    if (!unchecked.isEmpty()
-        && status.tasks().isPresent()) { // without counts, another line says so
+    List<String> unchecked = alerts.unchecked();
+    if (!unchecked.isEmpty()) {
       lines.add("  not checked, for lack of an answer: " + String.join(", ", unchecked));
     }
     if (!lines.isEmpty()) {

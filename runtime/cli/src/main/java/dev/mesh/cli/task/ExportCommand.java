@@ -5,12 +5,10 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.client.ClientException;
 import dev.mesh.client.Page;
 import dev.mesh.client.TaskCalls;
+import dev.mesh.client.Urls;
 import dev.mesh.failures.Failures;
-import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
 import java.io.BufferedOutputStream;
@@ -84,10 +82,11 @@ public final class ExportCommand implements Callable<Integer> {
       int count = 0;
       try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(draft))) {
         TaskCalls tasks = mesh.tasks();
-        ExportWriter writer = new ExportWriter(tasks, featureLevel(), withFailed, out);
+        ExportPlan plan = ExportPlan.read(mesh, kinds);
+        ExportWriter writer = new ExportWriter(tasks, plan.level(), withFailed, out);
         writer.begin();
-        for (TaskSearch search : searches()) {
-          count += export(tasks, search.limit(Tasks.MAX_LIST), writer);
+        for (ExportPlan.Part part : plan.parts()) {
+          count += export(tasks, part, writer);
         }
         writer.end(count);
       }
@@ -98,36 +97,22 @@ public final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  /** A scoped token may not ask for the level, but exists only from the level of scopes on. */
-  private int featureLevel() {
-    return ClientException.unless("forbidden", () -> mesh.operator().upgrade().value().level())
-        .orElse(Behaviour.SCOPES.level());
-  }
-
-  /** Names no status, because a task that changes its status could slip between two lists. */
-  private List<TaskSearch> searches() {
-    return kinds.isEmpty()
-        ? List.of(TaskSearch.all())
-        : kinds.stream().distinct().map(TaskSearch.all()::kind).toList();
-  }
-
-  private static boolean isOfPeers(String kind) {
-    return BuiltInKinds.has(kind) || kind.startsWith("mesh.");
-  }
-
-  private int export(TaskCalls tasks, TaskSearch first, ExportWriter writer) throws IOException {
+  private int export(TaskCalls tasks, ExportPlan.Part part, ExportWriter writer)
+      throws IOException {
+    TaskSearch first = part.search().limit(Tasks.MAX_LIST);
     int count = 0;
     for (Optional<TaskSearch> search = Optional.of(first); search.isPresent(); ) {
-      Page page = tasks.list(search.get(), Optional.empty(), Optional.empty());
+      Page page =
+          tasks.list(
+              search.get(), Optional.empty(), Optional.empty(), Urls.anyOwner(part.isOfAnyOwner()));
       for (JsonNode task : page.items()) {
-        if ((first.kind().isPresent() || !isOfPeers(task.path("kind").asText()))
-            && writer.add(task)) {
+        if (part.wantsKind().test(task.path("kind").asText()) && writer.add(task)) {
           count++;
         }
       }
       search = page.next().map(first::after);
     }
-    if (count == 0) {
+    if (count == 0 && !kinds.isEmpty()) {
       first
           .kind()
           .ifPresent(

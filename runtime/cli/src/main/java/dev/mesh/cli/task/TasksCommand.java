@@ -79,6 +79,11 @@ public final class TasksCommand implements Callable<Integer> {
   private boolean withoutChildren;
 
   @Option(
+      names = "--any-owner",
+      description = "With --kind and a team's token: add the tasks that others have started.")
+  private boolean anyOwner;
+
+  @Option(
       names = "--since",
       paramLabel = "TIME",
       description =
@@ -134,7 +139,9 @@ public final class TasksCommand implements Callable<Integer> {
               search(Math.min(left, Tasks.MAX_LIST)),
               Optional.ofNullable(since),
               Optional.ofNullable(until),
-              Urls.withoutChildren(withoutChildren) + Urls.onlyStuck(onlyStuck));
+              Urls.withoutChildren(withoutChildren)
+                  + Urls.onlyStuck(onlyStuck)
+                  + Urls.anyOwner(anyOwner));
       List<JsonNode> found =
           page.items().valueStream().filter(it -> versions.accepts(tasks, it)).toList();
       for (JsonNode task : found) {
@@ -157,7 +164,17 @@ public final class TasksCommand implements Callable<Integer> {
                   versions.isGiven() || withoutChildren ? "may be" : "are",
                   ShellWords.option("--after", after)));
     }
+    if (left == limit) {
+      hintAtOtherOwners();
+    }
     return ExitCode.DONE;
+  }
+
+  private void hintAtOtherOwners() {
+    String team = ClientOptions.team().text();
+    if (!anyOwner && !mesh.json() && !team.isEmpty() && kind != null && kind.startsWith(team)) {
+      mesh.console().report("mesh: for the tasks that other teams have started, add --any-owner");
+    }
   }
 
   private boolean isOrderedByTime() {

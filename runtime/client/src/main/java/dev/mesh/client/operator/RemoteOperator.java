@@ -32,6 +32,15 @@ public record RemoteOperator(MeshClient client) {
     return Reply.of(client.get("/v1/status"), Status.class);
   }
 
+  public Reply<WorkOverview> overview() {
+    return Reply.of(client.get("/v1/overview"), WorkOverview.class);
+  }
+
+  /** Returns the kinds of which the mesh has tasks; for a team's token, only the team's kinds. */
+  public List<String> kinds() {
+    return client.get("/v1/counts").path("kinds").findValuesAsText("kind");
+  }
+
   public List<Reply<PeerInfo>> peers() {
     return Reply.each(client.get("/v1/peers"), PeerInfo.class);
   }

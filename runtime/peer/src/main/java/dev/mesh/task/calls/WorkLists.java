@@ -146,17 +146,24 @@ public final class WorkLists {
         bySession, parts.stream().anyMatch(it -> it.isCut() || it.tasks().size() == MAX_HELD));
   }
 
-  private CompletionStage<List<Answer.Backlogs>> backlogs() {
+  private CompletionStage<List<Answer.Backlogs>> backlogs(String prefix) {
     return !Behaviour.KEYS.isAt(ledgers.level())
         ? CompletableFuture.completedStage(List.of())
         : ledgers
-            .callAll(KeyCall.GetBacklogs::new)
+            .callAll(
+                number ->
+                    prefix.isEmpty()
+                        ? new KeyCall.GetBacklogs(number)
+                        : new KeyCall.GetBacklogsOf(number, prefix))
             .thenApply(all -> all.stream().map(Answer.Backlogs.class::cast).toList());
   }
 
-  /** Returns the first blocked keys, in alphabetical order. */
-  public CompletionStage<Answers.BlockedKeys> blockedKeys() {
-    return backlogs()
+  /**
+   * Returns the first blocked keys, in alphabetical order. A prefix other than the empty one needs
+   * {@link Behaviour#TEAM_BACKLOGS}.
+   */
+  public CompletionStage<Answers.BlockedKeys> blockedKeys(String prefix) {
+    return backlogs(prefix)
         .thenApply(
             all ->
                 new Answers.BlockedKeys(
@@ -178,9 +185,9 @@ public final class WorkLists {
     return new KeySpaceCalls(ledgers).queue(key, after);
   }
 
-  /** Adds up the largest tenants of each ledger. */
-  public CompletionStage<Answers.Tenants> tenants() {
-    return backlogs()
+  /** Adds up the largest tenants of each ledger, with a prefix as in {@link #blockedKeys}. */
+  public CompletionStage<Answers.Tenants> tenants(String prefix) {
+    return backlogs(prefix)
         .thenApply(
             all -> {
               Map<List<String>, TenantUse> sums = new HashMap<>();

@@ -1,6 +1,7 @@
 package dev.mesh.http.route;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.alerts.Sight;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
@@ -65,6 +66,13 @@ public record Call(
     Map<String, List<String>> all = new LinkedHashMap<>(query);
     all.put(name, List.of(value));
     return new Call(exchange, caller, audit, names, all, body);
+  }
+
+  /**
+   * Returns the work that the caller's overviews show. Refuses a token that is limited to kinds.
+   */
+  public Sight sight() {
+    return caller.scope().map(it -> new Sight(it.checkWholeTeam().prefix())).orElse(Sight.ALL);
   }
 
   /** Returns whether the caller's scope, if it has one, has this name. */
