@@ -9,6 +9,7 @@ import importlib.util
 import itertools
 import logging
 import os
+import sys
 import threading
 import unittest
 import uuid
@@ -204,6 +205,19 @@ class Switch(unittest.TestCase):
             for _ in range(3):
                 internals._finish(worker._declare_kind(run, None))
         return [it.args[0][:3] for it in send.call_args_list]
+
+    @unittest.skipIf(sys.version_info < (3, 10), "exact kinds need Python 3.10")
+    def test_a_worker_declares_an_exact_kind_once_it_has_a_key_ttl(self) -> None:
+        ttl = {"serialTtl": "PT1H"}
+        cases: list[tuple[bool, dict[str, Any], int]] = [
+            (True, ttl, 1), (True, {"batch": [ttl]}, 1), (True, {}, 0), (True, {**ttl, "level": 3}, 0), (False, ttl, 0)]
+        for exact, fields, expected in cases:
+            worker = WorkflowKit().worker
+            run = worker._new_run({"id": "t", "kind": "k", "token": 1, "notes": True, "level": 4, **fields}, 0)
+            with mock.patch.object(worker.client, "_send") as send:
+                for _ in range(2):
+                    internals._finish(worker._declare_kind(run, mesh.Kind("k", exact=exact)))
+            self.assertEqual(expected, [it.args[0][1] for it in send.call_args_list].count("/v1/work/kinds/k/exact"))
 
     def test_a_worker_tells_a_mesh_of_level_4_once(self) -> None:
         for release in ("0.4", "0.5"):

@@ -233,6 +233,16 @@ describe("a worker", atPeer, () => {
     assert.match(await (await fetch(`${url}/v1/retentions`)).text(), new RegExp(`${kept.name}[^}]*(7d|168H|604800)`));
   });
 
+  it("declares a kind exact, so that its keyTtl spares the state of another kind", async () => {
+    const [book, ping, key] = [kind(unique()), kind(unique(), { exact: true }), unique()];
+    await using worker = new Worker(direct).handle(book, (_, task) => task.setKeyState(500)).handle(ping, () => 1);
+    await worker.start().client.run(book, null, { key });
+    await direct.run(ping, null, { key, keyTtl: "1h" });
+    const found = await (await fetch(`${url}/v1/serial-keys/${key}`)).text();
+    assert.match(found, /"state":"?500/);
+    assert.doesNotMatch(found, /expires/);
+  });
+
   it("ends with a final refusal", async (t) => {
     const [client] = await through(t, () => ({ status: 401, json: { error: "unauthorized", message: "no token" } }));
     await assert.rejects(new Worker(client).handle("k", () => 0).run(), { status: 401 });

@@ -248,11 +248,14 @@ class Worker:
         return run
 
     async def _declare_kind(self, run: _Run, policy: Kind[Any, Any] | None) -> None:
-        """Tells the mesh the retention of a typed kind, and MESH_COMPAT for any kind."""
+        """Tells the mesh the retention of a typed kind, that a kind with a key_ttl is exact, and MESH_COMPAT."""
         kind = run.claimed["kind"]
         if policy and (kind, "retention") not in self._declared and run.has(_Feature.POLICIES):
             body = {} if policy.retention is None else {"retention": _duration_text(policy.retention)}
             await run.aside(self._declare, kind, "retention", _Call("POST", f"/v1/work/kinds/{kind}", body))
+        if (policy and policy.exact and (kind, "option exact") not in self._declared and run.has(_Feature.EXACT_RUNS)
+                and any("serialTtl" in it for it in (run.claimed, *run.claimed.get("batch", ())))):
+            await run.aside(self._declare, kind, "option exact", _Call("PUT", f"/v1/work/kinds/{kind}/exact", {}))
         if self._compat is _Compat.UNSET or (kind, "MESH_COMPAT") in self._declared:
             return
         if run.has(_Feature.COMPAT_KINDS):

@@ -108,7 +108,7 @@ export class Claims {
     const session = (this.#session ??= await this.#openSession(signal));
     try {
       const tasks = await this.#ask(session, this.#demand(), signal);
-      if (this.#declarations.noteLevel(tasks)) await this.#declareForClaimed(session);
+      if (this.#declarations.noteClaim(tasks)) await this.#declareForClaimed(session);
       for (const task of tasks) this.#start(task, session);
     } catch (error) {
       if (!(error instanceof MeshError) || error instanceof OutcomeUnknown || hasCode(error, "conflict", "not-found", "")) this.#retire();

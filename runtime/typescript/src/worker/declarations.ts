@@ -11,16 +11,27 @@ const DECLARE_AGAIN_MILLIS = 60_000;
 const AT_LEVEL_3 =
   "MESH_COMPAT is 0.4, but the ledger keeps the rules of 0.4 for streams, signals and keys only from feature level 4 on; finish the upgrade of the peers";
 
-/** Tells the mesh the retention of each kind, and the choice in MESH_COMPAT. Older peers refuse, so the worker asks again. */
+/** Tells the mesh the retention of each kind, which kinds are exact, and the choice in MESH_COMPAT. Older peers refuse, so the worker asks again. */
 export class Declarations {
   /** By route: when to declare next, by the monotonic clock. */
   readonly #dueAt = new Map<string, number>();
   #sendsCompat = false;
+  /** The exact kinds that have had a task with a `keyTtl`. */
+  readonly #exactWithTtl = new Set<string>();
 
   constructor(private readonly api: Api, private readonly handlers: ReadonlyMap<string, Registered>, private readonly compat: Compat | undefined) {}
 
-  /** Learns the feature level from a claim. Returns whether its tasks must wait for another `send`. */
-  noteLevel(tasks: readonly Claimed[]): boolean {
+  /** Learns from a claim what to declare. Returns whether its tasks must wait for another `send`. */
+  noteClaim(tasks: readonly Claimed[]): boolean {
+    const known = this.#exactWithTtl.size;
+    for (const { kind, level = 0, serialTtl, batch } of tasks) {
+      const hasTtl = serialTtl !== undefined || batch?.some((it) => it.serialTtl !== undefined);
+      if (hasTtl && level >= 4 && this.handlers.get(kind)?.kind.exact) this.#exactWithTtl.add(kind);
+    }
+    return this.#noteLevel(tasks) || this.#exactWithTtl.size > known;
+  }
+
+  #noteLevel(tasks: readonly Claimed[]): boolean {
     if (!this.compat || this.#sendsCompat) return false;
     const level = Math.max(0, ...tasks.map((it) => it.level ?? 0));
     if (level === 3 && this.compat === "0.4" && isNewToLog(this.api, AT_LEVEL_3)) this.api.warn(AT_LEVEL_3);
@@ -34,6 +45,10 @@ export class Declarations {
       if (this.#isDue(path)) {
         const refusal = await this.#declare({ method: "POST", path, signal }, { retention: retention && durationText(retention) });
         if (refusal && retention) this.api.warn(`the mesh has refused the retention of '${kind}' with the status ${refusal}; set it with 'mesh retention'`);
+      }
+      if (this.#exactWithTtl.has(kind) && this.#isDue(`${path}/exact`)) {
+        const refusal = await this.#declare({ method: "PUT", path: `${path}/exact`, signal }, {});
+        if (refusal) this.api.warn(`the mesh has refused the option exact of '${kind}' with the status ${refusal}; check the token and any proxy`);
       }
       if (this.#sendsCompat && this.#isDue(`${path}/compat`)) {
         const refusal = await this.#declare({ method: "PUT", path: `${path}/compat`, signal }, { release: exact ? "0.5" : this.compat });

@@ -52,6 +52,7 @@ export interface Claimed extends HistoryPage {
   /** Whether the task has its own time-out, and the retries of its kind. */
   readonly needsPolicy?: boolean;
   readonly serialKey?: string;
+  readonly serialTtl?: string;
   readonly fairTenant?: string;
   readonly traceparent?: string;
   readonly tracestate?: string;

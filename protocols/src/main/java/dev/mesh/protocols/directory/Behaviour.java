@@ -209,6 +209,12 @@ public enum Behaviour {
    * do.
    */
   RAISED_POSITIONS(LEVEL_4),
+  /** A rate and a cap with one key have their own permits. Before, they share them. */
+  SEPARATE_PERMITS(LEVEL_4),
+  /** An operator can list limits, and override their numbers. Before, that is refused. */
+  LIMIT_OVERRIDES(LEVEL_4),
+  /** An exact kind's time to live covers only its own state. Before, it covers any state. */
+  TTL_OF_WRITER(LEVEL_4),
   /** A claimed task has a seed for the idempotency keys of its steps. Before, it has none. */
   SEEDS(LEVEL_4),
   /** A schedule can be put and paused in one step. Before, that is refused. */

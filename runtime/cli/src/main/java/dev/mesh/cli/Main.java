@@ -32,6 +32,7 @@ import dev.mesh.cli.start.PrepareCommand;
 import dev.mesh.cli.task.CancelCommand;
 import dev.mesh.cli.task.ExportCommand;
 import dev.mesh.cli.task.HistoryCommand;
+import dev.mesh.cli.task.LimitsCommand;
 import dev.mesh.cli.task.PauseCommand;
 import dev.mesh.cli.task.RepairCommand;
 import dev.mesh.cli.task.RetentionCommand;
@@ -108,6 +109,7 @@ public final class Main implements Runnable {
               TaskGroupCommand.class,
               PauseCommand.class,
               PauseCommand.Resume.class,
+              LimitsCommand.class,
               SerialCommand.class,
               SerialCommand.Skip.class,
               SerialCommand.Tenants.class,

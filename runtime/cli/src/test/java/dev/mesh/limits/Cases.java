@@ -115,6 +115,9 @@ final class Cases {
           cheap("earlier attempts in a task's `history`", WorkerTrials::earlierAttempts),
           cheap("successors that a task shows (`awaitedBy`)", TaskTrials::shownSuccessors),
           cheap("paused kinds", StorageTrials::pausedKinds),
+          heavy(
+              "limits that an operator has set; keys in a page of limits",
+              StorageTrials::setLimits),
           cheap("a list of tasks", StorageTrials::lists),
           new HeldBy(
               "calls of one peer that no ledger has accepted yet",

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.task.LimitPage;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.schedule.service.ScheduleClient;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The trials of how much a ledger, or a shard of schedules, keeps and lists. */
 final class StorageTrials {
@@ -79,6 +81,31 @@ final class StorageTrials {
     join(peer.tasks().awaitGroup("lines", TrialPeer.PATIENCE));
     peer.ends("cancelled", ids.get(max - 1));
     peer.completes(peer.submit(object("kind", "echo")));
+  }
+
+  static void setLimits(TrialPeer peer, Row row) {
+    List<String> keys = list(row.number(0), i -> name("set", i, 100));
+    for (int from = 0; from < keys.size(); from += 500) {
+      keys.stream()
+          .skip(from)
+          .limit(500)
+          .map(it -> peer.tasks().setLimit(Task.Limit.of(it, 1)))
+          .toList()
+          .forEach(TrialPeer::join);
+    }
+
+    peer.send("PUT", "/v1/limits/one-more", object("max", 1)).expect(400);
+    peer.afterRestart(
+        () -> {
+          LimitPage first = join(peer.tasks().listLimits("set", ""));
+          LimitPage second = join(peer.tasks().listLimits("set", first.after().orElseThrow()));
+          assertEquals(
+              keys.stream().sorted().limit(2L * row.number(1)).toList(),
+              Stream.of(first, second)
+                  .flatMap(it -> it.limits().stream())
+                  .map(LimitPage.Entry::key)
+                  .toList());
+        });
   }
 
   static void pausedKinds(TrialPeer peer, Row row) {

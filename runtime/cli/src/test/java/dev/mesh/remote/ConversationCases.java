@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeoutException;
@@ -60,6 +61,26 @@ abstract class ConversationCases extends RemoteFixture {
       divisor.set(1);
       mesh.retry(task.id());
       assertEquals(7, task.request(pay, 7, "r1"));
+    }
+  }
+
+  @Test
+  void theTimeToLiveOfAnExactKindSparesTheStateOfAnother() {
+    Kind<Integer, Integer> book = Kind.of("ttl-book", Integer.class, Integer.class);
+    Kind<Integer, Integer> ping = Kind.of("ttl-ping", Integer.class, Integer.class).exact();
+    try (Workflows workflows = RemoteWorkflows.at(url())) {
+      workflows.handle(
+          book,
+          (cents, steps) -> {
+            steps.setKeyState(cents);
+            return cents;
+          });
+      workflows.handle(ping, (number, steps) -> number);
+      workflows.start(book.task(500).key("ttl")).result();
+      workflows.start(ping.task(1).key("ttl").with(it -> it.keyTtl(Duration.ofHours(1)))).result();
+
+      assertEquals(Optional.of(500), mesh.key("ttl").stateAs(Integer.class));
+      assertEquals(Optional.empty(), mesh.key("ttl").expires());
     }
   }
 

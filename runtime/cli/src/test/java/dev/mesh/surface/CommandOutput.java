@@ -143,6 +143,7 @@ final class CommandOutput {
       print("stream", "chat" + peer);
     }
     print("history", "chat" + peer);
+    print("limits", "printed 5 --per=1h" + peer);
     print("export", peer, folder.resolve("open.jsonl").toString());
     print("tasks", "--tag=a=b --state" + peer);
     Stream.of("rerun", "copy", "delete")

@@ -26,6 +26,7 @@ final class ConversationRoutes {
 
   void use() {
     retention();
+    limits();
     start();
     replies();
     repairs();
@@ -34,12 +35,23 @@ final class ConversationRoutes {
     end();
   }
 
+  private void limits() {
+    String limit = "/v1/limits/{key=plan}";
+    peer.ok("POST /v1/tasks?wait=60s", "{'kind':'echo','limit':{'key':'plan','max':1,'per':'1h'}}");
+    assertEquals(
+        9, peer.ok("PUT " + limit, "{'max':9,'per':'1h'}").at("/limits/0/ofOperator/max").asInt());
+    assertEquals(1, peer.ok("GET /v1/limits?prefix=plan&after=a").at("/limits/0/used").asInt());
+    peer.call("PUT " + limit).json("{}").expect(400);
+    assertEquals(List.of(), peer.ok("DELETE " + limit).findValues("ofOperator"));
+  }
+
   private void retention() {
     String kind = "/v1/kinds/{kind=talk}/retention";
     peer.ok("PUT /v1/work/kinds/{kind=talk}/compat", "{'release':'0.4'}");
     assertEquals("talk", peer.ok("GET /v1/compat").at("/kinds/0").asText());
     peer.ok("PUT /v1/work/kinds/{kind=talk}/compat", "{'release':'0.5'}");
     assertEquals(0, peer.ok("GET /v1/compat").path("kinds").size());
+    peer.ok("PUT /v1/work/kinds/{kind=stepless}/exact");
     peer.ok("POST /v1/work/kinds/{kind=talk}");
     assertEquals("typed", peer.ok("GET /v1/retentions").at("/retentions/0/source").asText());
     peer.ok("POST /v1/work/kinds/{kind=talk}", "{'retention':'2h'}");

@@ -28,6 +28,7 @@ final class Ranges {
           "POST /v1/tasks | {'kind':'echo','limit':{'key':'range','max':#}}",
           "POST /v1/tasks | {'kind':'range','agree':{'of':#,'matching':2}}",
           "POST /v1/tasks | {'kind':'range','agree':{'of':3,'matching':#}}",
+          "PUT /v1/limits/{key=unused} | {'max':#}",
           "GET /v1/tasks?limit=#",
           "GET /v1/tasks/{id=ended}/history?from=#",
           "GET /v1/tasks/{id=ended}/stream?after=#",
@@ -88,6 +89,7 @@ final class Ranges {
           "100ms 30d POST /v1/tasks | {'kind':'echo','timeout':'#'}",
           "1ms 30d POST /v1/tasks | {'kind':'echo','backoff':{'first':'#','longest':'#'}}",
           "100ms 1d POST /v1/tasks | {'kind':'echo','limit':{'key':'rate','max':1,'per':'#'}}",
+          "100ms 1d PUT /v1/limits/{key=unused} | {'max':1,'per':'#'}",
           "1s 2000000d PUT /v1/schedules/{name=range} | {'when':'every #','task':{'kind':'range'}}",
           "1ms 365000d PUT /v1/memory/{namespace=range}/{key=a}?ttl=#",
           "1ms 365000d POST /v1/memory/{namespace=range} |"

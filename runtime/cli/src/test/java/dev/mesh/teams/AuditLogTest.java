@@ -60,6 +60,8 @@ class AuditLogTest {
         List.of(
             "POST /v1/kinds/{kind}/pause ",
             "POST /v1/kinds/{kind}/resume ",
+            "PUT /v1/limits/{key} max: 3",
+            "DELETE /v1/limits/{key} ",
             "PUT /v1/kinds/{kind}/retention retention: 1h",
             "DELETE /v1/kinds/{kind}/retention ",
             "POST /v1/upgrade/hold ",

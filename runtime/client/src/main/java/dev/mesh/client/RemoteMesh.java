@@ -11,6 +11,7 @@ import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.KeyStatus;
+import dev.mesh.task.LimitPage;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskDetails;
@@ -428,6 +429,21 @@ public record RemoteMesh(MeshClient client) {
   /** Returns the paused kinds. */
   public List<String> paused() {
     return calls().paused().value().paused();
+  }
+
+  /** Lists the limits whose keys begin with a prefix; see {@link Tasks#listLimits}. */
+  public LimitPage listLimits(String prefix, String after) {
+    return calls().listLimits(prefix, after).value();
+  }
+
+  /** Sets a limit, also for the tasks that already wait; see {@link Tasks#setLimit}. */
+  public LimitPage setLimit(Task.Limit limit) {
+    return calls().setLimit(limit).value();
+  }
+
+  /** Lets the tasks that name a key follow their own limits again. Returns the key's limits. */
+  public LimitPage resetLimit(String key) {
+    return calls().resetLimit(key).value();
   }
 
   /** Sets how long the ended tasks of a kind are kept; see {@link Tasks#setRetention}. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeyStatus;
+import dev.mesh.task.LimitPage;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskGroup;
@@ -12,6 +13,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Place;
+import dev.mesh.task.json.Requests;
 import dev.mesh.task.json.StepFields;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
@@ -285,6 +287,22 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   public Optional<String> markJob(String group, boolean hasEnded) {
     JsonNode answer = post(groupPath(group) + (hasEnded ? "/end" : "/begin"));
     return Reply.of(answer, Answers.Milestone.class).value().warning();
+  }
+
+  public Reply<LimitPage> listLimits(String prefix, String after) {
+    String query =
+        "?after=" + Urls.encode(after) + (prefix.isEmpty() ? "" : "&prefix=" + Urls.encode(prefix));
+    return Reply.of(client.get("/v1/limits" + query), LimitPage.class);
+  }
+
+  public Reply<LimitPage> setLimit(Task.Limit limit) {
+    JsonNode body = Wire.write(new Requests.LimitNumbers(limit.max(), limit.per()));
+    return Reply.of(client.put("/v1/limits/" + Urls.encode(limit.key()), body), LimitPage.class);
+  }
+
+  public Reply<LimitPage> resetLimit(String key) {
+    return Reply.of(
+        client.delete("/v1/limits/" + Urls.encode(Task.Limit.of(key, 1).key())), LimitPage.class);
   }
 
   public Reply<Answers.Paused> paused() {

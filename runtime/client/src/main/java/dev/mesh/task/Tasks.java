@@ -334,6 +334,28 @@ public interface Tasks extends HandlerRegistry {
   /** Returns the paused kinds. */
   CompletionStage<List<String>> paused();
 
+  /**
+   * Lists the limits of up to {@link #MAX_LIST} keys that begin with a prefix.
+   *
+   * @param after {@link LimitPage#after} of the previous page; empty text for the first page
+   */
+  default CompletionStage<LimitPage> listLimits(String prefix, String after) {
+    return unsupported("listLimits");
+  }
+
+  /**
+   * Sets a limit for all tasks that name its key, also for those that already wait. A rate replaces
+   * the tasks' rates, and a cap their caps, until {@link #resetLimit}. Returns the key's limits.
+   */
+  default CompletionStage<LimitPage> setLimit(Task.Limit limit) {
+    return unsupported("setLimit");
+  }
+
+  /** Lets the tasks that name a key follow their own limits again. Returns the key's limits. */
+  default CompletionStage<LimitPage> resetLimit(String key) {
+    return unsupported("resetLimit");
+  }
+
   private <T> CompletionStage<T> unsupported(String method) {
     return CompletableFuture.failedStage(
         new UnsupportedOperationException(getClass().getName() + " does not implement " + method));

@@ -88,6 +88,7 @@ final class ApiWalk {
             OutgoingSignal.of("nobody", "go", Bytes.EMPTY).id("1"),
             TaskSearch.all(),
             KeySearch.all(),
+            Task.Limit.of("walk", 1),
             TaskRepair.delete(),
             new Tasks.Query(Optional.empty(), 1, Optional.empty()),
             new TaskClaims.Claim(

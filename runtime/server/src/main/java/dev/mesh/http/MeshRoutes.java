@@ -20,6 +20,7 @@ import dev.mesh.http.values.TypedAnswers;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.http.workers.WorkerRoutes;
 import dev.mesh.http.workflows.CompatRoutes;
+import dev.mesh.http.workflows.LimitRoutes;
 import dev.mesh.http.workflows.RepairRoutes;
 import dev.mesh.http.workflows.RetentionRoutes;
 import dev.mesh.http.workflows.SignalRoutes;
@@ -80,6 +81,7 @@ final class MeshRoutes implements AutoCloseable {
                     .routes(),
                 new RepairRoutes(mesh).routes(),
                 new RetentionRoutes(mesh).routes(),
+                new LimitRoutes(mesh).routes(),
                 new CompatRoutes(mesh).routes(),
                 new FailureRoutes(mesh).routes(),
                 new KindRoutes(mesh).routes(),

@@ -78,6 +78,7 @@ public final class CallHandler {
   private final Markets markets;
   private final TeamCalls teams;
   private final OperatorCalls operators;
+  private final LimitCalls limits;
   private final Uploads uploads;
   private final Readers readers;
   private final MailSender mail;
@@ -102,6 +103,7 @@ public final class CallHandler {
     this.submissions = new Submissions(books, dispatch, waiters, replies);
     this.workflows = new WorkflowCalls(books, dispatch, replies);
     this.senders = new SenderCalls(books, replies, submissions, this::receive);
+    this.limits = new LimitCalls(books);
     this.operators = new OperatorCalls(books, dispatch, replies, submissions);
     this.markets = dispatch.markets();
     this.workers = new WorkerCalls(books, dispatch);
@@ -193,6 +195,10 @@ public final class CallHandler {
             answers.send(
                 caller, new Answer.Retentions(it.number(), state.kept().retentions().all())));
     on(OperatorCall.ReadHistory.class, operators::readHistory);
+    on(OperatorCall.DeclareExact.class, operators::declareExact);
+    on(OperatorCall.ListLimits.class, limits::list);
+    on(OperatorCall.SetLimit.class, limits::set);
+    on(OperatorCall.ResetLimit.class, limits::reset);
     on(OperatorCall.PlanRepair.class, operators::plan);
     on(OperatorCall.RepairTask.class, operators::repair);
     on(

@@ -23,6 +23,7 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.RepairPlanner;
+import dev.mesh.protocols.tasks.table.ExactKinds;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,6 +124,24 @@ final class OperatorCalls {
         .find(call.id())
         .filter(it -> it.record().isOpen() && it.record().history().has(EntryKind.TERMINATED))
         .ifPresentOrElse(it -> chores.cancel(it, "", verdict -> answer.run()), answer);
+  }
+
+  void declareExact(PeerId caller, OperatorCall.DeclareExact call) {
+    Draft draft = drafts.latest();
+    draft.entry.add(new Change.DeclareExact(call.kind()));
+    draft.then(
+        verdict -> {
+          if (verdict == Verdict.DONE) {
+            answers.send(caller, new Answer.Taken(call.number()));
+          } else {
+            answers.refuse(
+                caller,
+                call,
+                Reason.INVALID,
+                "%s kinds are known as exact, and kind '%s' cannot join them; give its handler a step"
+                    .formatted(ExactKinds.MAX, call.kind()));
+          }
+        });
   }
 
   void setRetention(PeerId caller, OperatorCall.SetRetention call) {

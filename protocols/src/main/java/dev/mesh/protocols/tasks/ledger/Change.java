@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -177,6 +178,18 @@ public sealed interface Change {
   record RaiseTokens(long floor) implements Nameless {}
 
   // ---- other ledgers
+
+  /** Counts a kind as exact. Needs level 4. */
+  @Code(68)
+  record DeclareExact(String kind) implements Nameless {}
+
+  /** Overrides the rate or the cap of a key. This change and the next need level 4. */
+  @Code(66)
+  record SetLimit(Limit limit) implements Nameless {}
+
+  /** Removes the overrides of a key. */
+  @Code(67)
+  record ResetLimit(String key) implements Nameless {}
 
   /** Grants a permit to the task of another ledger, unless its limit is reached. */
   @Code(18)

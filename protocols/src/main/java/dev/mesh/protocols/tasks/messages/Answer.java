@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.ledger.KeyView;
+import dev.mesh.protocols.tasks.ledger.LimitUse;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
@@ -313,6 +314,10 @@ public sealed interface Answer {
   /** The teams, in alphabetical order. */
   @Code(66)
   record Teams(long call, List<TeamUse> teams) implements Answer {}
+
+  /** Limits in the order of their keys. */
+  @Code(62)
+  record Limits(long call, List<LimitUse> limits) implements Answer {}
 
   /** The kinds that keep the rules of release 0.4, in alphabetical order. */
   @Code(53)

@@ -5,10 +5,11 @@ import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Team;
 import dev.mesh.protocols.tasks.forms.Code;
+import dev.mesh.protocols.tasks.spec.Limit;
 
 /**
- * A call that sets or reads the rules of a kind, or repairs a task. Retentions, whole histories and
- * repairs need level 2.
+ * A call that sets or reads the rules of a kind or a limit, or repairs a task. Retentions, whole
+ * histories and repairs need level 2.
  */
 public sealed interface OperatorCall extends Call {
   /**
@@ -24,6 +25,22 @@ public sealed interface OperatorCall extends Call {
   @Code(7)
   record GetPaused(long number) implements OperatorCall, Read {}
 
+  /**
+   * Overrides the rate or the cap of a key in one ledger. The answer is {@link Answer.Taken}. This
+   * call and the next two need level 4.
+   */
+  @Code(86)
+  record SetLimit(long number, Limit limit) implements OperatorCall, SealedChange {}
+
+  /** Removes the overrides of a key in one ledger. The answer is {@link Answer.Taken}. */
+  @Code(87)
+  record ResetLimit(long number, String key) implements OperatorCall, SealedChange {}
+
+  /** Asks for the limits of the first keys behind {@code after} that a ledger counts. */
+  @Code(88)
+  record ListLimits(long number, String prefix, String after, int maxKeys)
+      implements OperatorCall, Read {}
+
   /** Sets the retention of a kind in one ledger. The answer is {@link Answer.Taken}. */
   @Code(42)
   record SetRetention(long number, KindRetention retention) implements OperatorCall, SealedChange {}
@@ -37,6 +54,13 @@ public sealed interface OperatorCall extends Call {
 
   @Code(91)
   record GetTeams(long number) implements OperatorCall, Read {}
+
+  /**
+   * Tells one ledger that a kind is exact, which a run without steps does not show. The answer is
+   * {@link Answer.Taken}. It needs level 4.
+   */
+  @Code(89)
+  record DeclareExact(long number, String kind) implements OperatorCall, SealedChange {}
 
   /** Chooses the rules of a kind in one ledger. The answer is {@link Answer.Taken}. */
   @Code(67)

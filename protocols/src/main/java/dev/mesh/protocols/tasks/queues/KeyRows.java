@@ -124,8 +124,12 @@ public final class KeyRows {
     return Table.KEY_ENDS.key().plus(row.idleUntil()).endingIn(key);
   }
 
-  public void writeState(String key, Bytes state) {
-    states.put(key, state);
+  public void writeState(String key, Bytes state, String kind) {
+    states.put(key, state, kind);
+  }
+
+  public void removeState(String key) {
+    states.put(key, Bytes.EMPTY, "");
   }
 
   /** Deletes the state of an idle key, if that state has this version. */
@@ -135,7 +139,7 @@ public final class KeyRows {
         row.phase() == KeyQueue.Phase.IDLE
             && states.sizeOf(key).filter(it -> it.version() == version).isPresent();
     if (deletes) {
-      writeState(key, Bytes.EMPTY);
+      removeState(key);
       write(key, row, KeyQueue.IDLE);
     }
     return deletes;
@@ -209,9 +213,7 @@ public final class KeyRows {
             write(
                 key,
                 KeyQueue.IDLE,
-                old.idleUntil() == 0
-                    ? old
-                    : KeyQueue.idle(old.ttlMillis(), old.idleUntil() + offset));
+                old.idleUntil() == 0 ? old : KeyQueue.idle(old.ttl(), old.idleUntil() + offset));
             afterEach.run();
           }
         });

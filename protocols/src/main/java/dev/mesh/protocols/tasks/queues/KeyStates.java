@@ -25,8 +25,9 @@ public final class KeyStates {
    * The size and the version of a state.
    *
    * @param version is never given twice, so it tells a state from an equal one that came later
+   * @param writer the kind that has last changed the state; empty text if that was below level 4
    */
-  public record Size(int bytes, long version) {}
+  public record Size(int bytes, long version, String writer) {}
 
   private final BufferedRows rows;
   private final CurrentEntry entry;
@@ -70,7 +71,12 @@ public final class KeyStates {
   public Optional<Size> sizeOf(String key) {
     return rows.get(Table.KEY_SIZES.key().endingIn(key))
         .map(BinaryReader::new)
-        .map(in -> new Size(in.i32(), in.i64()));
+        .map(in -> new Size(in.i32(), in.i64(), in.hasMore() ? in.text() : ""));
+  }
+
+  /** Returns {@link Size#writer}; empty text if the key has no state. */
+  public String writerOf(String key) {
+    return sizeOf(key).map(Size::writer).orElse("");
   }
 
   /** Returns the key of a row in {@link Table#KEYS_BY_SIZE}. */
@@ -87,7 +93,7 @@ public final class KeyStates {
         (int) (Integer.MAX_VALUE - row.partsAfter(table).i64()), row.endingAfter(table, 1));
   }
 
-  void put(String key, Bytes state) {
+  void put(String key, Bytes state, String writer) {
     Key row = Table.KEY_STATES.key().endingIn(key);
     if (state.isEmpty()) {
       rows.delete(row);
@@ -95,11 +101,11 @@ public final class KeyStates {
       rows.put(row, Bytes.wrap(state.toArray())); // a slice would keep a log entry in the heap
     }
     if (entry.ledgerHas(Behaviour.KEY_SPACE)) {
-      recount(key, state.length());
+      recount(key, state.length(), writer);
     }
   }
 
-  private void recount(String key, int length) {
+  private void recount(String key, int length, String writer) {
     Key row = Table.KEY_SIZES.key().endingIn(key);
     int before = sizeOf(key).map(Size::bytes).orElse(0);
     if (before > 0) {
@@ -109,7 +115,8 @@ public final class KeyStates {
     if (length > 0) {
       // The clock keeps a restored ledger from giving the versions of its lost future again.
       latestVersion = Math.max(latestVersion + 1, entry.wall());
-      rows.add(row, new BinaryWriter(12).i32(length).i64(latestVersion).done());
+      BinaryWriter size = new BinaryWriter(16 + writer.length()).i32(length).i64(latestVersion);
+      rows.add(row, (entry.ledgerHas(Behaviour.TTL_OF_WRITER) ? size.text(writer) : size).done());
       rows.add(rowOf(new KeyPlace(length, key)), Bytes.EMPTY);
     }
     count += Integer.signum(length) - Integer.signum(before);
@@ -135,7 +142,7 @@ public final class KeyStates {
         lotBytes,
         (key, state) -> {
           if (sizeOf(key).isEmpty()) {
-            recount(key, state.length());
+            recount(key, state.length(), "");
           }
           return state.length();
         });
@@ -150,7 +157,7 @@ public final class KeyStates {
         (row, state) -> {
           String key = row.endingAfter(table, 0);
           if (ledger.keeps(key)) {
-            put(key, state);
+            put(key, state, source.writerOf(key));
             afterEach.run();
           }
         });

@@ -31,10 +31,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The permits of one {@link Limit} key, and the tasks that need one. Those tasks wait in queues of
- * the key, one for each {@link Line}. Only the first tasks that could get a permit also stand in
- * the ledger's lines, so a full limit costs the leader nothing and blocks no other task. Times are
- * by the steady clock.
+ * The permits of the rate or the cap of one {@link Limit} key (see {@link LimitKeys}), and the
+ * tasks that need one. Those tasks wait in queues of the key, one for each {@link Line}. Only the
+ * first tasks that could get a permit also stand in the ledger's lines, so a full limit costs the
+ * leader nothing and blocks no other task. Times are by the steady clock.
  *
  * <p>At level 1, each queue shows its own first tasks. From level 2 on, the queues whose tasks the
  * same workers can run form a market, which shows its first tasks by {@link Place#BY_RANK}. So the
@@ -56,6 +56,11 @@ public final class LimitKey {
   /** A task in a queue, with the number of permits that it allows. */
   private record Asker(Place place, int max) {}
 
+  /** The number of permits that a waiting task allows, if an operator has overridden its own. */
+  interface Maximum {
+    int at(Place place);
+  }
+
   private final BufferedRows rows;
   private final String name;
   private final Map<Line, Queue> queues = new LinkedHashMap<>();
@@ -75,6 +80,11 @@ public final class LimitKey {
   /** No task in the queues allows more permits. Only level 2 stores this. */
   private int greatestMax;
 
+  /** The limit of the latest task that has asked for a permit. Only level 4 stores this. */
+  private Optional<Limit> latest = Optional.empty();
+
+  private Optional<Maximum> override = Optional.empty();
+
   /** The places in the ledger's lines. */
   private Set<Place> shown = Set.of();
 
@@ -89,12 +99,48 @@ public final class LimitKey {
     storedEnd = endKey();
   }
 
+  /** Returns the name of a separate row. A space sorts before all characters of keys. */
+  static String nameOf(String key, boolean isRate) {
+    return key + (isRate ? " rate" : " cap");
+  }
+
+  /** Returns a text between the names of a key's rows and those of the next key. */
+  static String nameBehind(String key) {
+    return key + "!";
+  }
+
+  static String keyOf(String name) {
+    int space = name.indexOf(' ');
+    return space < 0 ? name : name.substring(0, space);
+  }
+
+  public String name() {
+    return name;
+  }
+
+  Optional<Limit> latest() {
+    return latest;
+  }
+
+  /** Returns whether a task holds or needs a permit. */
+  boolean hasTasks() {
+    return holders > 0 || !queues.isEmpty();
+  }
+
+  boolean hasStarts() {
+    return !timed.isEmpty();
+  }
+
+  boolean isEmpty() {
+    return !hasTasks() && !hasStarts();
+  }
+
   private Key rowKey() {
     return Table.LIMITS.key().endingIn(name);
   }
 
   private Optional<Key> endKey() {
-    return holders > 0 || !queues.isEmpty() || timed.isEmpty()
+    return hasTasks() || !hasStarts()
         ? Optional.empty()
         : Optional.of(Table.LIMIT_ENDS.key().plus(timed.lastKey()).endingIn(name));
   }
@@ -116,7 +162,8 @@ public final class LimitKey {
     return 0;
   }
 
-  void take() {
+  void take(Limit limit) {
+    latest = queues.isEmpty() ? Optional.of(limit) : latest;
     holders++;
   }
 
@@ -129,13 +176,32 @@ public final class LimitKey {
     }
   }
 
+  /** Lets no earlier start count for longer than one period of a new rate. */
+  void fitStartsTo(Limit limit, long now) {
+    long end = now + limit.perMillis();
+    while (limit.isRate() && timed.higherKey(end) != null) {
+      timed.merge(end, timed.pollLastEntry().getValue(), Integer::sum);
+    }
+  }
+
+  void moveStartsTo(LimitKey empty) {
+    empty.timed.putAll(timed);
+    timed.clear();
+  }
+
+  long used(long now) {
+    return holders + timed.tailMap(now, false).values().stream().mapToLong(it -> it).sum();
+  }
+
   public int holders() {
     return holders;
   }
 
   // ---- tasks
 
-  void enter(Place place, int max) {
+  void enter(Place place, Limit limit) {
+    latest = Optional.of(limit);
+    int max = limit.max();
     Position position = place.position();
     rows.add(of(place.line()).keyOf(position), PositionRows.valueOf(position).i32(max).done());
     greatestMax = queues.isEmpty() ? max : Math.max(greatestMax, max);
@@ -155,6 +221,10 @@ public final class LimitKey {
     return queues.values().stream().mapToLong(Queue::tasks).sum();
   }
 
+  Optional<Place> firstWaiting() {
+    return queues.keySet().stream().findFirst().map(line -> read(line, 1).get(0).place());
+  }
+
   public Set<Place> shown() {
     return shown;
   }
@@ -164,7 +234,8 @@ public final class LimitKey {
   }
 
   /** Chooses the tasks that are {@link #shown}, and writes the key's row. */
-  void save(CurrentEntry entry, int maxShown) {
+  void save(CurrentEntry entry, int maxShown, Optional<Maximum> ofOperator) {
+    override = ofOperator;
     Stamp now = entry.stamp();
     keepsRounds = entry.has(Behaviour.LANES);
     timed.headMap(now.steady(), true).clear();
@@ -177,10 +248,10 @@ public final class LimitKey {
     shown = next;
     storedEnd.ifPresent(rows::delete);
     endKey().ifPresent(key -> rows.add(key, Bytes.EMPTY));
-    if (holders == 0 && queues.isEmpty() && timed.isEmpty()) {
+    if (isEmpty()) {
       rows.delete(rowKey());
     } else {
-      rows.put(rowKey(), toBytes(entry.has(Behaviour.SHELVED_PERMITS)));
+      rows.put(rowKey(), toBytes(entry));
     }
   }
 
@@ -193,7 +264,8 @@ public final class LimitKey {
     tasks.scan(
         tasks.keyOf(queue.floor()),
         (position, rest) -> {
-          long freeAt = freeAt(rest.i32(), seen.size(), now.steady());
+          long freeAt =
+              freeAt(maxAt(new Place(line, position), rest.i32()), seen.size(), now.steady());
           seen.add(position);
           if (freeAt != NEVER) {
             places.add(delayed(new Place(line, position), freeAt, now));
@@ -215,7 +287,7 @@ public final class LimitKey {
             markets
                 .computeIfAbsent(line.market(), any -> new ArrayList<>())
                 .add(new Place(line, queue.floor())));
-    boolean isFull = holders >= greatestMax;
+    boolean isFull = override.isEmpty() && holders >= greatestMax;
     for (List<Place> heads : markets.values()) {
       places.add(
           Collections.min(heads, Comparator.comparing(Place::position)).with(Line.Purpose.LIMIT));
@@ -256,11 +328,15 @@ public final class LimitKey {
 
   /** Adds a task to {@code places} if there will be a permit for it, after so many others. */
   private boolean show(Asker task, int others, Stamp now, Set<Place> places) {
-    long freeAt = freeAt(task.max(), others, now.steady());
+    long freeAt = freeAt(maxAt(task.place(), task.max()), others, now.steady());
     if (freeAt != NEVER) {
       places.add(delayed(Rounds.ranked(rows, task.place()), freeAt, now));
     }
     return freeAt != NEVER;
+  }
+
+  private int maxAt(Place place, int own) {
+    return override.isPresent() ? override.get().at(place) : own;
   }
 
   /** Reads the first tasks of a queue. */
@@ -295,7 +371,7 @@ public final class LimitKey {
 
   // ---- binary form
 
-  private Bytes toBytes(boolean withMax) {
+  private Bytes toBytes(CurrentEntry entry) {
     BinaryWriter out = new BinaryWriter(256).i32(holders);
     out.list(timed.entrySet(), (it, to) -> to.i64(it.getKey()).i32(it.getValue()));
     out.list(
@@ -303,7 +379,10 @@ public final class LimitKey {
         (it, to) ->
             new Place(it.getKey(), it.getValue().floor()).writeTo(to.i64(it.getValue().tasks())));
     out.list(shown, Place::writeTo);
-    return (withMax ? out.i32(greatestMax) : out).done();
+    if (entry.ledgerHas(Behaviour.SEPARATE_PERMITS)) {
+      return out.i32(greatestMax).optional(latest, Limit::writeTo).done();
+    }
+    return (entry.has(Behaviour.SHELVED_PERMITS) ? out.i32(greatestMax) : out).done();
   }
 
   private void readFrom(BinaryReader in) {
@@ -318,5 +397,6 @@ public final class LimitKey {
     }
     shown = new LinkedHashSet<>(in.list(Place::readFrom));
     greatestMax = in.hasMore() ? in.i32() : Integer.MAX_VALUE;
+    latest = in.hasMore() ? in.optional(Limit::readFrom) : Optional.empty();
   }
 }

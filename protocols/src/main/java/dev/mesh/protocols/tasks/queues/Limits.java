@@ -22,14 +22,11 @@ import dev.mesh.protocols.tasks.table.Lines;
 import dev.mesh.protocols.tasks.table.Rounds;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskRow.Permit;
+import dev.mesh.protocols.tasks.table.TaskStore;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -83,28 +80,38 @@ public final class Limits {
 
   private final BufferedRows rows;
   private final CurrentEntry entry;
-  private final Lines lines;
+  private final TaskStore tasks;
   private final Mail mail;
   private final Rounds rounds;
-  private final int maxShown;
-
-  /** The keys that the current entry has used. */
-  private final Map<String, LimitKey> used = new LinkedHashMap<>();
+  private final LimitKeys keys;
 
   private long lastTicket;
 
-  public Limits(BufferedRows rows, CurrentEntry entry, Lines lines, Mail mail, int maxShown) {
+  public Limits(
+      BufferedRows rows,
+      CurrentEntry entry,
+      Lines lines,
+      TaskStore tasks,
+      Mail mail,
+      int maxShown) {
     this.rows = rows;
-    this.maxShown = maxShown;
+    this.keys = new LimitKeys(rows, entry, lines, maxShown, this::limitAt);
     this.entry = entry;
-    this.lines = lines;
+    this.tasks = tasks;
     this.mail = mail;
     this.rounds = new Rounds(rows, entry);
     this.lastTicket = rows.get(LAST_TICKET).map(it -> new BinaryReader(it).i64()).orElse(0L);
   }
 
-  private LimitKey use(String key) {
-    return used.computeIfAbsent(key, any -> new LimitKey(rows, key));
+  public LimitKeys keys() {
+    return keys;
+  }
+
+  private Limit limitAt(Place place) {
+    String id = place.position().id();
+    return place.line().purpose() == Line.Purpose.TICKET
+        ? Ticket.fromBytes(rows.get(ticketKey(id)).orElseThrow()).limit()
+        : tasks.findBrief(id).flatMap(TaskRow::limit).orElseThrow();
   }
 
   public boolean isCountedHere(Limit limit) {
@@ -116,22 +123,28 @@ public final class Limits {
     return !task.limits().stream().allMatch(this::isCountedHere);
   }
 
-  /** Returns a limit that keeps a waiting task from its award. Changes nothing. */
+  /**
+   * Returns a limit that keeps a waiting task from its award, with the numbers in force. Changes
+   * nothing.
+   */
   public Optional<Limit> obstacleFor(TaskRow task, long now) {
-    return obstacleFor(task, key -> new LimitKey(rows, key), now);
+    return obstacleFor(task, keys::read, now).map(keys::inForce);
   }
 
-  /** Works like {@link #obstacleFor(TaskRow, long)}, within an entry. */
+  /**
+   * Works like {@link #obstacleFor(TaskRow, long)} within an entry, but returns the limit as the
+   * task names it.
+   */
   public Optional<Limit> obstacleFor(TaskRow task) {
-    return obstacleFor(task, this::use, entry.steady());
+    return obstacleFor(task, keys::use, entry.steady());
   }
 
-  private Optional<Limit> obstacleFor(TaskRow task, Function<String, LimitKey> keys, long now) {
+  private Optional<Limit> obstacleFor(TaskRow task, Function<Limit, LimitKey> rowOf, long now) {
     if (task.limit().isEmpty() || task.permit().isHeld()) {
       return Optional.empty();
     }
     Predicate<Limit> isFull =
-        it -> !isCountedHere(it) || keys.apply(it.key()).freeAt(it.max(), 0, now) != 0;
+        it -> !isCountedHere(it) || rowOf.apply(it).freeAt(keys.inForce(it).max(), 0, now) != 0;
     Optional<Limit> last = task.limit().filter(isFull);
     return last.isEmpty() && task.seat().lane().takesAtOnce()
         ? task.firstLimits().stream().filter(isFull).findFirst()
@@ -156,8 +169,8 @@ public final class Limits {
     if (!isCountedHere(limit)) {
       return ask(task, limit, !was.equals(is), is);
     } else if (!was.equals(is)) {
-      was.ifPresent(use(limit.key())::leave);
-      is.ifPresent(place -> use(limit.key()).enter(place, limit.max()));
+      was.ifPresent(keys.use(limit)::leave);
+      is.ifPresent(place -> keys.use(limit).enter(place, limit));
     }
     if (task.record().isHeld()
         && !wasHeld
@@ -169,7 +182,7 @@ public final class Limits {
 
   /** Takes a permit that this ledger counts. */
   Permit take(Limit limit) {
-    use(limit.key()).take();
+    keys.use(limit).take(limit);
     return Permit.NONE.granted(entry.steady());
   }
 
@@ -195,20 +208,31 @@ public final class Limits {
   void release(Limit limit, Permit permit, OptionalLong startedAt) {
     long freeIn = freeIn(limit, permit, startedAt);
     if (permit.ticket() == 0) {
-      use(limit.key()).release(limit, freeIn, entry.steady());
+      takeBack(limit, freeIn);
     } else {
       mail.send(entry.ledger().homeOf(limit), new Letter.Release(permit.ticket(), freeIn));
     }
   }
 
-  /** Returns how long a permit still counts. */
+  /** Takes a permit back, and converts its {@link #freeIn} to the period that is in force. */
+  private void takeBack(Limit named, long freeInMillis) {
+    Limit limit = keys.inForce(named);
+    long longerBy = freeInMillis == 0 ? 0 : limit.perMillis() - named.perMillis();
+    keys.use(named).release(limit, freeInMillis + longerBy, entry.steady());
+  }
+
+  /**
+   * Returns how long a permit still counts, by the task's own period. For a rate, 0 means that the
+   * task has not started.
+   */
   private long freeIn(Limit limit, Permit permit, OptionalLong startedAt) {
     if (startedAt.isEmpty()) {
       return 0;
     }
     long longestAgo = entry.steady() - permit.at();
     long ago = entry.wall() - startedAt.getAsLong();
-    return limit.perMillis() - Math.max(0, Math.min(ago, longestAgo));
+    long left = limit.perMillis() - Math.max(0, Math.min(ago, longestAgo));
+    return left == 0 && limit.isRate() && entry.has(Behaviour.LIMIT_OVERRIDES) ? 1 : left;
   }
 
   /** Keeps a task's request to another ledger in step with the task's place. */
@@ -278,13 +302,13 @@ public final class Limits {
         ticketKey(id),
         new Ticket(from, ask.ticket(), there.id(), ask.limit(), here, false, ask.asker())
             .toBytes());
-    use(ask.limit().key()).enter(here, ask.limit().max());
+    keys.use(ask.limit()).enter(here, ask.limit());
   }
 
   /** Returns the tasks of this ledger that stand in the lines for the same permits as a ticket. */
   public List<Place> rivalsOf(String ticket) {
     return rows.get(ticketKey(ticket)).map(Ticket::fromBytes).stream()
-        .flatMap(it -> new LimitKey(rows, it.limit().key()).shown().stream())
+        .flatMap(it -> keys.read(it.limit()).shown().stream())
         .filter(it -> it.line().purpose() == Line.Purpose.WORKER)
         .toList();
   }
@@ -303,12 +327,12 @@ public final class Limits {
       return Verdict.STALE;
     }
     Ticket it = found.get();
-    LimitKey key = use(it.limit().key());
-    if (key.freeAt(it.limit().max(), 0, entry.steady()) != 0) {
+    LimitKey key = keys.use(it.limit());
+    if (key.freeAt(keys.inForce(it.limit()).max(), 0, entry.steady()) != 0) {
       return Verdict.TOO_MANY;
     }
     leave(it, it.place().position().due());
-    key.take();
+    key.take(it.limit());
     rows.delete(ticketKey(id));
     rows.add(
         ticketKey(id),
@@ -323,14 +347,14 @@ public final class Limits {
     Ticket it = Ticket.fromBytes(rows.get(row).orElseThrow());
     rows.delete(row);
     if (it.isGranted()) {
-      use(it.limit().key()).release(it.limit(), release.freeInMillis(), entry.steady());
+      takeBack(it.limit(), release.freeInMillis());
     } else {
       leave(it, 0);
     }
   }
 
   private void leave(Ticket ticket, long servedRound) {
-    use(ticket.limit().key()).leave(ticket.place());
+    keys.use(ticket.limit()).leave(ticket.place());
     ticket.asker().tenant().ifPresent(it -> rounds.leave(ticket.place().line(), it, servedRound));
   }
 
@@ -338,19 +362,7 @@ public final class Limits {
 
   /** Writes the keys that the entry has used. */
   public void endEntry() {
-    if (!used.isEmpty()) {
-      // A task that has moved to another of its limits may have the same place there.
-      Set<Place> before = shownByUsed();
-      used.values().forEach(key -> key.save(entry, maxShown));
-      lines.exchange(before, shownByUsed());
-      used.clear();
-    }
-  }
-
-  private Set<Place> shownByUsed() {
-    Set<Place> shown = new LinkedHashSet<>();
-    used.values().forEach(key -> shown.addAll(key.shown()));
-    return shown;
+    keys.endEntry();
   }
 
   /** Returns the first rows that mark a key as over. */
@@ -360,7 +372,7 @@ public final class Limits {
 
   public void sweep(int limit) {
     over(entry.steady(), limit)
-        .forEach(end -> use(end.key().endingAfter(Table.LIMIT_ENDS.key(), 1)));
+        .forEach(end -> keys.useRow(end.key().endingAfter(Table.LIMIT_ENDS.key(), 1)));
   }
 
   public void store() {

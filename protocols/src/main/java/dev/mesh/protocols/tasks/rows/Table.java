@@ -36,7 +36,7 @@ public enum Table {
   NEWS(31),
   /** By id: imported tasks that do not watch their predecessors yet. */
   UNLINKED(32),
-  /** By key: the permits of a limit. */
+  /** By key, and from level 4 on by sort: the permits of a limit. */
   LIMITS(33),
   /** By key, line, due time, order and id: the tasks that need a permit. */
   LIMITED(34),
@@ -122,7 +122,7 @@ public enum Table {
   KEY_DELAYS(74),
   /** By id: the completed tasks whose untaken signals have yet to start the next task. */
   DUE_STARTS(77),
-  /** By key: the size and the version of its state. */
+  /** By key: the size, the version and the writer of its state. */
   KEY_SIZES(80),
   /** By size and key: the keys with states, largest first. */
   KEYS_BY_SIZE(81),
@@ -138,6 +138,8 @@ public enum Table {
   SEGMENTS(90),
   /** By name: the kinds that keep the rules of release 0.4. This table needs level 4. */
   COMPAT_KINDS(91),
+  /** By key and sort: the limits that an operator has set. This table needs level 4. */
+  LIMIT_OVERRIDES(105),
   /** By name: the programs that get no new tasks. This table needs level 4. */
   DRAINS(92),
   /** By name: the teams, with their quotas. This table needs level 4. */

@@ -145,12 +145,12 @@ final class Invariants {
     for (TaskRow task : tasks) {
       Optional<Limit> limit = task.limit().filter(state.limits::isCountedHere);
       if (limit.isPresent() && (task.permit().isHeld() || task.turn().isPresent())) {
-        (task.permit().isHeld() ? holders : queued).merge(limit.get().key(), 1L, Long::sum);
+        (task.permit().isHeld() ? holders : queued).merge(rowOf(limit.get()), 1L, Long::sum);
       }
       for (int i = 0; i < task.seat().permits().size(); i++) {
         TaskRow.Permit permit = task.seat().permits().get(i);
         if (permit.ticket() == 0 && !permit.equals(TaskRow.Permit.USED)) {
-          holders.merge(task.firstLimits().get(i).key(), 1L, Long::sum);
+          holders.merge(rowOf(task.firstLimits().get(i)), 1L, Long::sum);
         }
       }
     }
@@ -158,7 +158,7 @@ final class Invariants {
         Table.TICKETS.key(),
         (key, value) -> {
           Limits.Ticket it = Limits.Ticket.fromBytes(value);
-          (it.isGranted() ? holders : queued).merge(it.limit().key(), 1L, Long::sum);
+          (it.isGranted() ? holders : queued).merge(rowOf(it.limit()), 1L, Long::sum);
         });
     limitKeys()
         .forEach(
@@ -170,6 +170,10 @@ final class Invariants {
               queued.remove(name);
             });
     require(holders.isEmpty() && queued.isEmpty(), () -> "no rows for " + holders + ", " + queued);
+  }
+
+  private String rowOf(Limit limit) {
+    return state.limitKeys().read(limit).name();
   }
 
   private Map<String, LimitKey> limitKeys() {

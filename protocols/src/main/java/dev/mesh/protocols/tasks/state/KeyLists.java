@@ -83,7 +83,7 @@ public final class KeyLists {
 
   private KeySummary summaryOf(String key, Stamp now) {
     KeyQueue row = state.keyRows.read(key);
-    KeyStates.Size size = state.keyRows.states().sizeOf(key).orElse(new KeyStates.Size(0, 0));
+    KeyStates.Size size = state.keyRows.states().sizeOf(key).orElse(new KeyStates.Size(0, 0, ""));
     return new KeySummary(
         key,
         size.bytes(),

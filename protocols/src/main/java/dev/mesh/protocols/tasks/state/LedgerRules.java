@@ -133,6 +133,13 @@ final class LedgerRules {
         .always(Change.EndPage.class, it -> state.ended.endPage(it.page()))
         // the whole ledger
         .on(Change.Pause.class, this::pause)
+        .on(
+            Change.DeclareExact.class,
+            it -> state.exactKinds.add(it.kind()) ? Verdict.DONE : Verdict.TOO_MANY)
+        .on(
+            Change.SetLimit.class,
+            it -> state.limitKeys().override(it.limit()) ? Verdict.DONE : Verdict.TOO_MANY)
+        .always(Change.ResetLimit.class, it -> state.limitKeys().reset(it.key()))
         .always(Change.Seal.class, it -> state.seals.add(it.call()))
         .always(
             Change.CancelGroup.class, it -> state.groups.beginCancel(it.name(), state.order, ""))
@@ -420,7 +427,7 @@ final class LedgerRules {
       last = state.nextStates.marked(state.workflows.warnedOfRefusals(last));
       last = state.lateChildren.completed(last, end);
     }
-    last = state.followers.marked(last);
+    last = state.followers.marked(state.keys.lifetimes().warned(last, how));
     close(task, last, state.workflows.ended(last, end), end);
     countEnd(task, how, token != 0);
     state.kinds.hourOf(task.kind()).ended(end, entry.steady());

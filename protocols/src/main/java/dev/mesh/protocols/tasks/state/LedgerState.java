@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.queues.FirstLimits;
 import dev.mesh.protocols.tasks.queues.KeyRows;
 import dev.mesh.protocols.tasks.queues.KeyStates;
 import dev.mesh.protocols.tasks.queues.Lanes;
+import dev.mesh.protocols.tasks.queues.LimitKeys;
 import dev.mesh.protocols.tasks.queues.LimitOrder;
 import dev.mesh.protocols.tasks.queues.Limits;
 import dev.mesh.protocols.tasks.queues.Mail;
@@ -209,7 +210,7 @@ public final class LedgerState {
     shared = new SharedResults(entry, rows, kinds);
 
     mail = new Mail(rows, entry, attachments.values());
-    limits = new Limits(rows, entry, lines, mail, bounds.shown());
+    limits = new Limits(rows, entry, lines, tasks, mail, bounds.shown());
     firstLimits = new FirstLimits(limits, entry);
     lanes = new Lanes(rows, entry, bounds, tasks, rounds, limits);
     limitOrder = new LimitOrder(entry, tasks, lanes, limits);
@@ -371,6 +372,10 @@ public final class LedgerState {
   /** Returns a limit that keeps a waiting task from starting at this steady time. */
   public Optional<Limit> fullLimitOf(TaskRow task, long now) {
     return limits.obstacleFor(task, now);
+  }
+
+  public LimitKeys limitKeys() {
+    return limits.keys();
   }
 
   /** Returns whether a task needs the permit of another ledger. */

@@ -53,6 +53,7 @@ public final class Redistribution {
     state.entry.begin(state.stamp(), ledger);
     state.raiseLevel((int) greatest(LedgerState::level));
     state.raiseNumbers(floor);
+    sources.forEach(it -> state.limitKeys().copy(it.limitKeys()));
     sources.forEach(it -> state.compat.copy(it.compat));
     sources.forEach(it -> state.teams.copy(it.teams));
     sources.forEach(it -> state.exactKinds.copy(it.exactKinds));

@@ -7,9 +7,12 @@ import dev.mesh.protocols.tasks.rows.Table;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** The kinds whose latest task has begun as an exact one. All are in the heap. */
+/**
+ * The kinds whose latest task has begun as an exact one, or that a worker has declared exact since.
+ * All are in the heap.
+ */
 public final class ExactKinds {
-  private static final int MAX = 10_000;
+  public static final int MAX = 10_000;
 
   private final BufferedRows rows;
   private final SortedSet<String> kinds = new TreeSet<>();
@@ -38,9 +41,11 @@ public final class ExactKinds {
     source.kinds.forEach(this::add);
   }
 
-  private void add(String kind) {
+  /** Adds a kind. Returns false if there is no room for it. */
+  public boolean add(String kind) {
     if (kinds.size() < MAX && kinds.add(kind)) {
       rows.put(Table.EXACT_KINDS.key().plus(kind), Bytes.utf8(kind));
     }
+    return kinds.contains(kind);
   }
 }

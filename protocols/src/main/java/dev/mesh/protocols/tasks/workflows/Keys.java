@@ -38,9 +38,9 @@ import java.util.Optional;
  *   <tr><td>is stopped otherwise</td><td>passes on when its run no longer works, see {@link Holds}</td></tr>
  * </table>
  *
- * <p>Only {@link #passOn} frees a key. {@link NextStates} has the states, {@link Rivals} the
- * debounced tasks and singletons, and {@link ChildProxies} and {@link Deadlocks} the children with
- * keys.
+ * <p>Only {@link #passOn} frees a key. {@link NextStates} has the states, {@link StateLifetimes}
+ * their expiry, {@link Rivals} the debounced tasks and singletons, and {@link ChildProxies} and
+ * {@link Deadlocks} the children with keys.
  */
 public final class Keys {
 
@@ -50,6 +50,7 @@ public final class Keys {
   private final TaskStore tasks;
   private final KeyRows keyRows;
   private final TaskGroups groups;
+  private final StateLifetimes lifetimes;
 
   Keys(
       WorkflowRules rules,
@@ -64,6 +65,11 @@ public final class Keys {
     this.tasks = tasks;
     this.keyRows = keyRows;
     this.groups = groups;
+    this.lifetimes = new StateLifetimes(entry, keyRows, rules.exactKinds);
+  }
+
+  public StateLifetimes lifetimes() {
+    return lifetimes;
   }
 
   private static Serial serialOf(TaskRow task) {
@@ -171,7 +177,7 @@ public final class Keys {
     }
     boolean isOver = row.isOver(entry.steady());
     if (isOver) {
-      keyRows.writeState(key, Bytes.EMPTY);
+      keyRows.removeState(key);
     }
     keyRows.write(key, row, headedBy(isOver ? KeyQueue.IDLE : row, task));
     return asHead(task);
@@ -179,12 +185,12 @@ public final class Keys {
 
   private KeyQueue headedBy(KeyQueue row, TaskRow head) {
     KeyQueue next = row.headedBy(head.id());
-    return entry.has(Behaviour.TTL_OF_RUN) ? next : next.withTtlOf(serialOf(head));
+    return entry.has(Behaviour.TTL_OF_RUN) ? next : lifetimes.withTtlOf(head, next);
   }
 
   /** Returns the row of a key whose head is done. */
-  private static KeyQueue afterHead(KeyQueue row, TaskRow head) {
-    return head.record().award().isPresent() ? row.withTtlOf(serialOf(head)) : row;
+  private KeyQueue afterHead(KeyQueue row, TaskRow head) {
+    return head.record().award().isPresent() ? lifetimes.withTtlOf(head, row) : row;
   }
 
   /** A clean-up keeps the state that its handler has seen. */
@@ -302,6 +308,7 @@ public final class Keys {
           owing = owing.owing(owing.owed().map(it -> ChildProxies.withEnd(it, end)));
         }
         rules.nextStates.store(task);
+        owing = afterHead(owing, task); // its kind may have become the writer only now
       }
       passOn(key, row, owing);
     }
@@ -316,13 +323,7 @@ public final class Keys {
   private void passOn(String key, KeyQueue stored, KeyQueue present) {
     KeyQueue row = answered(present);
     if (row.waiting() == 0) {
-      boolean expires = row.ttlMillis() > 0 && !keyRows.state(key).isEmpty();
-      keyRows.write(
-          key,
-          stored,
-          expires
-              ? KeyQueue.idle(row.ttlMillis(), entry.steady() + row.ttlMillis())
-              : KeyQueue.IDLE);
+      keyRows.write(key, stored, lifetimes.idle(key, row.ttl()));
       return;
     }
     TaskRow next = tasks.find(keyRows.queued(key, row, 1).get(0)).orElseThrow();
@@ -378,7 +379,7 @@ public final class Keys {
 
   public void sweep() {
     for (String key : keyRows.over(entry.steady(), bounds.lot())) {
-      keyRows.writeState(key, Bytes.EMPTY);
+      keyRows.removeState(key);
       keyRows.write(key, keyRows.read(key), KeyQueue.IDLE);
     }
   }

@@ -50,7 +50,7 @@ public final class NextStates {
         && commands.stream().anyMatch(it -> it.kind() == EntryKind.NEXT_KEY_STATE)) {
       after
           .find(EntryKind.NEXT_KEY_STATE)
-          .ifPresent(it -> keyRows.writeState(keyOf(task), it.result()));
+          .ifPresent(it -> keyRows.writeState(keyOf(task), it.result(), task.kind()));
     }
   }
 
@@ -61,7 +61,7 @@ public final class NextStates {
         .find(EntryKind.NEXT_KEY_STATE)
         .filter(any -> !isStoredAtOnce(history))
         .filter(any -> !history.has(EntryKind.CANCEL) || countsInCleanup(head))
-        .ifPresent(it -> keyRows.writeState(keyOf(head), it.result()));
+        .ifPresent(it -> keyRows.writeState(keyOf(head), it.result(), head.kind()));
   }
 
   private boolean countsInCleanup(TaskRow cleanup) {

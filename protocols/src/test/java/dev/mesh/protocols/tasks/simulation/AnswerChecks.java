@@ -77,6 +77,10 @@ final class AnswerChecks {
       new KeySpaceChecks(world, ledger).checkSpace(it);
     } else if (answer instanceof Answer.Keys it) {
       new KeySpaceChecks(world, ledger).checkList((KeyCall.ListKeys) call, it);
+    } else if (answer instanceof Answer.Limits it) {
+      assertEquals(
+          ledger.checks.enforcedOverrides(),
+          it.limits().stream().flatMap(use -> use.ofOperator().stream()).toList());
     } else if (answer instanceof Answer.Queue it) {
       new KeySpaceChecks(world, ledger).checkQueue((KeyCall.ListQueue) call, it);
     } else if (answer instanceof Answer.Backlogs it) {

@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,6 +42,13 @@ final class LogChecks implements LedgerEntry.Applier {
   final SortedSet<String> kindsOf04 = new TreeSet<>();
   final SortedSet<String> teams = new TreeSet<>();
   final Set<String> drains = new TreeSet<>();
+
+  /** The limits that the operator has set, by key. */
+  final Map<String, Limit> overrides = new TreeMap<>();
+
+  /** The most permits that any override of a key has allowed. */
+  final Map<String, Integer> greatestOverrides = new TreeMap<>();
+
   final RetentionChecks retentions;
   private final TaskChecks tasks;
   final SignalChecks signals;
@@ -153,6 +161,7 @@ final class LogChecks implements LedgerEntry.Applier {
       latestToken = Math.max(latestToken, other.latestToken);
       other.paused.forEach(paused::putIfAbsent);
       idleGroups.addAll(other.idleGroups);
+      other.enforcedOverrides().forEach(this::override);
       kindsOf04.addAll(other.kindsOf04);
       teams.addAll(other.teams);
       drains.addAll(other.drains);
@@ -285,6 +294,19 @@ final class LogChecks implements LedgerEntry.Applier {
     on(Change.SetTeam.class, this::setTeam);
     on(Change.ClearPage.class, it -> ifDone(this::clearPage));
     on(Change.Sweep.class, it -> done());
+    on(
+        Change.SetLimit.class,
+        it -> {
+          override(it.limit());
+          done();
+        });
+    on(
+        Change.ResetLimit.class,
+        it -> {
+          overrides.remove(it.key());
+          done();
+        });
+    on(Change.DeclareExact.class, it -> done());
     on(Change.EndPage.class, it -> done());
     on(Change.Pause.class, it -> pause(it.kind(), it.paused()));
     on(Change.Seal.class, it -> done());
@@ -357,6 +379,17 @@ final class LogChecks implements LedgerEntry.Applier {
       drains.remove(it.worker());
     }
     done();
+  }
+
+  private void override(Limit limit) {
+    overrides.put(limit.key(), limit);
+    greatestOverrides.merge(limit.key(), limit.max(), Math::max);
+  }
+
+  List<Limit> enforcedOverrides() {
+    return overrides.values().stream()
+        .filter(it -> ledger.id.homeOf(it) == ledger.id.number())
+        .toList();
   }
 
   private void setCompat(Change.SetCompat it) {

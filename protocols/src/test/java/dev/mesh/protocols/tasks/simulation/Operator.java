@@ -20,6 +20,7 @@ import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import dev.mesh.protocols.tasks.spec.Limit;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -175,6 +176,36 @@ final class Operator {
     }
   }
 
+  // ---- limits
+
+  /**
+   * Overrides a limit or takes that back. A rate only gets stricter, so that its own still holds.
+   */
+  void lookAfterLimits() {
+    if (!world.ledgers.stream().allMatch(SimulatedLedger::isAtLevel4)) {
+      return;
+    }
+    Limit own = draws.pick(draws.chance(70) ? Specs.LIMITS : Specs.RATES);
+    Limit next =
+        own.isRate()
+            ? new Limit(own.key(), own.max(), own.perMillis() + draws.below(50))
+            : new Limit(own.key(), 1 + draws.below(3), 0);
+    boolean resets = draws.chance(30);
+    for (SimulatedLedger ledger : world.ledgers) {
+      callers.call(
+          ledger,
+          number ->
+              resets
+                  ? new OperatorCall.ResetLimit(number, own.key())
+                  : new OperatorCall.SetLimit(number, next),
+          answer -> assertInstanceOf(Answer.Taken.class, answer));
+    }
+    callers.call(
+        draws.pick(world.ledgers),
+        number -> new OperatorCall.ListLimits(number, "", "", 10),
+        answer -> {});
+  }
+
   // ---- kinds
 
   void pauseAny() {
@@ -206,6 +237,11 @@ final class Operator {
             answer -> assertInstanceOf(Answer.Taken.class, answer));
       }
     }
+    // No handler here is exact. StateLifetimesTest draws the effects of this call.
+    callers.call(
+        world.ledgers.get(0),
+        number -> new OperatorCall.DeclareExact(number, "unused"),
+        answer -> assertInstanceOf(Answer.Taken.class, answer));
     callers.call(draws.pick(world.ledgers), OperatorCall.GetCompatKinds::new, answer -> {});
   }
 

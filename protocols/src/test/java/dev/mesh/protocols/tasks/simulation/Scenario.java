@@ -56,6 +56,10 @@ record Scenario(
         < Feature.COMPAT.percent) { // a draw would change the seeds that tests name
       features.add(Feature.COMPAT);
     }
+    if (features.contains(Feature.LIMITS)
+        && faultMillis / 3 % 100 < Feature.LIMIT_OVERRIDES.percent) {
+      features.add(Feature.LIMIT_OVERRIDES);
+    }
     if (faultMillis / 7 % 100 < Feature.TROUBLED_WORKERS.percent) {
       features.add(Feature.TROUBLED_WORKERS);
     }
@@ -229,6 +233,8 @@ record Scenario(
     /** A {@link ColdReplica} measures every entry, and the invariants are checked after each. */
     MEASUREMENT(25),
     HEADERS(30, 3),
+    /** The operator overrides limits. */
+    LIMIT_OVERRIDES(30, 4),
     /** Kinds take on the rules of release 0.4, and give them up. */
     COMPAT(25, 4),
     /** A peer and a program fail every try, machines are hot or cold, and programs are drained. */

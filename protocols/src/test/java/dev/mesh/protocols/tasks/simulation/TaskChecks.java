@@ -161,7 +161,15 @@ final class TaskChecks {
   private void checkLimit(ModelTask task, Limit limit) {
     List<ModelTask> holders =
         model.open.stream().filter(it -> it.isHeld && it.limits().contains(limit)).toList();
-    assertTrue(holders.size() < limit.max(), () -> task + " starts beside " + holders);
+    SimulatedLedger own = world.ledgerOf(task.id);
+    LogChecks home = world.ledgers.get(own.id.homeOf(limit)).checks;
+    // Other tasks may have got their permits before the operator's latest change.
+    boolean takesPermitNow = home == own.checks && task.limits().size() == 1;
+    int max =
+        takesPermitNow
+            ? home.overrides.getOrDefault(limit.key(), limit).max()
+            : Math.max(limit.max(), home.greatestOverrides.getOrDefault(limit.key(), 0));
+    assertTrue(holders.size() < max, () -> task + " starts beside " + holders);
     world.coverage.addIf(holders.size() == 1, Coverage.Situation.FULL_LIMIT);
   }
 

@@ -162,6 +162,8 @@ public final class TaskSimulation {
                   Table.COMPAT_KINDS,
                   Table.DRAINS,
                   Table.KEY_STATES,
+                  Table.LIMIT_OVERRIDES,
+                  Table.EXACT_KINDS,
                   Table.KEY_SIZES,
                   Table.KEYS_BY_SIZE))) {
         assertEquals(Map.of(), rows.subMap(table.key(), table.key().end()), () -> table + " leaks");

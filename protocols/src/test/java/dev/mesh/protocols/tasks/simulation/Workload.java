@@ -40,6 +40,7 @@ final class Workload {
                 .find(world.anyId(it -> it.plan != null && it.plan.streams))
                 .ifPresent(readers::follow));
     add(Feature.PAUSES, operator::pauseAny);
+    add(Feature.LIMIT_OVERRIDES, operator::lookAfterLimits);
     add(Feature.ASSIGNMENTS, operator::assign);
     add(Feature.COMPAT, operator::setCompat);
     add(Feature.TROUBLED_WORKERS, operator::lookAfterWorkers);

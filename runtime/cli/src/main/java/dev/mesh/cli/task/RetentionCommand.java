@@ -71,7 +71,7 @@ public final class RetentionCommand implements Runnable {
   }
 
   /** Writes a duration as it is typed, like 7d or 1h30m. */
-  private static String textOf(Duration time) {
+  static String textOf(Duration time) {
     return time.equals(Duration.ofDays(time.toDays()))
         ? time.toDays() + "d"
         : time.toString().substring(2).toLowerCase(Locale.ROOT);

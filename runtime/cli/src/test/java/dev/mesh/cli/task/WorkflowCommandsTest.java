@@ -4,6 +4,7 @@ import static dev.mesh.cli.node.TestNode.assertHas;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -289,5 +290,20 @@ class WorkflowCommandsTest {
     peer.run(2, "retention invoice 0s");
     peer.run(2, "retention invoice 1h --remove");
     assertHas("retention of the mesh", peer.run(0, "retention invoice --remove"));
+  }
+
+  @Test
+  void raisesARateForATaskThatWaits() {
+    String limit = " --kind echo --limit acme=1/1h";
+    peer.run(0, "submit --wait 60s" + limit);
+    peer.run(0, "submit --id behind-rate" + limit);
+    assertHas("1 per 1h", peer.run(0, "limits"));
+    assertHas("add --per", peer.run(0, "limits acme 1000"));
+    assertHas("1000 per 1h", peer.run(0, "limits acme 1000 --per 1h"));
+    peer.run(0, "task behind-rate --wait 60s");
+    peer.run(2, "limits acme 0");
+    peer.run(2, "limits acme --per 1h");
+    peer.run(2, "limits acme 5 --remove");
+    assertFalse(peer.run(0, "limits acme --remove").contains("1000"));
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.client.worker;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.protocols.tasks.data.Compat;
@@ -48,6 +49,14 @@ final class Declarations {
                   "/v1/work/kinds/" + kind + "/compat",
                   Wire.write(new Requests.KindCompat(ofKind.release()))));
     }
+  }
+
+  void declareExact(String kind) {
+    declare(
+        new Property("option exact", kind),
+        true,
+        () ->
+            client.put("/v1/work/kinds/" + kind + "/exact", JsonNodeFactory.instance.objectNode()));
   }
 
   void declareRetention(String kind, Optional<Duration> retention) {

@@ -483,6 +483,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   @Override
+  public void declareExact() {
+    declarations.declareExact(task.kind());
+  }
+
+  @Override
   public void declareRetention(Optional<Duration> retention) {
     declarations.declareRetention(task.kind(), retention);
   }

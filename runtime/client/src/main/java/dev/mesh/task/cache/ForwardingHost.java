@@ -51,6 +51,11 @@ abstract class ForwardingHost implements RunHost {
   }
 
   @Override
+  public void declareExact() throws InterruptedException {
+    host().declareExact();
+  }
+
+  @Override
   public void declareRetention(Optional<Duration> retention) throws InterruptedException {
     host().declareRetention(retention);
   }

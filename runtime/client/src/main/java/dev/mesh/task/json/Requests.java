@@ -21,6 +21,9 @@ public final class Requests {
   /** A signal whose notes on types have a field of their own. */
   public record Signal(@Wire.Base64 Bytes value) {}
 
+  /** A limit without its key. */
+  public record LimitNumbers(int max, Optional<Duration> per) {}
+
   public record Retention(Optional<Duration> retention) {}
 
   /** The release whose rules a kind gets. */

@@ -99,6 +99,11 @@ public final class HandlerRun extends TypedContext {
     parts.end.checkGoesOn();
     boolean isOfExactKind = handler instanceof KindHandler<?, ?> it && it.kind().isExact();
     declareCompat(isOfExactKind ? Compat.RELEASE_05 : parts.host.compat());
+    if (isOfExactKind
+        && Behaviour.TTL_OF_WRITER.isAt(parts.host.level())
+        && parts.task.hasKeyTtl()) {
+      declareExact();
+    }
     parts.awaitRoom();
     byte[] value;
     try {
@@ -131,6 +136,14 @@ public final class HandlerRun extends TypedContext {
     } finally {
       parts.listeners.mute(1);
       parts.failures.revealFrames();
+    }
+  }
+
+  private void declareExact() {
+    try {
+      parts.host.declareExact();
+    } catch (InterruptedException e) {
+      throw parts.end.workerFailed("declare that its kind is exact", e);
     }
   }
 

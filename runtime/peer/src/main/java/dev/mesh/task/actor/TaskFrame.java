@@ -151,6 +151,8 @@ sealed interface TaskFrame {
           + bytes(planned.plan().cancels(), String::length);
     } else if (answer instanceof Answer.Keys keys) {
       return bytes(keys.keys(), it -> it.key().length() + it.head().orElse("").length());
+    } else if (answer instanceof Answer.Limits limits) {
+      return bytes(limits.limits(), it -> 3 * it.key().length());
     } else if (answer instanceof Answer.Queue queue) {
       return bytes(queue.tasks(), String::length);
     } else if (answer instanceof Answer.Posted posted) {

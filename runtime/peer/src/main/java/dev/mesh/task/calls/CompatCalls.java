@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Sets and reads the kinds that keep the rules of release 0.4. Every ledger has its own list. */
+/** Sets and reads the rules that kinds follow. Every ledger has its own list. */
 record CompatCalls(LedgerClient ledgers) {
   private static final String FEATURE = "rules of 0.4 for single kinds";
 
@@ -24,6 +24,16 @@ record CompatCalls(LedgerClient ledgers) {
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(RetentionCalls.explain("rules", kind, failure)))
+        .thenRun(() -> {});
+  }
+
+  CompletionStage<Void> declareExact(String kind) {
+    Task.checkKind(kind);
+    return ledgers
+        .needing(
+            Behaviour.TTL_OF_WRITER,
+            "exact kinds",
+            () -> ledgers.callAll(number -> new OperatorCall.DeclareExact(number, kind)))
         .thenRun(() -> {});
   }
 

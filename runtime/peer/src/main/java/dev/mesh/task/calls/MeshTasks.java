@@ -20,6 +20,7 @@ import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.KeyStatus;
+import dev.mesh.task.LimitPage;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskDetails;
@@ -471,6 +472,23 @@ public final class MeshTasks
     return groups.cancel(Task.checkGroup(name), make);
   }
 
+  // ---- limits
+
+  @Override
+  public CompletionStage<LimitPage> listLimits(String prefix, String after) {
+    return new LimitCalls(ledgers).list(prefix, after);
+  }
+
+  @Override
+  public CompletionStage<LimitPage> setLimit(Task.Limit limit) {
+    return new LimitCalls(ledgers).set(limit);
+  }
+
+  @Override
+  public CompletionStage<LimitPage> resetLimit(String key) {
+    return new LimitCalls(ledgers).reset(key);
+  }
+
   // ---- kinds
 
   @Override
@@ -497,6 +515,11 @@ public final class MeshTasks
   @Override
   public CompletionStage<Void> storeCompat(String kind, Compat compat) {
     return new CompatCalls(ledgers).store(kind, compat);
+  }
+
+  @Override
+  public CompletionStage<Void> declareExact(String kind) {
+    return new CompatCalls(ledgers).declareExact(kind);
   }
 
   @Override

@@ -51,6 +51,10 @@ final class DeclaredKinds {
     }
   }
 
+  void declareExact(String kind) throws InterruptedException {
+    declare(new Property("option exact", kind), true, () -> calls.get().declareExact(kind));
+  }
+
   void declareRetention(String kind, Optional<Duration> retention) throws InterruptedException {
     declare(
         new Property("retention", kind),

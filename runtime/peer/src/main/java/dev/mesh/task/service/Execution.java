@@ -368,6 +368,13 @@ final class Execution implements RunHost, Runnable {
   }
 
   @Override
+  public void declareExact() throws InterruptedException {
+    if (isForApplication()) {
+      executions.declarations.declareExact(run.kind());
+    }
+  }
+
+  @Override
   public void declareRetention(Optional<Duration> retention) throws InterruptedException {
     executions.declarations.declareRetention(run.kind(), retention);
   }

@@ -20,6 +20,9 @@ public interface RunCalls extends Tasks, StoredValues {
   /** Sets the retention of a kind in all ledgers. */
   CompletionStage<Void> storeRetention(KindRetention retention);
 
+  /** Tells all ledgers that a kind is exact. */
+  CompletionStage<Void> declareExact(String kind);
+
   /** Chooses the rules of a kind in all ledgers. */
   CompletionStage<Void> storeCompat(String kind, Compat compat);
 

@@ -15,11 +15,12 @@ import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The routes that set and list the kinds which keep the rules of release 0.4. */
+/** The routes that say which rules a kind follows: those of release 0.4, or the exact ones. */
 public record CompatRoutes(ServedPeer mesh) {
   public List<Route> routes() {
     return List.of(
         Route.get("/v1/compat", this::list).scoped(ScopeRule.FILTERED),
+        Route.put("/v1/work/kinds/{kind}/exact", this::declareExact).scoped(ScopeRule.IN_HANDLER),
         Route.put("/v1/work/kinds/{kind}/compat", this::declare).scoped(ScopeRule.IN_HANDLER));
   }
 
@@ -35,6 +36,14 @@ public record CompatRoutes(ServedPeer mesh) {
     call.caller().scope().ifPresent(it -> it.checkClaim(kind));
     return ((RunCalls) mesh.values())
         .storeCompat(kind, compatOf(call))
+        .thenApply(done -> JsonResponses.ok(JsonResponses.object()));
+  }
+
+  private CompletionStage<Response> declareExact(Call call) {
+    String kind = call.path("kind");
+    call.caller().scope().ifPresent(it -> it.checkClaim(kind));
+    return ((RunCalls) mesh.values())
+        .declareExact(kind)
         .thenApply(done -> JsonResponses.ok(JsonResponses.object()));
   }
 

@@ -177,6 +177,10 @@ class KitLedger {
     }
   }
 
+  final void declareExact(String kind) {
+    LedgerRefusals.accepted(call(number -> new OperatorCall.DeclareExact(number, kind)));
+  }
+
   final void commit() {
     for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
       lastEntry = entry.get();

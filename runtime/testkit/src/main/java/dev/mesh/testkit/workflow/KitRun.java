@@ -223,6 +223,11 @@ final class KitRun implements RunHost {
   }
 
   @Override
+  public void declareExact() {
+    ledger.declareExact(kind);
+  }
+
+  @Override
   public void declareRetention(Optional<Duration> retention) {
     ledger.declare(
         new KindRetention(

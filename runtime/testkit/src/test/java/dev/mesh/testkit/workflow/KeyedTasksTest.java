@@ -365,6 +365,17 @@ class KeyedTasksTest extends KitFixture {
   }
 
   @Test
+  void theTimeToLiveOfAnExactKindSparesTheStateOfAnother() {
+    Kind<String, String> ping = Kind.of("ping", String.class, String.class).exact();
+    workflows.handle(BOOK, (it, steps) -> book(it, steps, new HashMap<>()));
+    workflows.handle(ping, (text, steps) -> text);
+    workflows.start(BOOK.task(new Booking(0, 42, 0, false, "")).key("k")).result();
+    workflows.start(ping.task("").key("k").with(it -> it.keyTtl(HOUR))).result();
+    kit.runFor(HOUR.multipliedBy(2));
+    assertEquals(Optional.of(new Account(42)), kit.key("k").stateAs(Account.class));
+  }
+
+  @Test
   void aRenamedFieldOfTheStateStopsTheTask() {
     record Renamed(long euros) {}
     workflows.handle(BOOK, (it, steps) -> book(it, steps, new HashMap<>()));

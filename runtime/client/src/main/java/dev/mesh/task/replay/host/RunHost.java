@@ -52,6 +52,9 @@ public interface RunHost extends ValueTransfers.Store {
    */
   default void declareCompat(Compat ofKind) throws InterruptedException {}
 
+  /** Tells the mesh that the task's kind is exact, before a run with a time to live for its key. */
+  default void declareExact() throws InterruptedException {}
+
   /** Returns the room of the run in the heap; empty for a host that makes no run wait. */
   default Optional<RunRoom> room() {
     return Optional.empty();

@@ -114,4 +114,10 @@ public record RunInput(
         retries,
         needsPolicy);
   }
+
+  /** Returns whether the task, or a task of its batch, has a time to live for its key. */
+  public boolean hasKeyTtl() {
+    return metadata.turns().keyTtl().isPresent()
+        || batch.stream().anyMatch(it -> it.task().metadata().turns().keyTtl().isPresent());
+  }
 }
