@@ -42,7 +42,7 @@
     <pekko-multi-node.version>1.4.0</pekko-multi-node.version>
     <!-- The series that Pekko uses. -->
     <jackson.version>2.21.10</jackson.version>
-    <jackson3.version>3.1.5</jackson3.version>
+    <jackson3.version>3.1.10</jackson3.version>
     <!-- The peer and its server also run on Netty 4.1, which Spring Boot 3 chooses. The tests of runtime/spring/example use that. -->
     <netty.version>4.2.22.Final</netty.version>
     <rocksdb.version>11.8.1</rocksdb.version>
