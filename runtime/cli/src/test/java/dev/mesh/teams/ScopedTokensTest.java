@@ -168,6 +168,19 @@ class ScopedTokensTest {
   }
 
   @Test
+  void aBackfillNeedsTheRightToStartTheTaskOfTheSchedule() {
+    String path = "/v1/schedules/shop.of-admin";
+    String schedule =
+        """
+        {"when": "0 0 * * *", "paused": true, "task": {"kind": "sha256"}}
+        """;
+    peer.admin.send("PUT", path, schedule).ok();
+    String day = "from: \"2020-01-01T00:00:00Z\", to: \"2020-01-01T00:00:00Z\"";
+    shop.post(path + "/backfill", day).is("forbidden");
+    peer.admin.delete(path).ok();
+  }
+
+  @Test
   void kindsThatReachBeyondATaskAreRefusedAlsoAsChildren() {
     JsonNode parent = shop.claim(shop.submit("shop.parent", "shop.job", ""));
     for (String kind : List.of("exec", "sha256", "wordcount", "notify", "agree")) {

@@ -113,15 +113,17 @@ final class ScheduleRoutes {
                 id ->
                     "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
                         .formatted(id, name));
-    // The runs need no token, so this is the only check of their task. Their ids begin with the
-    // name.
-    return admission
-        .admit(call.caller(), call.caller().scope().isPresent() ? task.id(name) : task)
+    return admit(call, name, task)
         .thenApply(admitted -> read(name, asked, admitted))
         .thenCompose(
             it -> asked.paused() ? mesh.schedules().putPaused(it) : mesh.schedules().put(it))
         .thenApply(
             next -> JsonResponses.ok(Wire.write(new RemoteSchedules.Stored(name, warning, next))));
+  }
+
+  /** Checks the task of a schedule, whose runs need no token. Their ids begin with the name. */
+  private CompletionStage<Task> admit(Call call, String name, Task task) {
+    return admission.admit(call.caller(), call.caller().scope().isPresent() ? task.id(name) : task);
   }
 
   private CompletionStage<Response> run(String name) {
@@ -135,7 +137,12 @@ final class ScheduleRoutes {
     RemoteSchedules.Backfill asked =
         Wire.parse("a backfill", call.json(), RemoteSchedules.Backfill.class);
     return mesh.schedules()
-        .backfill(name, asked.from(), asked.to(), asked.allowOverlap())
+        .status(name)
+        .thenCompose(
+            found -> admit(call, name, found.orElseThrow(() -> none(name)).schedule().task()))
+        .thenCompose(
+            admitted ->
+                mesh.schedules().backfill(name, asked.from(), asked.to(), asked.allowOverlap()))
         .thenApply(ids -> JsonResponses.ok(Wire.write(new RemoteSchedules.Backfilled(name, ids))));
   }
 
