@@ -18,6 +18,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.mesh.http.turns.TeamQueue;
 import dev.mesh.libraries.PekkoInternals;
 import dev.mesh.mcp.OpenRequests;
 import dev.mesh.peer.PeerLifecycle;
@@ -238,6 +239,7 @@ class LayersTest {
               BatchOrder.class,
               Budget.class,
               SendOrder.class,
+              TeamQueue.class,
               WorkerThreads.class)
           .should()
           .callConstructor(CompletableFuture.class)

@@ -62,7 +62,7 @@ class ScopesBelowLevel3Test {
       assertNotEquals("ok", refusal.outcome());
       assertHas("level 3", refusal.text());
     }
-    assertHas("level 4", admin.get("/v1/quotas").text());
+    assertHas("finish the upgrade", admin.get("/v1/quotas").text());
     admin.post("/v1/tokens", "name: c").ok();
     assertHas("level 4", admin.post("/v1/tokens", "name: d, ttl: 1h").text());
     assertHas("level 4", admin.post("/v1/tokens/c/rotate", "").text());

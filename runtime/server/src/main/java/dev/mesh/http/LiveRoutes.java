@@ -36,7 +36,7 @@ final class LiveRoutes {
   /** The paths that can be followed. */
   private static final Pattern PATH =
       Pattern.compile(
-          "/v1/(health|status|peers|consensus|metrics|tasks|kinds|failures|groups|schedules|workers"
+          "/v1/(health|status|peers|consensus|metrics|limits|tasks|kinds|failures|groups|schedules|workers"
               + "|overview|counts|activity|memory|agents|decisions|locks|serial-keys|blocked-keys|tenants)"
               + "(/[\\w.:%~!*'()$-]++)*+(\\?[\\w.:%~!*'()$+,=&-]*+)?");
 
