@@ -190,7 +190,8 @@ public final class EndingSimulation {
     History seen = run.seen();
     boolean isEnding = seen.has(EntryKind.CANCEL) || seen.has(EntryKind.UNWIND);
     Optional<String> open = attachedIn(seen).filter(it -> !seen.hasOutcome(it)).findFirst();
-    if (!isCalm && random.chance(8)) {
+    // Children with ids of their own fail often, so that their proxies get retried.
+    if (!isCalm && random.chance(run.id().contains("own") ? 40 : 8)) {
       report(run, Outcome.FAILURE, Bytes.EMPTY);
     } else if (!isCalm && !isEnding && random.chance(75)) {
       report(run, Outcome.STEP, Bytes.EMPTY, drawCommand(run));
