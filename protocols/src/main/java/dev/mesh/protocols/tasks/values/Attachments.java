@@ -22,7 +22,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps what a task has outside its record in step with that record: the uses of large values, the
@@ -221,7 +220,7 @@ public final class Attachments {
   private Chunks openChunks(TaskRow task) {
     EventLog log = streams.open(task.id(), Channel.CHUNKS, task.kind());
     if (log.last() == 0) { // all chunks so far may be lost
-      log.skipLostNumbers(TimeUnit.MILLISECONDS.toMicros(task.record().submittedAt()));
+      log.skipLostNumbers(task.record().submittedAt() * 1_000); // in microseconds
     }
     return chunksIn(log, task.kind());
   }
