@@ -28,6 +28,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -83,6 +84,7 @@ final class ApiWalk {
             new byte[1],
             Bytes.utf8("x"),
             Duration.ofMinutes(2),
+            Instant.EPOCH,
             new PeerId("nobody"),
             Task.of("walk"),
             OutgoingSignal.of("nobody", "go", Bytes.EMPTY).id("1"),

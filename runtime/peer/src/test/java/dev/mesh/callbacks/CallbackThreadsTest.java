@@ -45,6 +45,7 @@ class CallbackThreadsTest {
           "Decisions.validate",
           "Lease.onLost",
           "MeshEvents.subscribe",
+          "MeshEvents.subscribeToAll",
           "MeshGossip.contribute",
           "MeshGossip.subscribe",
           "Session.onEnded",
@@ -87,6 +88,7 @@ class CallbackThreadsTest {
     Set<String> deepest = Set.of("Lease.release", "TaskClaims.claim", "Replicated.propose");
     assertTrue(walk.withStages.containsAll(deepest), walk.withStages::toString);
     walk.takingCode.removeAll(ON_CALLBACK_THREADS);
+    walk.takingCode.remove("MeshEvents.recordPbft"); // its interface is that of plain records
     assertEquals(ELSEWHERE, walk.takingCode, "run new callbacks on a Lane, and test them here");
   }
 
@@ -99,6 +101,7 @@ class CallbackThreadsTest {
       lease.onLost(() -> block("Lease.onLost", 0));
       session.close();
       mesh.events().subscribe(event -> block("MeshEvents.subscribe", 0));
+      mesh.events().subscribeToAll(event -> block("MeshEvents.subscribeToAll", 0));
       mesh.events().record(mesh.self(), new MeshEvent.SystemReplaced("a test"));
       mesh.gossip().contribute("slow", () -> block("MeshGossip.contribute", 1));
       mesh.gossip().subscribe("slow", (key, value) -> block("MeshGossip.subscribe", 0));
