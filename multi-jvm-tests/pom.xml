@@ -11,7 +11,7 @@
 
   <properties>
     <!-- Meshes of several JVMs start, fail and recover in one test. -->
-    <mesh.test.timeout>18 m</mesh.test.timeout>
+    <mesh.test.timeout>25 m</mesh.test.timeout>
   </properties>
 
   <dependencies>

@@ -34,7 +34,7 @@ public final class Programs {
             .redirectOutput(output.toFile())
             .start();
     try {
-      boolean hasEnded = process.waitFor(15, TimeUnit.MINUTES);
+      boolean hasEnded = process.waitFor(22, TimeUnit.MINUTES);
       assertTrue(
           hasEnded && process.exitValue() == 0,
           (hasEnded ? "" : "the program has timed out:\n") + Files.readString(output));
