@@ -11,7 +11,10 @@ async function clientOf(test: TestContext, ...peers: RequestListener[]): Promise
   const log: string[] = [];
   for (const peer of peers) {
     const server = createServer(peer).listen(0, "127.0.0.1");
-    test.after(() => server.close().closeAllConnections());
+    test.after(() => {
+      server.close(); // returns nothing in Node 20.5
+      server.closeAllConnections();
+    });
     await once(server, "listening");
     urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   }
