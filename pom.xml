@@ -100,6 +100,8 @@
     <mesh.sim.factor>1</mesh.sim.factor>
     <!-- Most tests end before the optimizing JIT compiler pays off. Simulations turn it on again. -->
     <mesh.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</mesh.test.jit>
+    <!-- With little inlining, it pays off within seconds. -->
+    <mesh.simulation.jit>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6 -XX:Tier3DelayOn=1 -XX:Tier3DelayOff=0 -XX:Tier0ProfilingStartPercentage=2000</mesh.simulation.jit>
     <!-- Seconds after which the JVM that runs a module's tests is killed. -->
     <surefire.timeout>1200</surefire.timeout>
     <failsafe.timeout>3600</failsafe.timeout>
@@ -474,7 +476,7 @@
       <id>byzantine</id>
       <properties>
         <test>PbftSimulationTest</test>
-        <mesh.sim.factor>800</mesh.sim.factor>
+        <mesh.sim.factor>3200</mesh.sim.factor>
         <mesh.test.timeout>1 d</mesh.test.timeout>
         <surefire.timeout>0</surefire.timeout>
       </properties>

@@ -10,7 +10,7 @@
   <name>Mesh protocols: what peers say and decide</name>
 
   <properties>
-    <mesh.test.jit/>
+    <mesh.test.jit>${mesh.simulation.jit}</mesh.test.jit>
   </properties>
 
   <dependencies>

@@ -168,7 +168,7 @@
                 <goals><goal>test</goal></goals>
                 <configuration>
                   <groups>simulation &amp; (${mesh.test.tags})</groups>
-                  <argLine>-Xmx1g -XX:+UseParallelGC ${mesh.jvm.opens}</argLine>
+                  <argLine>-Xmx1g -XX:+UseParallelGC ${mesh.simulation.jit} ${mesh.jvm.opens}</argLine>
                 </configuration>
               </execution>
             </executions>

@@ -35,6 +35,7 @@ class ExamplesIT {
   }
 
   @Test
+  @Tag("long")
   void aProjectionContinuesFromItsOffsetInTheMesh(@TempDir Path folder) throws Exception {
     Predicate<String> withoutTestkit = jar -> !jar.contains("pekko-multi-node");
     assertHas("3 items are sold", java("Sales.java", withoutTestkit, folder.toString()));

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Cuts two of five peers off. The other three must still run tasks. The log shows how long this
  * takes.
  */
-@Tag("lane2")
+@Tag("long")
 class LostMinorityIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
 

@@ -58,6 +58,7 @@ class ReplacedDisksIT {
   }
 
   @Test
+  @Tag("long")
   void losesNoWriteWhenAPeerIsRestoredFromAnOldBackup() {
     try (TestMesh mesh = TestMesh.of("RestoredFolderIT", folder, PEERS, PEERS).startAll()) {
       PeerProcess restored = mesh.peer(2);

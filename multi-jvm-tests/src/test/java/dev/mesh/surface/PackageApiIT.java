@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Keeps the public names and arguments of the Python and the TypeScript package. */
 @Tag("lane2")
+@Tag("languages")
 class PackageApiIT {
   @Test
   void pythonKeepsItsNamesAndArguments() throws IOException, InterruptedException {

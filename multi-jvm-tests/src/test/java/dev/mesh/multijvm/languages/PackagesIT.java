@@ -39,6 +39,7 @@ class PackagesIT {
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Tag("long")
   void agentsOfOpenAisSdkSurviveKills(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
     unittest(cluster, FIND_TESTS, "openai_agents_kills.Kills");

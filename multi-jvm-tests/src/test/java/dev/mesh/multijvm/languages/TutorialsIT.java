@@ -86,6 +86,7 @@ class TutorialsIT {
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Tag("long")
   void springClientOnBoot4(MeshCluster cluster) throws Exception {
     create("spring-client --boot 4", "tutorial-java");
     String maven = mavenWithoutTheMesh();

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs Python, TypeScript, the command line and the page with the tokens of teams. */
 @Tag("lane2")
+@Tag("languages")
 class TeamProgramsIT {
   @TempDir private static Path folder;
   private static TeamPeer peer;

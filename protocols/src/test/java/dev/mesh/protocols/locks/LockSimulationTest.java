@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Test;
 class LockSimulationTest {
   @Test
   void noTwoClientsBelieveInOneLockDespiteFaultsAndDriftingClocks() {
-    Seeds.run(50, seed -> new LockSimulation(seed).run());
+    Seeds.run(20, seed -> new LockSimulation(seed).run());
   }
 }

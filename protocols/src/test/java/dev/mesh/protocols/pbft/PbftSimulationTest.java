@@ -15,7 +15,7 @@ class PbftSimulationTest {
 
   @Test
   void agreesAndMakesProgressDespiteByzantineReplicas() {
-    Seeds.run(200, seed -> simulation(seed).run());
+    Seeds.run(50, seed -> simulation(seed).run());
   }
 
   @Test

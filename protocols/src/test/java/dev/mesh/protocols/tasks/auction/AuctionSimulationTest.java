@@ -26,7 +26,7 @@ class AuctionSimulationTest {
   @Test
   void routesAroundTrouble() {
     Seeds.run(
-        28,
+        Day.Trouble.values().length,
         seed -> {
           SeededRandom draws = new SeededRandom(seed);
           play(Day.draw(seed, draws), draws);

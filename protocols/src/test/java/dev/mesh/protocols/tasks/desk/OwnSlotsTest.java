@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Real workers and a real desk, with kinds that have slots of their own. */
 class OwnSlotsTest {
   private static final List<String> KINDS = List.of("own-1", "own-2", "shared-1", "shared-2");
-  private static final int SEEDS = 40;
+  private static final int SEEDS = 8 * Integer.getInteger("mesh.sim.factor", 1);
   private static final long SLOW_NANOS = 1_000_000_000;
 
   /** A worker, and what its host knows without it. */

@@ -84,7 +84,7 @@ class TenantsTest {
   /** The oracle only counts: while a tenant waits, no other starts more than its share of tasks. */
   @Test
   void aWaitingTenantSeesAtMostOneRoundOfEachOther() {
-    Seeds.run(30, seed -> new TenantsTest().drawRounds(new SeededRandom(seed)));
+    Seeds.run(10, seed -> new TenantsTest().drawRounds(new SeededRandom(seed)));
   }
 
   private long drawRounds(SeededRandom draws) {

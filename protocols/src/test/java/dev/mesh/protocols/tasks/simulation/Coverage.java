@@ -164,8 +164,18 @@ final class Coverage {
             Reason.values(),
             Status.values(),
             Situation.values());
-    return Stream.concat(types, others)
-        .flatMap(Stream::of)
+    return missingOf(Stream.concat(types, others).flatMap(Stream::of));
+  }
+
+  /** Returns the names of the calls and commands that were not recorded. */
+  Set<String> missingCalls() {
+    return missingOf(
+        Stream.of(Call.class, StepCommand.class)
+            .flatMap(type -> Stream.of(Family.recordsOf(type).toArray())));
+  }
+
+  private Set<String> missingOf(Stream<Object> wanted) {
+    return wanted
         .filter(it -> !seen.contains(it) && !NOT_OF_LEADERS.contains(it))
         .map(Object::toString)
         .collect(Collectors.toCollection(TreeSet::new));

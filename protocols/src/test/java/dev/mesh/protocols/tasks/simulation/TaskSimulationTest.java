@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 class TaskSimulationTest {
   private static final int USUAL_SEEDS = 12;
+  private static final int MORE_SEEDS = 150;
   private static final int MANY_SEEDS = 1_000;
 
   @Test
@@ -53,23 +54,33 @@ class TaskSimulationTest {
 
   @Test
   @Tag("lane2")
-  @Timeout(value = 25, unit = TimeUnit.MINUTES)
-  void drawsEveryCallCommandAndBound() {
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void drawsEveryCallAndCommand() {
+    assertEquals(Set.of(), coverageOf(MORE_SEEDS).missingCalls(), "what no seed has drawn");
+  }
+
+  @Test
+  @Tag("long")
+  void meetsEveryAnswerAndBound() {
+    assertEquals(Set.of(), coverageOf(MANY_SEEDS).missing(), "what no seed has met");
+  }
+
+  private static Coverage coverageOf(int seeds) {
     Coverage coverage = new Coverage();
-    LongStream.rangeClosed(1, MANY_SEEDS)
+    LongStream.rangeClosed(1, seeds)
         .parallel()
         .forEach(seed -> assertDoesNotThrow(() -> run(seed, coverage), "seed " + seed));
-    LongStream.rangeClosed(1, MANY_SEEDS / 10)
+    LongStream.rangeClosed(1, seeds / 10)
         .forEach(
             seed ->
                 assertDoesNotThrow(
                     () -> new EndingSimulation(seed, coverage::add).run(), "ending " + seed));
-    LongStream.rangeClosed(1, MANY_SEEDS / 50)
+    LongStream.rangeClosed(1, seeds / 50)
         .forEach(
             seed ->
                 assertDoesNotThrow(
                     () -> new SignalSimulation(seed, coverage::add).run(), "signals " + seed));
-    assertEquals(Set.of(), coverage.missing(), "what no seed has drawn");
+    return coverage;
   }
 
   /** Runs a seed, and returns a hash of all entries and verdicts. */
