@@ -84,7 +84,11 @@ final class GroupLog implements LogWriter {
   }
 
   private static long lastIndex(List<LogRecord> records) {
-    return records.stream().mapToLong(GroupLog::lastIndex).max().orElse(0);
+    long last = 0;
+    for (LogRecord record : records) {
+      last = Math.max(last, lastIndex(record));
+    }
+    return last;
   }
 
   /** Returns the index of the last entry that a record appends; 0 if it appends none. */
@@ -96,7 +100,13 @@ final class GroupLog implements LogWriter {
 
   /** Returns the last {@link SnapshotMark} (compaction point) in a batch. */
   private static Optional<SnapshotMark> mark(List<LogRecord> records) {
-    return records.stream().flatMap(it -> mark(it).stream()).reduce((older, newer) -> newer);
+    for (int i = records.size() - 1; i >= 0; i--) {
+      Optional<SnapshotMark> mark = mark(records.get(i));
+      if (mark.isPresent()) {
+        return mark;
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the compaction point that a record sets, if any. */

@@ -4,6 +4,7 @@ import dev.mesh.persistence.store.Store.Durability;
 import dev.mesh.persistence.store.Store.Engine;
 import dev.mesh.persistence.store.Store.WriteCallback;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -186,7 +187,10 @@ final class GroupCommit implements AutoCloseable {
       if (taken.isEmpty()) {
         return true;
       }
-      List<Batch> batches = taken.stream().map(QueuedWrite::batch).toList();
+      List<Batch> batches = new ArrayList<>(taken.size());
+      for (QueuedWrite write : taken) {
+        batches.add(write.batch);
+      }
       StoreException failure = write(taken, batches);
       if (failure == retryLater) {
         putBack(taken);

@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 final class Outbox {
   private List<Effect> notices = new ArrayList<>();
-  private List<Effect> actions = new ArrayList<>();
+  private final List<Effect> actions = new ArrayList<>();
   private final Map<Timer, Effect> timers = new EnumMap<>(Timer.class);
 
   /** Adds a notification to the host; notifications come before all other effects. */
@@ -38,12 +38,18 @@ final class Outbox {
 
   List<Effect> drain(Optional<Effect.Persist> write) {
     List<Effect> effects = notices;
-    write.ifPresent(effects::add);
-    effects.addAll(timers.values());
-    effects.addAll(actions);
     notices = new ArrayList<>();
-    actions = new ArrayList<>();
-    timers.clear();
+    if (write.isPresent()) {
+      effects.add(write.get());
+    }
+    if (!timers.isEmpty()) {
+      effects.addAll(timers.values());
+      timers.clear();
+    }
+    if (!actions.isEmpty()) {
+      effects.addAll(actions);
+      actions.clear();
+    }
     return effects;
   }
 }

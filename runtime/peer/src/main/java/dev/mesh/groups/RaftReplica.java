@@ -169,6 +169,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   public Receive<GroupMessage> createReceive() {
     return newReceiveBuilder()
         .onMessage(GroupMessage.class, any -> failure.isPresent(), any -> onCoreFailed())
+        .onMessageEquals(Turn.FLUSH, this::onFlush)
+        .onMessage(CoreInput.class, it -> step(it.input()))
         .onMessage(RaftEnvelope.class, it -> step(it.toInput()))
         .onMessage(GroupCall.Propose.class, this::onPropose)
         .onMessageEquals(Turn.TAKE_LOCAL_PROPOSALS, this::onLocalProposals)
@@ -180,10 +182,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
         .onMessage(GroupCall.GetReplicaStatus.class, this::onGetReplicaStatus)
         .onMessage(ConfirmRemoval.class, this::onConfirmRemoval)
         .onMessage(Retire.class, retire -> step(new Input.Retire()))
-        .onMessage(CoreInput.class, it -> step(it.input()))
         .onMessage(TimerFired.class, this::onTimerFired)
         .onMessage(MachineWritable.class, this::onMachineWritable)
-        .onMessageEquals(Turn.FLUSH, this::onFlush)
         .onMessage(StorageFailed.class, this::onStorageFailed)
         .onSignal(PostStop.class, this::onPostStop)
         .build();

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -202,10 +201,14 @@ public final class ClientRequests {
     }
   }
 
-  private static Stream<LeaderService.Proposal> proposals(List<Caller> callers) {
-    return callers.stream()
-        .filter(Service.class::isInstance)
-        .map(caller -> ((Service) caller).proposal());
+  private static List<LeaderService.Proposal> proposals(List<Caller> callers) {
+    List<LeaderService.Proposal> proposals = new ArrayList<>(1);
+    for (Caller caller : callers) {
+      if (caller instanceof Service it) {
+        proposals.add(it.proposal());
+      }
+    }
+    return proposals;
   }
 
   // Refused and abandoned calls.

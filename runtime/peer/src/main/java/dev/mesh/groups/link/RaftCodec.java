@@ -40,7 +40,11 @@ final class RaftCodec {
   /** Returns an upper bound of the bytes that {@link #write} writes. */
   static int sizeOf(Message message) {
     if (message instanceof Message.AppendEntries append) {
-      return FIXED + append.entries().stream().mapToInt(Entry::size).sum();
+      int size = FIXED;
+      for (Entry entry : append.entries()) {
+        size += entry.size();
+      }
+      return size;
     } else if (message instanceof Message.InstallSnapshot install) {
       return FIXED + sizeOf(install.mark()) + install.chunk().length();
     } else if (message instanceof Message.SnapshotProgress progress) {
