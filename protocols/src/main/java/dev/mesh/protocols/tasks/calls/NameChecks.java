@@ -17,22 +17,18 @@ final class NameChecks {
 
   /** Returns why a report would lose signals or a state, or would let its task wait for ever. */
   static Optional<String> refusal(History history, Result result) {
-    Optional<String> unfounded =
-        result.commands().stream()
-            .filter(
-                it ->
-                    it.kind() == EntryKind.ASIDE
-                        || it.kind() == EntryKind.HEARD
-                        || it.kind() == EntryKind.REJECTED)
-            .filter(it -> !history.has(it.kind().subjectOf(it.name())))
-            .map(StepCommand::name)
-            .findFirst();
-    if (unfounded.isPresent()) {
-      return unfounded.map(
-          "'%s' names a signal that the history does not have; mark only a signal that the run has read"
-              ::formatted);
-    } else if (!history.has(EntryKind.KEY)
-        && result.commands().stream().anyMatch(it -> EntryKind.NEXT_KEY_STATE.matches(it.name()))) {
+    boolean setsKeyState = false;
+    for (StepCommand command : result.commands()) {
+      EntryKind kind = command.kind();
+      if ((kind == EntryKind.ASIDE || kind == EntryKind.HEARD || kind == EntryKind.REJECTED)
+          && !history.has(kind.subjectOf(command.name()))) {
+        return Optional.of(
+            "'%s' names a signal that the history does not have; mark only a signal that the run has read"
+                .formatted(command.name()));
+      }
+      setsKeyState |= EntryKind.NEXT_KEY_STATE.matches(command.name());
+    }
+    if (setsKeyState && !history.has(EntryKind.KEY)) {
       return Optional.of(
           "'%s' sets the state of a key, but task '%s' has no key; submit it with 'serialKey'"
               .formatted(EntryKind.NEXT_KEY_STATE.entry(), result.id()));

@@ -128,11 +128,13 @@ public final class Claims {
 
   /** Returns the claims for single tasks that have not got them yet. */
   List<OpenClaim> byId() {
-    return open.isEmpty()
-        ? List.of()
-        : open.values().stream()
-            .filter(it -> it.claim.wanted().task().isPresent() && it.uncommitted() == 0)
-            .toList();
+    List<OpenClaim> claims = new ArrayList<>();
+    for (OpenClaim it : open.values()) {
+      if (it.claim.wanted().task().isPresent() && it.uncommitted() == 0) {
+        claims.add(it);
+      }
+    }
+    return claims;
   }
 
   /** Adds a task of about this size to the answer of a claim. */
@@ -159,15 +161,14 @@ public final class Claims {
   void settle() {
     served.forEach(it -> it.bid.remove(it));
     served.clear();
-    if (!open.isEmpty()) {
-      open.values().stream()
-          .filter(
-              it ->
-                  it.uncommitted() == 0
-                      && (it.until <= clock.steady() || it.claim.wanted().task().isPresent()))
-          .toList()
-          .forEach(this::answerWithoutTasks);
+    List<OpenClaim> over = new ArrayList<>();
+    for (OpenClaim it : open.values()) {
+      if (it.uncommitted() == 0
+          && (it.until <= clock.steady() || it.claim.wanted().task().isPresent())) {
+        over.add(it);
+      }
     }
+    over.forEach(this::answerWithoutTasks);
   }
 
   private void committed(OpenClaim it, Optional<TaskRecord> awarded) {

@@ -49,7 +49,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Decides what follows from the result of a handler: new entries in its history, and then the end
@@ -255,13 +254,11 @@ public final class Results {
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
     History history = task.record().history();
     List<StepCommand> commands =
-        ExactReports.withoutOutdatedState(history, result).stream()
-            .filter(it -> EntryKind.of(it.name()).has(Trait.REPLACING) || !history.has(it.entry()))
-            .toList();
-    List<StepCommand> counted =
-        commands.stream()
-            .filter(it -> !it.isNote() && !it.equals(StepCommand.Store.BEGUN))
-            .toList();
+        new ArrayList<>(ExactReports.withoutOutdatedState(history, result));
+    commands.removeIf(
+        it -> !EntryKind.of(it.name()).has(Trait.REPLACING) && history.has(it.entry()));
+    List<StepCommand> counted = new ArrayList<>(commands);
+    counted.removeIf(it -> it.isNote() || it.equals(StepCommand.Store.BEGUN));
     if (result.outcome() != Outcome.SUCCESS && !fit(history, counted)) {
       String error =
           "the history is full at '%s': a task can have %s steps with %s bytes; store large results elsewhere, or continue the task as new"
@@ -308,22 +305,19 @@ public final class Results {
     int marks = history.has(EntryKind.BEGUN) ? 1 : 0;
     int entries = commands.size() - (replaced.isPresent() ? 1 : 0) - marks;
     int bytes =
-        commands.stream().mapToInt(StepCommand::entryBytes).sum()
-            - replaced.map(HistoryEntry::bytes).orElse(0)
-            - marks * EntryKind.BEGUN.entry().length();
+        -replaced.map(HistoryEntry::bytes).orElse(0) - marks * EntryKind.BEGUN.entry().length();
     if (state.has(Behaviour.ENDINGS) && ExactReports.isEnding(history, commands)) {
       // The undos get as much room as the work that they undo.
       entries -= state.bounds().historyEntries();
       bytes -= state.bounds().historyBytes();
     }
-    List<HistoryEntry> stored =
-        commands.stream()
-            .flatMap(
-                it ->
-                    it instanceof StepCommand.Store store && !store.passesValueOn()
-                        ? Stream.of(new HistoryEntry(store.name(), 0, store.value()))
-                        : Stream.of())
-            .toList();
+    List<HistoryEntry> stored = new ArrayList<>(commands.size());
+    for (StepCommand command : commands) {
+      bytes += command.entryBytes();
+      if (command instanceof StepCommand.Store store && !store.passesValueOn()) {
+        stored.add(new HistoryEntry(store.name(), 0, store.value()));
+      }
+    }
     return commands.isEmpty()
         || state.attachments().overflow().hasRoom(history, Author.HANDLER, entries, bytes, stored);
   }

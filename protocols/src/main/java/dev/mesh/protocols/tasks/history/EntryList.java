@@ -147,6 +147,9 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
 
   /** See {@link History#changedSince}. */
   int[] changedSince(EntryList earlier) {
+    if (items == earlier.items && size >= earlier.size && replaced.equals(earlier.replaced)) {
+      return new int[0]; // this list only extends the earlier one
+    }
     int common = Math.min(size, earlier.size);
     IntStream suspects =
         items == earlier.items

@@ -44,8 +44,11 @@ public final class Notes {
 
   /** Returns the history with a note of its wait, if the handler waits. */
   public static History withWait(History history) {
+    if (history.awaits().isEmpty()) {
+      return history;
+    }
     List<String> awaited =
-        history.awaits().map(Wait::entries).orElse(List.of()).stream()
+        history.awaits().get().entries().stream()
             .filter(it -> !it.equals(Wait.ROOM))
             .map(Notes::stepOrEvent)
             .toList();

@@ -197,6 +197,16 @@ public sealed interface StepCommand {
     return runs;
   }
 
+  /** Returns whether there are commands, and all of them are notes. */
+  static boolean areOnlyNotes(List<StepCommand> commands) {
+    for (StepCommand command : commands) {
+      if (!command.isNote()) {
+        return false;
+      }
+    }
+    return !commands.isEmpty();
+  }
+
   /**
    * Moves the chunks, checkpoints and outcomes of steps in front of the child at a position, so
    * that they are stored even if that child has to wait. A step begins only when all earlier

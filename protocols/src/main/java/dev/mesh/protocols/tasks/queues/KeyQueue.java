@@ -76,6 +76,11 @@ public record KeyQueue(
     return new KeyQueue(phase, head, waiting - 1, lowest, next, ttl, idleUntil, owed);
   }
 
+  /** Returns whether the key needs no row. */
+  boolean isBlank() {
+    return phase == Phase.IDLE && equals(IDLE);
+  }
+
   public boolean isOver(long now) {
     return idleUntil != 0 && idleUntil <= now;
   }

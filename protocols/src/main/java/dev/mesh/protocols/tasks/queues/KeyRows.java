@@ -101,10 +101,10 @@ public final class KeyRows {
 
   /** Replaces the row of a key, and the rows that point to it. */
   public void write(String key, KeyQueue before, KeyQueue after) {
-    if (!before.equals(KeyQueue.IDLE)) {
+    if (!before.isBlank()) {
       rows.delete(Table.KEYS.key().endingIn(key));
     }
-    if (!after.equals(KeyQueue.IDLE)) {
+    if (!after.isBlank()) {
       rows.add(Table.KEYS.key().endingIn(key), after.toBytes());
     }
     if (before.idleUntil() != 0) {

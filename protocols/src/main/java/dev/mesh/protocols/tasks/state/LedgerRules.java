@@ -304,7 +304,7 @@ final class LedgerRules {
       commands.forEach(it -> state.workflows.storeLate(change.id(), change.token(), it));
     }
     // A run emits and notes before it knows whether its code fits the history.
-    boolean isReplay = !commands.isEmpty() && commands.stream().allMatch(StepCommand::isNote);
+    boolean isReplay = StepCommand.areOnlyNotes(commands);
     return tasks.change(task, it -> state.workflows.carryOut(isReplay ? it : it.fit(), commands));
   }
 

@@ -3,9 +3,9 @@ package dev.mesh.protocols.tasks.table;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The keys by which lists find the tasks that are neither in the heap nor on a page. */
 public final class ListIndex {
@@ -21,8 +21,9 @@ public final class ListIndex {
    */
   public static List<Key> keysOfArchived(TaskRow task) {
     Table table = tableOf(task.record().end().orElseThrow().status());
-    return Stream.concat(keysIn(table, task).stream(), Stream.of(table.key().endingIn(task.id())))
-        .toList();
+    List<Key> keys = new ArrayList<>(keysIn(table, task));
+    keys.add(table.key().endingIn(task.id()));
+    return keys;
   }
 
   public static Table tableOf(Status end) {
