@@ -78,7 +78,9 @@ public final class BinaryWriter {
   /** Writes the number of items, and then each item. */
   public <T> BinaryWriter list(Collection<T> items, BiConsumer<T, BinaryWriter> writer) {
     i32(items.size());
-    items.forEach(item -> writer.accept(item, this));
+    for (T item : items) {
+      writer.accept(item, this);
+    }
     return this;
   }
 
@@ -89,7 +91,9 @@ public final class BinaryWriter {
   /** Writes whether there is an item, and then the item. */
   public <T> BinaryWriter optional(Optional<T> item, BiConsumer<T, BinaryWriter> writer) {
     flag(item.isPresent());
-    item.ifPresent(it -> writer.accept(it, this));
+    if (item.isPresent()) {
+      writer.accept(item.get(), this);
+    }
     return this;
   }
 
