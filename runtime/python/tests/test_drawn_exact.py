@@ -63,6 +63,8 @@ class Program:
         self.style = draw.choice(["plain", "gather", "wait", "group" if sys.version_info >= (3, 11) else "gather"])
         calls = CALLS if self.style == "plain" else CALLS + LOOP_CALLS * 2
         self.branches = {it: draw.choices(calls, k=draw.randint(1, 4)) for it in draw.sample(ITEMS, draw.randint(1, 4))}
+        for branch in self.branches.values() if seed % 2 else ():
+            branch.insert(draw.randint(0, len(branch)), "reads")
         self.reads_clock = self.style != "plain"
         self.permits = draw.choice([1, 2])
         self.peer = ExactMesh(crashes=draw.choice([0, 0.15, 0.3]), seed=seed, **({"key:": ""} if seed % 4 else {}))
@@ -72,6 +74,7 @@ class Program:
         self.tries: dict[Any, list[tuple[str, int]]] = defaultdict(list)  # by call: the key and the number of each
         self.acted_on: list[list[str]] = []  # all that the handler had seen at each effect
         self.faults: list[str] = []
+        self.reads: set[str] = set()  # the results of all tries of repeatable steps
 
     def work(self, task: Any, what: str, whom: Any, seen: list[str]) -> str:
         self.tries[what, whom].append((task.idempotency_key(), task.try_number()))
@@ -81,8 +84,20 @@ class Program:
             stored = [json.loads(it) for it in self.peer.history.values() if it.startswith('"')]
             if task.token == self.peer.token and result in stored:
                 self.faults.append(f"{result} is repeated")
+            if task.token == self.peer.token and self.reads.intersection(seen).difference(stored):
+                self.faults.append(f"{result} follows a read that is not stored")
         if what == "decline" or (what == "flaky" and task.try_number() < 3):
             raise ValueError(result)
+        return result
+
+    def read(self, task: Any, place: str, earlier: list[str]) -> str:
+        """Has another result at each try."""
+        with self.peer.lock:
+            stored = [json.loads(it) for it in self.peer.history.values() if it.startswith('"')]
+            is_repeated = any(it.startswith(f"{place} is ") for it in stored)
+            if task.token == self.peer.token and (is_repeated or len(set(earlier).difference(stored)) >= 32):
+                self.faults.append(f"{place} is repeated, or is too far ahead")
+            self.reads.add(result := f"{place} is {len(self.reads)}")
         return result
 
     async def async_work(self, task: Any, what: str, whom: Any, seen: list[str]) -> str:
@@ -113,6 +128,12 @@ class Program:
         if what == "shuffled":  # each run has another order
             steps = {it: self.start(task, what, whom + it, seen) for it in self.random.sample("abc", 3)}
             assert await self.get(task.all(map(steps.get, "abc"))) == [f"{what} for {whom}{it}" for it in "abc"]
+        elif what == "reads":  # each result names the next step
+            got: list[str] = []
+            for at in range(40 if whom.endswith("/0") and len(self.branches) == 1 else 3):
+                got.append(await self.get(task.start("read", self.read, task, f"{whom}/{at}", list(got),
+                                                     id=got[-1] if got else whom, repeatable=True)))
+            seen += got
         elif what == "race":
             both = [task.timer(what, 60, id=whom), task.child(what, "k", id=whom)]
             return both.index(task.first(what, both) if self.style == "plain" else await task.first(what, both))

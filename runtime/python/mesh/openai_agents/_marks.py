@@ -12,7 +12,7 @@ T = TypeVar("T")
 _IN_HANDLER = "_mesh_in_handler"
 _AS_STEP = "_mesh_as_step"
 _STEP_OPTIONS = ("at_most_once", "undo", "retries", "backoff", "timeout", "heartbeat_timeout", "do_not_retry",
-                 "final_failure")
+                 "final_failure", "repeatable")
 
 
 def in_handler(tool: T) -> T:

@@ -195,6 +195,7 @@ class _KitRun(_Run):
         self._task = kit._ledger.find(self.id)
         self._kit = kit
         self.acts_as_0_4 = kit._ledger.acts_as_0_4
+        self.holds_results = not kit._scheduler._replays_every_step
         self._chores: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
         self._test_context = contextvars.copy_context()
         self._replay: _DryReplay | None = None

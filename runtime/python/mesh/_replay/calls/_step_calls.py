@@ -33,6 +33,7 @@ class _StepOptions(TypedDict, total=False):
     do_not_retry: _ErrorClasses
     final_failure: bool
     at_most_once: bool
+    repeatable: bool
     undo: _Undo | None
 
 
@@ -58,6 +59,13 @@ def _take_limits(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[A
         return None if span is None else _seconds(span), _error_classes(f"step '{name}'", classes or ())
     except (TypeError, ValueError) as error:
         raise flow.run.refuse(str(error)) from None
+
+
+def _check_repeatable(flow: _Flow, step: _Step) -> None:
+    flow.require_exact_kind(f"repeatable=True for step '{step.name}'")
+    if step.undo or step.is_at_most_once:
+        conflict = "has an undo" if step.undo else "may start at most once"
+        raise flow.run.refuse(f"step '{step.name}' is repeatable, but {conflict}; leave out one of the two")
 
 
 def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
@@ -89,6 +97,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     call_id = keywords.pop("id") if "id" in keywords and _is_option(flow, "id", work, args) else _UNSET
     call_id = call_id if is_own else _id_or_inherited(call_id)
     undo = keywords.pop("undo") if "undo" in keywords and _is_option(flow, "undo", work, args) else None
+    repeatable = "repeatable" in keywords and _is_option(flow, "repeatable", work, args) and keywords.pop("repeatable")
     heartbeat_timeout, do_not_retry = _take_limits(flow, name, work, args, keywords) if keywords else (None, ())
     if keywords:
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
@@ -111,6 +120,9 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
                              and not flow.run.acts_as_0_4)
     if flow.cancels.shields > 0:
         step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS) and not flow.rules.settles
+    if repeatable:
+        _check_repeatable(flow, step)
+        step.is_repeatable = flow.rules.is_exact and not step.is_shielded
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
     if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
         step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)

@@ -123,6 +123,8 @@ class Task(_BaseTask):
         do_not_retry: classes of exceptions that count as permanent, besides those of the Kind
         final_failure: whether no retry of the task runs the failed step again; it has no retries by default
         at_most_once: whether the work never starts twice; after a crash, the step fails with OutcomeUnknown
+        repeatable: in an exact kind, whether the work is harmless to repeat, like a read. Such steps follow each other
+            without a commit, so a crash may repeat up to 32 of them, with other results
         undo: in an exact kind, handler code that gets a mesh.Undone, and takes the effect back with steps of its own.
             It runs after a cancel, a failure for good or unwind(), and after a return without this step's result
         """

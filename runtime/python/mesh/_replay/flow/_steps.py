@@ -44,6 +44,7 @@ class _Steps:
         self.thrown: BaseException | None = None  # the exception with which the run ends
         self.blocking: _Step | None = None  # works on the handler's thread, in a wait that a cancel ends
         self.running: dict[_Step, None] = {}
+        self.goes_ahead = False  # whether the only running step is repeatable, and needs no commit before its work
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
         self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
         self.rules = rules
@@ -219,6 +220,7 @@ class _Steps:
             self._fail(step, step.stopped())
 
     def interrupt(self) -> None:
+        self.goes_ahead = False
         for step in self.running:
             step.interrupt()
 
@@ -270,7 +272,7 @@ class _Steps:
                 self._store_unseen(step, step._flow.values.freeze(unknown, f"the failure of step '{step.name}'"))
 
     def start(self, due: list[_Step], is_all_awaited: bool) -> None:
-        """Starts steps, once the mesh has all requests. The only one that anything waits for works on this thread."""
+        """Starts steps that are confirmed. The only one that anything waits for works on this thread."""
         self.run.has_run_step = True
         self.run.check_goes_on()
         if len(self.running) == 1 and not self.paused and is_all_awaited:
@@ -343,10 +345,14 @@ class _Steps:
         tags = _split_additions(data)[1]
         needs_additions = (bool(tags) and step._hint is not bytes and self.history.admits_workers_of_0_4()
                            and _changes_value(tags))
+        unsent = self.history.unsent
         with self._ending:
             if step.may_end_late:
-                self.history.unsent.late.add(step.name, stored, needs_additions)
-            self.history.unsent.add_result(step.name, stored, step.has_async_handler, needs_additions, self._took(step))
+                unsent.late.add(step.name, stored, needs_additions)
+            if step.is_repeatable:
+                unsent.add_repeatable_result(step.name, stored, self._took(step))
+            else:
+                unsent.add_result(step.name, stored, step.has_async_handler, needs_additions, self._took(step))
             self._end(step, stored)
 
     def _took(self, step: _Step) -> int:
@@ -362,7 +368,7 @@ class _Steps:
 
     async def await_work(self, poll: float | None) -> None:
         """Records the ends of steps. With `poll`, blocks only so long, and reads events first."""
-        if self._done.empty() and not self.run.end:
+        if self._done.empty() and not (self.run.end or self.goes_ahead):
             await self.history.flush()
         try:
             end = self._done.get(timeout=poll)
@@ -385,6 +391,7 @@ class _Steps:
 
     def _record(self, step: _Step, outcome: bytes | BaseException) -> None:
         del self.running[step]
+        self.goes_ahead = False
         self._begun.discard(step)
         self._on_loop.pop(step, None)
         is_abandoned = step in self._abandoned

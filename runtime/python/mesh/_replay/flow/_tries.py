@@ -60,6 +60,7 @@ class _Step(_Effect[Any], Step[Any]):
     is_cancelled = False  # by its own cancel()
     is_final = False  # whether its last failure counts as permanent
     is_at_most_once = False
+    is_repeatable = False  # only in an exact run, and outside uncancellable()
     names_no_retries = False  # whether the 0 retries are its own
     ignores_cancel = False  # whether it is now(), uuid() or random() in an exact run
     may_end_late = False  # whether its result still reaches the clean-up after a stop

@@ -298,6 +298,7 @@ class _Turns:
             retries = [it.retry_timer() for it in (*own, *steps.paused)]
             return await self.wait_for(events + retries + [it._entry() for it in listened])
         if due or (oldest.call, self._contested) != self._noted:
+            steps.goes_ahead = awaited == due and due[0].is_repeatable and self._may_go_ahead()
             self.announce(due, _entries_of(awaited))
             self._noted = oldest.call, self._contested
         for step in due:
@@ -309,6 +310,15 @@ class _Turns:
             await host.await_work(poll if events or listened or steps.paused else None)
         self._run.check_goes_on()
         await self._read_cancel()
+
+    def _may_go_ahead(self) -> bool:
+        """Returns whether a repeatable step is alone, follows another step of this claim, and needs no commit."""
+        steps, wait = self.steps, self.open[0]
+        is_alone = len(self.open) == len(steps.running) == 1 and not (steps.paused or wait.heard)
+        if not (is_alone and self._noted[0] and self._run.holds_results) or wait.shields:
+            return False
+        self._history.add_state()
+        return self._history.unsent.holds_only_repeatable()
 
     async def _read_cancel(self) -> bool:
         """Reads on if the mesh has told of a cancel, and returns whether that cancel is new."""
@@ -350,8 +360,9 @@ class _Turns:
             self._note(must_wait=False)
 
     async def confirm(self, due: list[_Step]) -> list[_Step]:
-        """Waits until the mesh has all requests. Returns the steps that may still begin after its answer."""
-        await self._history.flush()
+        """Waits until the mesh has all that the steps need. Returns those that may still begin after its answer."""
+        if not self.steps.goes_ahead:
+            await self._history.flush()
         if await self._read_cancel():
             for step in due:
                 if not (step.is_shielded or any(it.shields and step in it.sources for it in self.open)):
@@ -373,10 +384,10 @@ class _Turns:
         self._noted, history.awaited = ("", 0), []  # the mesh has noted the wait
 
     def _note(self, must_wait: bool) -> None:
-        """Notes where the handler stands. The very first steps do not wait for that, which saves a commit."""
+        """Notes where the handler stands. The very first steps, and one that goes ahead, do not wait for that."""
         run, history = self._run, self._history
         has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
-        if run.has_run_step or history.entries or has_long_payload or must_wait:
+        if (run.has_run_step or history.entries or has_long_payload or must_wait) and not self.steps.goes_ahead:
             if not (run.has_run_step or run.is_begun_stored or history.is_exact):
                 history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
             history.note(self.steps.working())

@@ -32,12 +32,16 @@ class _UnsentRequests:
 
     Requests wait for the handler's next wait or step, and keep their order. Results of steps and chunks
     overtake them and leave by themselves, because the handler may compute for long before its next call.
+
+    The note of a step never leaves without all earlier results. A repeatable step may return another value after a
+    crash, and the handler's other way would then count as a wrong version.
     """
 
     BATCH_BYTES = 128 * 1024
+    MAX_REPEATABLE = 32  # with so many results of repeatable steps unconfirmed, the next step waits
     RESULT_LINGER = 0.001  # a quick next call shares the commit of a result
     ASYNC_RESULT_LINGER = 0.01  # the same, where that call waits for its turn on the event loop
-    START_LINGER = 0.01  # a first step that ends sooner needs no report of its start
+    START_LINGER = 0.01  # a first or repeatable step that ends sooner needs no report of its start
     CHUNK_LINGER = 0.02  # the chunks after the first share a commit
     POLICY_LINGER = 0.05  # a run that ends sooner needs no report of its time-out
     LINGER_ROUNDS = 6  # on a busy event loop, a quick next call needs so many rounds, however long they take
@@ -52,7 +56,8 @@ class _UnsentRequests:
         self._sending = _FairLock(run.may_suspend)  # one report is under way at a time
         self._results: list[_Request] = []  # with the chunks
         self._others: list[_Request] = []
-        self._start: list[_Request] = []  # says that the very first steps have begun
+        self._start: list[_Request] = []  # says that the very first steps have begun, or a repeatable one
+        self._repeatable: set[str] = set()  # the steps whose results a repeatable step need not wait for
         self._head: list[_Request] = []
         self._riders: dict[str, _Request] = {}
         self._bytes = 0
@@ -60,7 +65,7 @@ class _UnsentRequests:
         self._shortest_linger = math.inf  # since the last round
         self._chunks = 0
         self._chunk_bytes = 0  # since the last round
-        self._has_reported = False  # whether a report that replaces _start has left
+        self._reported_start: list[_Request] = []  # the latest _start that a report has taken or replaced
         self._has_additions_step = False
         self._has_handed_steps = False  # whether the requests of take_rest() show that the handler uses steps
         self._is_closed = False
@@ -82,6 +87,18 @@ class _UnsentRequests:
                 self._add_ahead(mark._replace(size=mark.size + result.size), math.inf)
                 result = result._replace(size=0)
             self._add_ahead(result, self.ASYNC_RESULT_LINGER if is_async else self.RESULT_LINGER)
+
+    def add_repeatable_result(self, step: str, value: bytes, took_millis: int) -> None:
+        """Adds a result that lingers as long as a start, so that further steps share its commit."""
+        with self._lock:
+            self._repeatable.add(step)
+            self._add_ahead(_storing(step, value, took_millis), self.START_LINGER)
+
+    def holds_only_repeatable(self) -> bool:
+        """Returns whether the mesh lacks only a few results of repeatable steps, which fit into one report."""
+        with self._lock:
+            return (not self._others and len(self._results) < self.MAX_REPEATABLE and self._bytes <= self.BATCH_BYTES
+                    and all(it.entry in self._repeatable for it in self._results))
 
     def add_chunk(self, step: str, data: bytes) -> None:
         """Adds a chunk to the stream. Blocks while a whole batch of chunks is unsent."""
@@ -146,8 +163,8 @@ class _UnsentRequests:
 
     def add_start(self, requests: list[_Request]) -> None:
         with self._lock:
-            self._start, self._has_reported = requests, False
-        self._linger(self.START_LINGER, lambda: bool(self._start) and not self._has_reported)
+            self._start = requests
+        self._linger(self.START_LINGER, lambda: self._start is requests and self._reported_start is not requests)
 
     def withdraw(self, entry: str) -> bool:
         """Takes a request back, and returns False if it has left already."""
@@ -228,25 +245,28 @@ class _UnsentRequests:
         run = self._run
         with self._lock:
             queued = collections.deque(self._results + (self._others if is_flush else []))
+            start = self._start  # a later one may follow results that this round lacks
             self._rounds, self._shortest_linger, self._chunk_bytes = self._rounds + 1, math.inf, 0
         if is_flush and self.uploads:
             await self.upload()
-        while batch := self._next_batch(queued, is_flush):
+        while batch := self._next_batch(queued, start, is_flush):
             if run.is_lost:
                 raise _Left()
             shows_steps = run.is_begun_stored or any(_shows_steps(it.entry) for it in batch)
-            self._has_reported = self._has_reported or shows_steps
+            if shows_steps:
+                self._reported_start = start
             await run.ask("POST", body={"token": run.token, "steps": [it.body for it in batch]})
             run.is_begun_stored = run.is_begun_stored or shows_steps
             self.late.confirm(batch)
-            self._forget(batch)
-            if not (queued or self._start):
+            self._forget(batch, start)
+            if not queued:
                 return
+            start = start if start is self._start else []
 
-    def _forget(self, batch: list[_Request]) -> None:
+    def _forget(self, batch: list[_Request], start: list[_Request]) -> None:
         sent = set(map(id, batch))
         with self._lock:
-            if self._run.is_begun_stored or _has_note(batch):
+            if self._start is start and (self._run.is_begun_stored or _has_note(batch)):
                 self._start = []
             if self._head and id(self._head[0]) in sent:
                 self._head = []
@@ -255,7 +275,7 @@ class _UnsentRequests:
             self._riders = {name: it for name, it in self._riders.items() if id(it) not in sent}
             self._bytes = 0 if self.is_empty() else sum(it.size for it in self._results + self._others)
 
-    def _next_batch(self, queued: collections.deque[_Request], is_flush: bool) -> list[_Request]:
+    def _next_batch(self, queued: collections.deque[_Request], start: list[_Request], is_flush: bool) -> list[_Request]:
         with self._lock:
             batch: list[_Request] = []
             size = 0
@@ -264,8 +284,8 @@ class _UnsentRequests:
                 batch.append(queued.popleft())
             lacks_note = self._run.has(_Feature.NOTES) and batch and not _has_note(batch)
             if not is_flush or lacks_note:
-                batch = self._start + batch
-            if lacks_note and not self._start:
+                batch = start + batch
+            if lacks_note and not start:
                 batch.append(_storing(_EntryKind.WORKING.entry()))
             return batch and [*self._head, *self._riders.values(), *batch]
 

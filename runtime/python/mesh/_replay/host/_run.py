@@ -91,6 +91,7 @@ class _Run:
         self.on_mistake: Callable[[str], None] | None = None  # of a checked run; gets the rule that it breaks
         self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
         self.cancels_once = False  # whether async work gets no second cancel, which could cut its `finally`
+        self.holds_results = True  # whether repeatable steps may follow each other without a report
         self.has_run_step = False
         self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
         self.begun = _BEGUN  # the request that tells it so

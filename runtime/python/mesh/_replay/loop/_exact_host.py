@@ -159,7 +159,7 @@ class _ExactHost(_Host):
         if not self._bell:
             self._bell = _LoopBell(self.loop.outer)
             steps.on_end = self._bell.ring
-        if not (steps.has_ends() or self._run.end):
+        if not (steps.has_ends() or self._run.end or steps.goes_ahead):
             await history.flush()
         if not steps.has_ends():
             await self._bell.wait(poll)
