@@ -3,7 +3,9 @@ package dev.mesh.wire;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
@@ -28,6 +30,16 @@ public final class TypeFields {
       List.of("payload", "result", "value", "reply", "state");
   private static final List<String> PARTS =
       List.of("task", "steps", "predecessors", "batch", "running", "results", "continueAsNew");
+
+  /** The name of a value, by the names of the fields that may hold that value. */
+  private static final Map<String, String> VALUE_OF_FIELD = new HashMap<>();
+
+  static {
+    for (String name : VALUES) {
+      VALUE_OF_FIELD.put(name, name);
+      VALUE_OF_FIELD.put(name + "Base64", name);
+    }
+  }
 
   private TypeFields() {}
 
@@ -76,9 +88,23 @@ public final class TypeFields {
   }
 
   private static boolean mayHaveNotes(JsonNode json) {
-    boolean[] found = {false};
-    forEachValue(json, (holder, name) -> found[0] |= endsInBlank(holder, name));
-    return found[0];
+    if (json instanceof ObjectNode holder) {
+      for (Map.Entry<String, JsonNode> field : holder.properties()) {
+        String value = VALUE_OF_FIELD.get(field.getKey());
+        if (value != null
+            ? endsInBlank(holder, value)
+            : PARTS.contains(field.getKey()) && mayHaveNotes(field.getValue())) {
+          return true;
+        }
+      }
+      return false;
+    }
+    for (JsonNode element : json) {
+      if (mayHaveNotes(element)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Looks only at the last byte, so that a value without notes is not decoded. */
