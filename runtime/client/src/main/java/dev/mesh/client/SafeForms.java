@@ -45,6 +45,9 @@ final class SafeForms {
   }
 
   private static Line withNamesInQuery(Line plain) {
+    if (!plain.target().contains("%") && !plain.target().contains(".")) {
+      return plain;
+    }
     String path = plain.target().split("\\?", 2)[0];
     String[] segments = path.split("/", -1);
     if (Arrays.stream(segments).noneMatch(FRAGILE.asPredicate())) {

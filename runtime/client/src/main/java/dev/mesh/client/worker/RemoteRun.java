@@ -37,6 +37,7 @@ import dev.mesh.wire.Wire;
 import dev.mesh.workflow.Door;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -206,13 +207,13 @@ final class RemoteRun implements RunHost, RunRoom.Host {
 
   /** Makes the current span the parent of the children. */
   private static List<StepRequest> traced(List<StepRequest> requests) {
-    return requests.stream()
-        .map(
-            request ->
-                request instanceof StepRequest.Child it
-                    ? it.with(TraceHeaders.traced(it.task()))
-                    : request)
-        .toList();
+    List<StepRequest> all = new ArrayList<>(requests);
+    all.replaceAll(
+        request ->
+            request instanceof StepRequest.Child it
+                ? it.with(TraceHeaders.traced(it.task()))
+                : request);
+    return all;
   }
 
   private void inHandler(Runnable work) {
@@ -267,8 +268,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   private static boolean isSmall(Bytes output, List<StepRequest> requests) {
-    return output.length() + requests.stream().mapToInt(StepRequest::bytes).sum()
-        <= MAX_CARRIED_BYTES;
+    long bytes = output.length();
+    for (StepRequest request : requests) {
+      bytes += request.bytes();
+    }
+    return bytes <= MAX_CARRIED_BYTES;
   }
 
   /** Sends the end of the run, without a claim. */

@@ -52,7 +52,7 @@ public final class LostWork {
   }
 
   private static Optional<String> find(Object value, int depth) {
-    if (value == null || value instanceof String || hasSucceeded(value)) {
+    if (value == null || isScalar(value) || hasSucceeded(value)) {
       return Optional.empty();
     }
     Optional<String> noun = NOUN.get(value.getClass());
@@ -66,6 +66,10 @@ public final class LostWork {
             .filter(Objects::nonNull)
             .flatMap(it -> find(it, depth + 1).stream())
             .findFirst();
+  }
+
+  private static boolean isScalar(Object value) {
+    return value instanceof String || value instanceof Number || value instanceof Boolean;
   }
 
   private static boolean hasSucceeded(Object value) {

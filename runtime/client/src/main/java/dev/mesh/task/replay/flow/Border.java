@@ -86,7 +86,12 @@ public final class Border {
   }
 
   private boolean hasAny(List<Awaitable> awaited) {
-    return awaited.stream().anyMatch(it -> outcomes.positionOf(it).isPresent());
+    for (Awaitable it : awaited) {
+      if (outcomes.positionOf(it).isPresent()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Code that gets the cancel too early would not compensate for all that its task has done. */

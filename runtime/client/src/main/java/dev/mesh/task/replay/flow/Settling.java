@@ -8,6 +8,7 @@ import dev.mesh.task.replay.history.StartedCall;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.OutcomeUnknown;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -60,8 +61,7 @@ public final class Settling {
         steps.lost.startTimers(isLossAwaited);
       }
       boolean startsStep = steps.hasDue(it -> it.isShielded);
-      List<Awaitable> open =
-          started.all().stream().flatMap(it -> openPartsOf(it, isLossAwaited)).toList();
+      List<Awaitable> open = openParts(isLossAwaited);
       if (open.isEmpty()) {
         break;
       } else if (startsStep || !steps.isWorking()) {
@@ -71,26 +71,36 @@ public final class Settling {
       end.checkGoesOn();
     }
     history.waitAhead.passSettling(started.all());
-    steps.all().stream()
-        .filter(isLossAwaited)
-        .forEach(it -> steps.lost.warningFor(it).ifPresent(warnings::add));
+    for (StepWork step : steps.all()) {
+      if (isLossAwaited.test(step)) {
+        steps.lost.warningFor(step).ifPresent(warnings::add);
+      }
+    }
   }
 
   private void haltSteps() {
-    steps.all().stream().filter(it -> !it.isShielded).forEach(steps::halt);
+    for (StepWork step : steps.all()) {
+      if (!step.isShielded) {
+        steps.halt(step);
+      }
+    }
   }
 
-  private Stream<Awaitable> openPartsOf(StartedCall call, Predicate<StepWork> isLossAwaited) {
-    if (call instanceof StepWork step) {
-      return Stream.concat(
-          Stream.of(step).filter(it -> it.state != StepWork.State.IDLE),
-          steps
-              .lost
-              .openTimers(step)
-              .filter(any -> isLossAwaited.test(step))
-              .map(Awaitable.Event::new));
+  private List<Awaitable> openParts(Predicate<StepWork> isLossAwaited) {
+    List<Awaitable> open = new ArrayList<>();
+    for (StartedCall call : started.all()) {
+      if (call instanceof StepWork step) {
+        if (step.state != StepWork.State.IDLE) {
+          open.add(step);
+        }
+        if (isLossAwaited.test(step)) {
+          steps.lost.openTimers(step).map(Awaitable.Event::new).forEach(open::add);
+        }
+      } else if (started.isOpenChild(call)) {
+        open.add(call.outcome());
+      }
     }
-    return started.isOpenChild(call) ? Stream.of(call.outcome()) : Stream.empty();
+    return open;
   }
 
   private static Stream<String> eventOf(Awaitable open) {

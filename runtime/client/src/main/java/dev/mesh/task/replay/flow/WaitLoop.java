@@ -102,7 +102,7 @@ public record WaitLoop(
     history.replayWait(awaited);
     boolean mustCross = wait.sort() == OpenWait.Sort.FIRST;
     for (int round = 0; ; end.checkGoesOn()) {
-      if (readAtOnce.stream().anyMatch(this::setAsideIfUnfit)) {
+      if (!readAtOnce.isEmpty() && readAtOnce.stream().anyMatch(this::setAsideIfUnfit)) {
         continue;
       }
       if (hearNew(wait, awaited)) {
