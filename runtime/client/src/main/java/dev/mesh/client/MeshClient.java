@@ -404,7 +404,7 @@ public final class MeshClient {
   private BodyHandler<byte[]> wholeBody(Call call) {
     long deadlineNanos =
         System.nanoTime() + TimeUnit.NANOSECONDS.convert(answerTimeout.plus(call.maxWait()));
-    return head -> new BodyDeadline(deadlineNanos - System.nanoTime());
+    return head -> new BodyDeadline(deadlineNanos);
   }
 
   /** Turns to the next peer, unless another thread has done so. */
