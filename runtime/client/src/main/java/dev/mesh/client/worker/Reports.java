@@ -37,6 +37,9 @@ final class Reports {
     volatile boolean isRecorded;
     volatile boolean isStopping;
 
+    /** Whether no older report watches the time for the batch of this one. */
+    boolean watchesTime;
+
     Report(Record content) {
       this.content = content;
     }
@@ -67,7 +70,7 @@ final class Reports {
       if (!add(report)) {
         return false;
       }
-      if (!report.answered.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (report.watchesTime && !report.answered.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
         hurry(report);
       }
       report.answered.await(); // the request has a time-out
@@ -88,6 +91,7 @@ final class Reports {
     if (System.nanoTime() - pausedUntil < 0) {
       return false;
     }
+    report.watchesTime = waiting.isEmpty() || waiting.size() >= MAX_BATCH;
     waiting.add(report);
     if (senders == 0) {
       startSender();
@@ -96,7 +100,13 @@ final class Reports {
   }
 
   private synchronized void remove(Report report) {
-    waiting.remove(report);
+    if (waiting.remove(report) && report.watchesTime && !waiting.isEmpty()) {
+      try {
+        startSender();
+      } catch (RejectedExecutionException closed) {
+        // The present sender takes the other reports.
+      }
+    }
   }
 
   /** Starts a further sender for a report that still waits. */
