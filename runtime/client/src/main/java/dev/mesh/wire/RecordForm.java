@@ -9,6 +9,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -93,6 +94,11 @@ final class RecordForm {
     private final boolean isSparse;
     private final boolean isNote;
     private final boolean isBase64;
+    private final Set<String> names;
+    private final boolean sharesAbsent;
+
+    /** The value of this field in any object that lacks it; null until one was read. */
+    private volatile Object whenAbsent;
 
     Field(RecordComponent it) {
       accessor = it.getAccessor();
@@ -109,6 +115,16 @@ final class RecordForm {
               || (!isOptional && it.getDeclaringRecord().isAnnotationPresent(Wire.Sparse.class));
       isNote = it.isAnnotationPresent(Wire.Note.class);
       isBase64 = it.isAnnotationPresent(Wire.Base64.class);
+      names = names().collect(Collectors.toUnmodifiableSet());
+      sharesAbsent = canShareAbsent(it.getType());
+    }
+
+    /** A caller may change a tree, and the bytes of a note are also read under other names. */
+    private boolean canShareAbsent(Class<?> declared) {
+      if (declared.isRecord()) {
+        return isFlat && of(declared).fields.stream().allMatch(it -> it.sharesAbsent);
+      }
+      return declared != ObjectNode.class && !(isNote && type == Bytes.class);
     }
 
     Stream<String> names() {
@@ -138,12 +154,34 @@ final class RecordForm {
       }
     }
 
-    /** An optional flat record is present if any of its fields is. */
+    /** Most fields of a request are absent, so that value is made only once. */
     Object read(JsonNode json, boolean isStrict) {
+      if (!sharesAbsent || isIn(json)) {
+        return readAnew(json, isStrict);
+      } else if (whenAbsent == null) {
+        whenAbsent = readAnew(json, isStrict);
+      }
+      return whenAbsent;
+    }
+
+    private boolean isIn(JsonNode json) {
+      if (!isFlat && type != Bytes.class) {
+        return json.hasNonNull(name);
+      }
+      for (Map.Entry<String, JsonNode> field : json.properties()) {
+        if (names.contains(field.getKey()) && !field.getValue().isNull()) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    /** An optional flat record is present if any of its fields is. */
+    private Object readAnew(JsonNode json, boolean isStrict) {
       Optional<?> value;
       if (isFlat) {
         value =
-            isOptional && names().noneMatch(json::hasNonNull)
+            isOptional && !isIn(json)
                 ? Optional.empty()
                 : Optional.of(of((Class<?>) type).read(json, isStrict));
       } else if (type == Bytes.class) {
