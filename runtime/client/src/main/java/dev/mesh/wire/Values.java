@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -54,7 +55,23 @@ final class Values {
           Map.entry(PeerId.class, new Scalar(JsonFields::peer, null)),
           Map.entry(JsonNode.class, new Scalar(JsonFields::find, MissingNode.getInstance())));
 
+  /** The constants of each enum as they are written, by their ordinals. */
+  private static final ClassValue<List<String>> CONSTANTS =
+      new ClassValue<>() {
+        @Override
+        protected List<String> computeValue(Class<?> type) {
+          return Stream.of(type.getEnumConstants())
+              .map(it -> ((Enum<?>) it).name().toLowerCase(Locale.ROOT).replace('_', '-'))
+              .toList();
+        }
+      };
+
   private Values() {}
+
+  @SuppressWarnings("EnumOrdinal") // no ordinal leaves this process
+  static String text(Enum<?> constant) {
+    return CONSTANTS.get(constant.getDeclaringClass()).get(constant.ordinal());
+  }
 
   static JsonNode write(Object value) {
     if (value instanceof String
@@ -80,7 +97,9 @@ final class Values {
       return Wire.write(it);
     } else if (value instanceof Collection<?> all) {
       ArrayNode array = NODES.arrayNode();
-      all.forEach(it -> array.add(write(it)));
+      for (Object element : all) {
+        array.add(write(element));
+      }
       return array;
     } else if (value instanceof Map<?, ?> all) {
       ObjectNode object = NODES.objectNode();
@@ -109,7 +128,7 @@ final class Values {
     } else if (SCALARS.containsKey(type)) {
       return SCALARS.get(type).reader().apply(object, name);
     } else if (raw.isEnum()) {
-      return JsonFields.text(object, name).map(it -> constant(name, it, raw));
+      return Optional.of(constant(name, JsonFields.text(object, name).orElseThrow(), raw));
     } else if (raw == List.class || raw == Set.class) {
       List<?> all = list(object, name, elementOf(type), isStrict);
       return Optional.of(
@@ -142,8 +161,7 @@ final class Values {
   }
 
   static Object constant(String name, String text, Class<?> type) {
-    List<String> all =
-        Stream.of(type.getEnumConstants()).map(it -> Wire.text((Enum<?>) it)).toList();
+    List<String> all = CONSTANTS.get(type);
     if (!all.contains(text)) {
       String choices = String.join(", ", all).replaceFirst(", (?!.*,)", " or ");
       throw new WireException("'%s' must be %s, not \"%.100s\"".formatted(name, choices, text));

@@ -9,7 +9,6 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import java.util.Collection;
-import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -134,7 +133,7 @@ public final class Wire {
 
   /** Returns a constant as it is written in JSON. */
   public static String text(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return Values.text(constant);
   }
 
   /** Parses a constant as it is written in JSON. {@code name} names its field in the error. */
