@@ -6,7 +6,6 @@ import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.discovery.Contact;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -80,10 +79,15 @@ public final class PeerRefs {
 
   /** Returns the peer that was last known to be at {@code address}. */
   public Optional<PeerId> peerAt(String address) {
-    return contacts().stream()
-        .filter(known -> known.address().equals(address))
-        .max(Comparator.comparingLong(Contact::incarnation))
-        .map(Contact::peer);
+    Contact latest = null;
+    for (Known known : peers.values()) {
+      Contact it = known.contact();
+      if (it.address().equals(address)
+          && (latest == null || it.incarnation() > latest.incarnation())) {
+        latest = it;
+      }
+    }
+    return Optional.ofNullable(latest).map(Contact::peer);
   }
 
   /** Returns an actor of a peer's latest known incarnation; empty if the peer is unknown. */

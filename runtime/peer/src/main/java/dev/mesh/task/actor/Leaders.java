@@ -66,12 +66,18 @@ final class Leaders {
   void seek() {
     Directory directory = peer.directory().get();
     List<GroupId> groups = directory.ledgers();
-    Set<PeerId> live = peer.present().get().live().keySet();
+    Set<PeerId> live = null; // costly, and seldom needed
     for (int ledger = 0; ledger < count(); ledger++) {
       if (of(ledger).isEmpty()) {
         askReplica(ledger);
       }
       List<PeerId> members = directory.groups().get(groups.get(ledger)).members().voters();
+      if (of(ledger).isPresent() && members.contains(peer.self())) {
+        continue; // this peer's replica reports the next leader
+      }
+      if (live == null) {
+        live = peer.present().get().live().keySet();
+      }
       if (known.get(ledger).seek(peer.self(), members, live)) {
         if (!members.contains(peer.self())) {
           peer.locate().accept(ledger);
