@@ -31,9 +31,12 @@ public final class DurationText {
 
   /** Returns the duration; empty if {@code text} is not a duration, is negative or overflows. */
   public static Optional<Duration> parse(String text) {
+    Optional<Duration> usual = wholeUnits(text);
+    if (usual.isPresent()) {
+      return usual;
+    }
     try {
-      return wholeUnits(text)
-          .or(() -> sumOfParts(text))
+      return sumOfParts(text)
           .or(() -> Optional.of(Duration.parse(text.toUpperCase(Locale.ROOT))))
           .filter(duration -> !duration.isNegative());
     } catch (DateTimeParseException | ArithmeticException e) {

@@ -67,9 +67,10 @@ public record Place(ObjectNode holder, String field, String task, LargeValue val
     if (!(answer instanceof ObjectNode object)) {
       answer.forEach(Place::wordPreviews);
     } else {
-      referredBy(object.path("preview"))
-          .filter(any -> !object.has("name") || mayBeLarge(object.get("name").asText()))
-          .ifPresent(it -> object.put("preview", "(a value of %s bytes)".formatted(it.length())));
+      Optional<LargeValue> value = referredBy(object.path("preview"));
+      if (value.isPresent() && (!object.has("name") || mayBeLarge(object.get("name").asText()))) {
+        object.put("preview", "(a value of %s bytes)".formatted(value.get().length()));
+      }
       for (String part : PREVIEWED) {
         wordPreviews(object.path(part));
       }

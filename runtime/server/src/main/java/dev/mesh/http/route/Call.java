@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * A request that has reached its route. Invalid values throw a {@link Problem}.
@@ -30,6 +31,8 @@ public record Call(
     Map<String, String> names,
     Map<String, List<String>> query,
     byte[] body) {
+
+  private static final Pattern FLAG = Pattern.compile("(?i)true|false|0|no|off");
 
   /** Returns the body, and refuses one that is encoded or only a part. */
   @Override
@@ -104,15 +107,11 @@ public record Call(
   }
 
   public Optional<Boolean> flag(String name) {
-    return parameter(name)
-        .map(
-            text -> {
-              if (!text.matches("(?i)true|false|0|no|off")) {
-                throw Problem.invalid(
-                    "'%s' must be true or false, not \"%.100s\"".formatted(name, text));
-              }
-              return text.equalsIgnoreCase("true");
-            });
+    String text = parameter(name).orElse(null);
+    if (text != null && !FLAG.matcher(text).matches()) {
+      throw Problem.invalid("'%s' must be true or false, not \"%.100s\"".formatted(name, text));
+    }
+    return text == null ? Optional.empty() : Optional.of(text.equalsIgnoreCase("true"));
   }
 
   public Optional<Long> number(String name, long min, long max) {

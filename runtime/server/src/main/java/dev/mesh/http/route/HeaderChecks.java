@@ -79,21 +79,17 @@ public final class HeaderChecks {
       return;
     }
     boolean replaces = route.method().equals("PUT");
-    request
-        .header("If-Match")
-        .filter(it -> replaces || !it.equals("*"))
-        .map(it -> "If-Match: " + it)
-        .or(
-            () ->
-                request
-                    .header("If-None-Match")
-                    .filter(it -> replaces && it.equals("*"))
-                    .map(it -> "If-None-Match: *"))
-        .ifPresent(
-            it -> {
-              throw Problem.invalid(
-                  "this route cannot check '%.100s'; leave the header out".formatted(it));
-            });
+    String match = request.header("If-Match").orElse(null);
+    if (match != null && (replaces || !match.equals("*"))) {
+      throw cannotCheck("If-Match: " + match);
+    } else if (replaces && request.header("If-None-Match").orElse("").equals("*")) {
+      throw cannotCheck("If-None-Match: *");
+    }
+  }
+
+  private static Problem cannotCheck(String header) {
+    return Problem.invalid(
+        "this route cannot check '%.100s'; leave the header out".formatted(header));
   }
 
   /** Refuses an unknown wish for the form of large values, or of notes on types. */

@@ -257,9 +257,11 @@ public final class Exchange {
     }
     awaitResponse();
     try {
-      refusal
-          .filter(any -> !connection.service.isProbe().test(this))
-          .ifPresentOrElse(this::fail, this::callHandler);
+      if (refusal.isPresent() && !connection.service.isProbe().test(this)) {
+        fail(refusal.get());
+      } else {
+        callHandler();
+      }
     } catch (RuntimeException e) {
       fail(e);
     }
