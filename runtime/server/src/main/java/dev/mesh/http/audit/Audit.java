@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -207,12 +208,12 @@ public final class Audit {
   private synchronized String line(String outcome) {
     StringBuilder line = new StringBuilder(256).append("{\"time\":\"");
     line.append(InstantText.of(Instant.ofEpochMilli(System.currentTimeMillis()))).append('"');
-    caller.name().ifPresent(it -> field(line, "token", it));
-    caller.scope().flatMap(it -> it.limits().team()).ifPresent(it -> field(line, "team", it));
-    caller.key().ifPresent(it -> field(line, "key", it));
+    field(line, "token", caller.name());
+    field(line, "team", caller.scope().flatMap(it -> it.limits().team()));
+    field(line, "key", caller.key());
     line.append(isByPass ? ",\"pass\":true" : "");
     field(line, "address", exchange.clientAddress());
-    exchange.header("X-Forwarded-For").ifPresent(it -> field(line, "forwardedFor", it));
+    field(line, "forwardedFor", exchange.header("X-Forwarded-For"));
     field(line, "action", action);
     list(line, "ids", ids);
     field(line.append(details), "outcome", outcome);
@@ -227,6 +228,12 @@ public final class Audit {
       separator = ",";
     }
     line.append(']');
+  }
+
+  private static void field(StringBuilder line, String name, Optional<String> value) {
+    if (value.isPresent()) {
+      field(line, name, value.get());
+    }
   }
 
   private static void field(StringBuilder line, String name, String value) {

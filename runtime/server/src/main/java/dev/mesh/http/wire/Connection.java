@@ -9,6 +9,7 @@ import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.util.ReferenceCountUtil;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -27,6 +28,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   final Channel channel;
   final Service service;
   final RequestDecoder decoder;
+  final String clientAddress;
   private final Optional<Problem> refusal;
   private final Runnable close = this::close;
 
@@ -44,6 +46,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     this.channel = channel;
     this.service = service;
     this.refusal = refusal;
+    this.clientAddress =
+        channel.remoteAddress() instanceof InetSocketAddress it
+            ? it.getAddress().getHostAddress()
+            : "unknown";
     this.decoder = new RequestDecoder(channel);
     this.isLast = refusal.isPresent();
     closeAfter(refusal.isPresent() ? SURPLUS_TIMEOUT : service.limits().idleTimeout());

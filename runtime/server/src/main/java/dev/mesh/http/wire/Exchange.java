@@ -22,7 +22,6 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -108,9 +107,7 @@ public final class Exchange {
 
   /** Returns the IP address of the client, or of its proxy. */
   public String clientAddress() {
-    return connection.channel.remoteAddress() instanceof InetSocketAddress it
-        ? it.getAddress().getHostAddress()
-        : "unknown";
+    return connection.clientAddress;
   }
 
   public Optional<SSLSession> tls() {
