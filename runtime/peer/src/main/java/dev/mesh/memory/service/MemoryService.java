@@ -232,12 +232,13 @@ public final class MemoryService {
   }
 
   private void checkText(String what, String text) {
-    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+    byte[] encoded = text.getBytes(StandardCharsets.UTF_8);
+    if (!new String(encoded, StandardCharsets.UTF_8).equals(text)) {
       throw new MemoryException(
           Code.INVALID,
           "the " + what + " '" + text + "' has half a surrogate pair; give valid Unicode");
     }
-    int bytes = text.getBytes(StandardCharsets.UTF_8).length;
+    int bytes = encoded.length;
     if (bytes > settings.maxKeyBytes()) {
       throw new MemoryException(
           Code.TOO_LARGE,
