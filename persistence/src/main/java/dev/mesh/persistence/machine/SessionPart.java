@@ -34,6 +34,7 @@ final class SessionPart implements MachinePart {
   private final BiFunction<Bytes, GroupChanges, Bytes> otherParts;
   private ClientSessions sessions; // null until loaded
   private long lastSession;
+  private boolean isLastSessionStored;
   private boolean changed;
 
   /**
@@ -58,6 +59,7 @@ final class SessionPart implements MachinePart {
     changed = true;
     if (decoded instanceof SessionCommand.Open) {
       lastSession++;
+      isLastSessionStored = false;
       sessions.open(Long.toString(lastSession));
       return encode(lastSession);
     } else if (decoded instanceof SessionCommand.Run run) {
@@ -92,6 +94,7 @@ final class SessionPart implements MachinePart {
             });
         Bytes last = view.get(new byte[] {LAST_SESSION});
         lastSession = last == null ? 0 : new BinaryReader(last).i64();
+        isLastSessionStored = last != null;
       }
     }
   }
@@ -106,7 +109,10 @@ final class SessionPart implements MachinePart {
                   row.ifPresentOrElse(
                       bytes -> changes.put(key(session), bytes),
                       () -> changes.delete(key(session))));
-      changes.put(new byte[] {LAST_SESSION}, encode(lastSession));
+      if (!isLastSessionStored) {
+        changes.put(new byte[] {LAST_SESSION}, encode(lastSession));
+        isLastSessionStored = true;
+      }
       changed = false;
     }
   }
