@@ -208,19 +208,24 @@ public final class TaskViews {
       return List.of();
     }
     List<HistoryEntry> previews = task.history().previews(LedgerBounds.DEFAULT);
-    return UnreadViews.warning(unread)
-        .filter(any -> isCompleted && Unread.shownIn(task.history()).isExact())
-        .map(
-            it ->
-                Notes.withWarning(History.of(previews), it, task.end().orElseThrow().at())
-                    .entries())
-        .orElse(previews)
-        .stream()
-        .filter(it -> it.kind() != EntryKind.SENT && it.kind() != EntryKind.SUCCESSORS)
-        .filter(it -> it.kind() != EntryKind.UNREAD && it.kind() != EntryKind.ERROR)
-        .filter(it -> it.kind() != EntryKind.STACK || !(isCompleted || it.result().isEmpty()))
-        .map(TaskViews::step)
-        .toList();
+    Optional<String> warning = UnreadViews.warning(unread);
+    if (warning.isPresent() && isCompleted && unread.isExact()) {
+      long at = task.end().orElseThrow().at();
+      previews = Notes.withWarning(History.of(previews), warning.get(), at).entries();
+    }
+    List<TaskView.Step> steps = new ArrayList<>(previews.size());
+    for (HistoryEntry entry : previews) {
+      boolean isShown =
+          switch (entry.kind()) {
+            case SENT, SUCCESSORS, UNREAD, ERROR -> false;
+            case STACK -> !isCompleted && !entry.result().isEmpty();
+            default -> true;
+          };
+      if (isShown) {
+        steps.add(step(entry));
+      }
+    }
+    return List.copyOf(steps);
   }
 
   /**

@@ -20,12 +20,18 @@ final class UnreadViews {
 
   static UnreadSignals of(Unread unread) {
     return new UnreadSignals(
-        unread.items().stream()
-            .map(
-                it ->
-                    new UnreadSignal(
-                        it.name(), it.entry(), it.id(), Instant.ofEpochMilli(it.at()), it.reason()))
-            .toList(),
+        unread.items().isEmpty()
+            ? List.of()
+            : unread.items().stream()
+                .map(
+                    it ->
+                        new UnreadSignal(
+                            it.name(),
+                            it.entry(),
+                            it.id(),
+                            Instant.ofEpochMilli(it.at()),
+                            it.reason()))
+                .toList(),
         unread.count(),
         unread.dropped());
   }
