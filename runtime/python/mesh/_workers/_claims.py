@@ -55,13 +55,13 @@ class _Claims:
     cached. So all claims share one lasting session. Only claims and runs renew that session, so it ends by itself.
     If the lease or the mesh allows no such session, each claim has a lease of its own.
 
-    take: gets each task, and None after the last one
+    take: gets the tasks of each claim, and None after the last claim
     """
 
     MAX_TASKS = 100
 
     def __init__(self, client: Client, slots: int, lease: float, stopping: threading.Event,
-                 take: Callable[[_Claimed | None], None]) -> None:
+                 take: Callable[[list[_Claimed] | None], None]) -> None:
         self.refusal: MeshError | None = None
         self._client = client
         self._claim: Json = {}
@@ -101,7 +101,8 @@ class _Claims:
     def free(self, slots: int = 1) -> None:
         with self._room:
             self._free += slots
-            self._room.notify_all()
+            if self._free > 0 or self._stopping.is_set():
+                self._room.notify_all()
 
     def interrupt(self) -> None:
         """Ends the waiting claims of a stopping worker. An answer on its way still arrives."""
@@ -181,7 +182,7 @@ class _Claims:
         tasks = [it for it in answer if (it["id"], it["token"]) not in session.runs]
         for task in tasks:
             session.runs[task["id"], task["token"]] = True
-            self._take(_Claimed(task, asked_at, session))
+        self._take([_Claimed(it, asked_at, session) for it in tasks])
         return tasks
 
     def _note_success(self) -> None:

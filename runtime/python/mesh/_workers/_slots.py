@@ -75,25 +75,36 @@ class _Slots:
         with self._lock:
             return self._moved_at if len(self.runs) - len(self._hanging) >= self._count + self._lent else None
 
-    def _take(self, claimed: _Claimed | None) -> None:
-        if claimed is None:
+    def _take(self, tasks: list[_Claimed] | None) -> None:
+        if tasks is None:
             self._is_claiming = False
             self._plain_runs.put(None)
             self._close_if_done()
             return
+        runs = [run for it in tasks if (run := self._admit(it))]
+        if runs and not _call_on(runs[0].move_to_loop(), self._start_async, runs):
+            for run in runs:  # fails their attempts
+                run.do_chore(functools.partial(contextvars.Context().run, _finish, self._serve_async(run)))
+
+    def _admit(self, claimed: _Claimed) -> _Run | None:
+        """Gives a task its slot. Returns a new async run, because all of one claim share a wake-up of their loop."""
         self._moved_at = time.monotonic()
         if self.home.kept.resume(claimed.task, functools.partial(self._seat, claimed)):
-            return
+            return None
         run = self._new_run(claimed.task, claimed.asked_at)
         self.runs[run] = claimed
         handler = self._handlers[claimed.task["kind"]]
         run.acts_as_0_4 &= not handler.rules.has_exact_kind
         if not handler.is_async:
             self._plain_runs.put(run)
-            return
+            return None
         run.step_threads = _Threads("mesh-step") if run.acts_as_0_4 else self._step_threads
-        if not _call_on(run.move_to_loop(), _start_task, self._serve_async, run):
-            run.do_chore(lambda: contextvars.Context().run(_finish, self._serve_async(run)))  # fails the attempt
+        run.move_to_loop()
+        return run
+
+    def _start_async(self, runs: list[_Run]) -> None:
+        for run in runs:
+            _start_task(self._serve_async, run)
 
     def _stays_known(self, run: _Run) -> bool:
         claimed = self.runs.get(run)
