@@ -2,6 +2,7 @@
  * Draws loops of an exact kind whose order changes in each run, and kills their runs. SEED=N repeats one, SEEDS=N draws more.
  *
  * The oracle is a bank that knows only the requests which it has got: their items, their keys and the numbers of their tries.
+ * Before its loop, a handler follows a trail of repeatable steps, whose results differ each time and name the next step.
  */
 
 import assert from "node:assert/strict";
@@ -48,11 +49,46 @@ class Bank {
   }
 }
 
+/** Compares the results that a handler has seen with those in the ledger, whenever a step works. */
+class Trail {
+  readonly complaints: string[] = [];
+  private readonly repeatable: boolean[];
+  private works = 0;
+
+  constructor(private readonly ledger: Ledger, private readonly chance: Chance) {
+    this.repeatable = Array.from({ length: chance(4) === 0 ? chance(50) : 0 }, () => chance(12) > 0);
+  }
+
+  async follow(task: TaskContext): Promise<void> {
+    const seen: number[] = [];
+    for (const repeatable of this.repeatable) seen.push(await task.step("trail", (it) => this.work(it.name, seen, repeatable), { id: seen.at(-1), repeatable }));
+  }
+
+  private get stored(): number[] {
+    return this.ledger.entries.filter((it) => it.name.startsWith("trail")).map((it) => Number(it.value));
+  }
+
+  private async work(name: string, seen: number[], isRepeatable: boolean): Promise<number> {
+    const { stored, complaints } = this;
+    const unstored = this.repeatable.slice(stored.length, seen.length);
+    if (stored.some((it, index) => it !== seen[index])) complaints.push(`'${name}' repeats or contradicts a stored step`);
+    if (unstored.length > (isRepeatable ? 31 : 0) || unstored.includes(false)) complaints.push(`'${name}' begins too early`);
+    while (this.chance(3) === 0) await tick();
+    return ++this.works;
+  }
+
+  check(crashes: number): void {
+    assert.deepEqual([this.complaints, this.stored.length], [[], this.repeatable.length]);
+    assert.ok(this.works <= this.repeatable.length + 32 * crashes, `the trail has taken ${this.works} steps`);
+  }
+}
+
 async function perform(task: TaskContext, bank: Bank, op: Op, id: CallId): Promise<unknown> {
   const item = `${op} ${id}`;
   if (op === "child") return task.child("plain", "mirror", item, { id });
   if (op === "timer") return task.timer("plain", 1, { id }).then(() => item);
-  const step = () => task.step(op, (it) => bank.serve(op, item, it), { id, args: Math.random(), atMostOnce: op === "once", finalFailure: op === "declined" });
+  const options = { atMostOnce: op === "once", finalFailure: op === "declined", repeatable: op !== "once" && String(id).length % 2 === 1 };
+  const step = () => task.step(op, (it) => bank.serve(op, item, it), { id, args: Math.random(), ...options });
   return (op === "shielded" ? task.uncancellable(step) : step()).then((it) => it.values().next().value, (it: Error) => (it instanceof OutcomeUnknown ? item : it.message));
 }
 
@@ -62,11 +98,14 @@ async function check(seed: number): Promise<void> {
   const [bank, hasKey, isConcurrent] = [new Bank(chance), chance(2) === 0, chance(3) > 0];
   const ledger = Object.assign(new Ledger(), { level: 4, seed: `seed ${seed}`, isAs04: chance(4) === 0, waiting: chance(2) ? new WaitingTasks(1 << 20) : undefined });
   if (hasKey) ledger.entries.push({ name: "key:", value: "10" });
+  const trail = new Trail(ledger, chance);
   let [left, crashes] = [chance(5), 0];
   ledger.onWire = async () => {
+    while (chance(3) === 0) await tick();
     if (chance(6) === 0 && left-- > 0) throw new Error(`crash ${++crashes}`);
   };
   const handler = async (_: unknown, task: TaskContext): Promise<unknown[]> => {
+    await trail.follow(task);
     const results = new Map<string, unknown>();
     const serve = async (id: CallId): Promise<void> => {
       for (const op of ops) {
@@ -93,6 +132,7 @@ async function check(seed: number): Promise<void> {
   assert.equal(report.error ?? report.result, JSON.stringify(ids.flatMap((id) => ops.map((op) => `${op} ${id}`))));
   for (const id of ids) for (const op of ops) bank.check(op, `${op} ${id}`, crashes);
   assert.equal(report.steps.find((it) => it.name === "note:key")?.value, hasKey ? String(10 + ids.length * ops.length) : undefined);
+  trail.check(crashes);
   assert.equal(ledger.requests[0], "mesh.exact");
   assert.deepEqual([...ledger.warnings, ...ledger.requests.filter((it) => /^(begun:|note:calls|note:warnings)|mesh.additions/.test(it))], []);
 }

@@ -14,6 +14,8 @@ export class Ledger {
   readonly warnings: string[] = [];
   /** Called before and after each request. It may take time, add events, or throw. */
   onWire: () => Promise<void> = async () => {};
+  /** Runs the action that sends lingering requests. Returns how to call it off. */
+  later = (action: () => void): (() => void) => clearImmediate.bind(null, setImmediate(action));
   /** False at feature level 1. */
   takesNotes = true;
   level = 2;
@@ -91,7 +93,7 @@ export class Ledger {
         download: unused,
         progress: unused,
         warn: (message) => this.warnings.push(message),
-        later: (_, action) => clearImmediate.bind(null, setImmediate(action)),
+        later: (_, action) => this.later(action),
       },
       kind,
       handler,

@@ -5,7 +5,7 @@ import { guardOnce } from "./once.js";
 import type { Callback, Tool } from "./sdk.js";
 
 /** A tool has no retries by default, because the model is told of its failure. */
-export type ToolStepOptions = Pick<StepOptions<unknown>, "retries" | "backoff" | "timeout" | "atMostOnce" | "result" | "heartbeatTimeout" | "doNotRetry"> & {
+export type ToolStepOptions = Pick<StepOptions<unknown>, "retries" | "backoff" | "timeout" | "atMostOnce" | "repeatable" | "result" | "heartbeatTimeout" | "doNotRetry"> & {
   /** Takes a call of the tool back. This is handler code, so it works in steps of the given task. Needs an exact kind. */
   undo?(this: void, was: Undone<unknown> & { readonly input: unknown }, task: ExactContext): unknown;
 };

@@ -156,6 +156,7 @@ export class Scheduler {
     const attempts = { failures, ownRetries, needsPolicy: task.fields.timeout !== undefined && ownRetries === undefined };
     return {
       orders,
+      reportsEveryStep: this.replaysEveryStep,
       claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, seed, ...attempts, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");

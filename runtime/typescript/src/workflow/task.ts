@@ -112,6 +112,11 @@ export interface StepOptions<T> extends CallOptions {
   readonly finalFailure?: boolean;
   /** Never starts the step twice. After a crash during its work, the step fails with OutcomeUnknown. Implies `finalFailure`. */
   readonly atMostOnce?: boolean;
+  /**
+   * Marks the work as harmless to repeat, like a read. Such steps follow each other without waiting for the mesh, so a crash may
+   * repeat up to 32 of them, with other results. No other call takes effect before their results are stored. Needs an exact kind.
+   */
+  readonly repeatable?: boolean;
   /** Learns that the work has made a call that only the handler may make. That call then does nothing and never ends, instead of failing the task. */
   readonly onTaskCall?: () => void;
   /** Takes the step back once it may have begun, also if it has no result. This is code of the handler, so it works in steps. Needs an exact kind. */

@@ -5,7 +5,7 @@ import { type Duration, millis } from "../../values/durations.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
 import { Cancelled } from "../../workflow/errors.js";
-import { checkBackoff, checkClasses, checkName, checkOptions, checkRange, checkSchemas } from "../../workflow/kinds.js";
+import { checkBackoff, checkClasses, checkName, checkOptions, checkRange, checkSchemas, type Kind } from "../../workflow/kinds.js";
 import type { Pending, RunningStep, StepHandle, StepOptions } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
@@ -68,9 +68,10 @@ function giveUpChild(flow: Flow, child: ChildTask): void {
 /** Checks the options of a step, and fills in those of its kind. Throws InvalidValue. */
 function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], options: StepOptions<unknown>, isUnnamed: boolean): StepPlan {
   if (typeof work !== "function") throw new InvalidValue(`${what} has no function; pass () => work(), not its promise`);
-  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall", "id", "undo", "heartbeatTimeout", "doNotRetry"]);
+  checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "repeatable", "onTaskCall", "id", "undo", "heartbeatTimeout", "doNotRetry"]);
   checkClasses(what, options.doNotRetry);
   checkSchemas(what, options.result);
+  if (options.repeatable) checkRepeatable(what, options, kind);
   const isAtMostOnce = Boolean(options.atMostOnce);
   const isFinal = isAtMostOnce || Boolean(options.finalFailure);
   const { retries = isFinal ? 0 : kind.retries, backoff = kind.backoff, timeout } = options;
@@ -89,11 +90,17 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
     hasUndo: options.undo !== undefined,
     isFinal,
     isAtMostOnce,
+    isRepeatable: Boolean(options.repeatable) && host.rules.marksHistory && !host.run.reportsEveryStep,
     onTaskCall: options.onTaskCall,
     hasOwnZero: options.retries === 0,
     // A shared queue may make this call in the context of another task.
     context: host.scope && new AsyncResource("mesh.step"),
   };
+}
+
+function checkRepeatable(what: string, { atMostOnce, undo }: StepOptions<unknown>, kind: Kind): void {
+  if (atMostOnce || undo) throw new InvalidValue(`${what} is repeatable, but ${undo ? "has an undo" : "starts at most once"}; remove one of these options`);
+  if (!kind.exact) throw new InvalidValue(`${what} is repeatable, but the kind '${kind.name}' is not exact; declare it with { exact: true }`);
 }
 
 function timerMillis(what: string, span: Duration | undefined): number | undefined {

@@ -245,11 +245,14 @@ export class Steps implements TryListener {
     }
   }
 
-  /** @param outlastsCancel whether a step still begins if the answer to its note tells of a cancel */
-  async start(due: Step[], outlastsCancel: (step: Step) => boolean): Promise<void> {
+  /**
+   * @param outlastsCancel whether a step still begins if the answer to its note tells of a cancel
+   * @param goesAhead whether a repeatable step begins before the mesh has the earlier results
+   */
+  async start(due: Step[], outlastsCancel: (step: Step) => boolean, goesAhead = false): Promise<void> {
     for (const step of due) if (step.plan.isAtMostOnce) this.storeUnseen(step, unknownOutcome(step.name));
     for (const step of due) if (step.isShielded) this.history.markUncancellable(step.name);
-    await this.history.flush();
+    if (!goesAhead) await this.history.flush();
     for (const step of due) {
       this.host.checkGoesOn();
       if (this.history.lacksCancel && !outlastsCancel(step)) {
@@ -277,9 +280,9 @@ export class Steps implements TryListener {
     this.host.wake();
   }
 
-  /** Records the ends of steps. With `pollMillis`, waits only so long, and reads events first. */
-  async awaitWork(pollMillis?: number): Promise<void> {
-    if (this.done.length === 0) await this.history.flush();
+  /** Records the ends of steps. With `pollMillis`, waits only so long, and reads events first. With `goesAhead`, causes no report. */
+  async awaitWork(pollMillis?: number, goesAhead = false): Promise<void> {
+    if (this.done.length === 0 && !goesAhead) await this.history.flush();
     if (this.done.length === 0 && !this.history.lacksCancel) await this.host.pause(pollMillis);
     if (pollMillis || this.history.lacksCancel) await this.history.refresh();
     for (const [step, outcome] of this.done.splice(0)) this.record(step, outcome);

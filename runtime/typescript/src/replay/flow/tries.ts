@@ -181,7 +181,9 @@ export class Tries {
     const isTagged = !this.host.rules.marksHistory && typeof step.fresh === "string" && hasTags(step.fresh);
     if (isTagged) this.history.markAdditions();
     if (this.mayEndLate(step)) requests.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
-    requests.addAhead(storing(step.name, result, step.tookMillis));
+    const request = storing(step.name, result, step.tookMillis);
+    if (step.plan.isRepeatable && !step.isShielded) requests.addRepeatable(request);
+    else requests.addAhead(request);
     this.listener.finish(step, { result });
   }
 

@@ -1,5 +1,5 @@
 import { dataOf, referenceIn, sizeOf } from "../../values/data.js";
-import { isStep, type Source } from "../history/sources.js";
+import { isStep, type Source, type Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
 import { LEFT } from "../host/host.js";
 import type { End } from "../host/run.js";
@@ -76,14 +76,25 @@ export class Waiting {
       return this.suspend([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer()), ...listened]);
     }
     steps.announce(due);
+    const goesAhead = due.length === 1 && listened.length === 0 && this.mayGoAhead(due[0] as Step, awaited);
     const stand = `${call} ${turn}`;
     if (due.length > 0 || stand !== this.noted) {
       this.noted = stand;
       history.awaited = words();
-      this.note();
+      if (goesAhead) history.requests.replaceStart([history.noteOf(due)]);
+      else this.note();
     }
-    if (due.length > 0) await steps.start(due, (it) => it.isShielded || this.spared().includes(it));
-    await steps.awaitWork(events.length + listened.length + steps.paused.size > 0 ? pollMillis : undefined);
+    if (due.length > 0) await steps.start(due, (it) => it.isShielded || this.spared().includes(it), goesAhead);
+    await steps.awaitWork(events.length + listened.length + steps.paused.size > 0 ? pollMillis : undefined, goesAhead);
+  }
+
+  /** Returns whether this is a lone repeatable step that needs no commit before its work. */
+  private mayGoAhead(step: Step, awaited: readonly Source[]): boolean {
+    const { history, host, steps } = this.flow;
+    if (!step.plan.isRepeatable || !host.hasRunStep || step.isShielded || this.open.some((it) => it.isShielded)) return false;
+    if (this.open.length > 1 || awaited.length > 1 || awaited[0] !== step || steps.running.size + steps.paused.size > 1) return false;
+    history.addState();
+    return history.requests.holdsOnlyRepeatable;
   }
 
   /** Ends the run for a wait, or gives the task back if only the stop of the worker keeps a step from starting. */

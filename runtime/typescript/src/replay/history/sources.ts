@@ -109,6 +109,8 @@ export interface StepPlan {
   readonly hasUndo: boolean;
   readonly isFinal: boolean;
   readonly isAtMostOnce: boolean;
+  /** False in a run that treats a repeatable step as an ordinary one. */
+  readonly isRepeatable: boolean;
   readonly onTaskCall?: () => void;
   /** Whether the step itself names 0 retries. */
   readonly hasOwnZero: boolean;

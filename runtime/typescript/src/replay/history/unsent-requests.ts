@@ -9,6 +9,8 @@ const OVERHEAD_BYTES = 800;
 const RESULT_LINGER_MILLIS = 1;
 const START_LINGER_MILLIS = 10;
 const CHUNK_LINGER_MILLIS = 20;
+/** With so many results of repeatable steps unstored, the next step waits. */
+const MAX_REPEATABLE = 32;
 
 /** The step in front of the first result with tags. A worker of release 0.4 would skip the tags, but cannot meet this step. */
 export const ADDITIONS = "mesh.additions";
@@ -75,9 +77,13 @@ export class UnsentRequests {
   private opening: Unsent[] = [];
   private ahead: Unsent[] = [];
   private others: Unsent[] = [];
-  /** Says that the very first steps have begun. */
+  /** Says that the very first steps have begun, or a repeatable one. */
   private start: Unsent[] = [];
   private riders: Unsent[] = [];
+  /** The results of repeatable steps, until the mesh has confirmed them. */
+  private repeatable: Unsent[] = [];
+  /** The number of requests that have left `ahead` and `others`, and are not confirmed. */
+  private underWay = 0;
   private sending: Promise<void> | undefined;
   private lingerMillis = Infinity;
   private stopLinger = ignore;
@@ -111,6 +117,19 @@ export class UnsentRequests {
     this.linger(lingerMillis);
   }
 
+  /** Adds a result that lingers as long as a start, so that further steps share its commit. */
+  addRepeatable(result: Unsent): void {
+    if (this.isClosed) return;
+    this.repeatable.push(result);
+    this.addAhead(result, START_LINGER_MILLIS);
+  }
+
+  /** Whether the mesh lacks only a few results of repeatable steps. They fit into one report, so the next note is never stored without them. */
+  get holdsOnlyRepeatable(): boolean {
+    const count = this.ahead.length + this.others.length + this.underWay;
+    return count === this.repeatable.length && count < MAX_REPEATABLE && this.repeatable.reduce((sum, it) => sum + it.size, 0) <= BATCH_BYTES;
+  }
+
   /** Sends a request at once, behind the results and chunks. */
   sendAhead(request: Unsent): Promise<void> {
     this.addAhead(request);
@@ -126,11 +145,16 @@ export class UnsentRequests {
   }
 
   addStart(requests: Unsent[]): void {
-    this.start = requests;
     this.stopStandby();
     // The note stays out, because it could arrive after a newer one.
     const begun = [this.host.begunRequest, ...(this.host.takesNotes ? [{ name: "note:working" }] : [])];
     this.stopStandby = this.host.run.storeIfBlocked?.(begun) ?? ignore;
+    this.replaceStart(requests);
+  }
+
+  /** Notes a step that does not wait for the mesh, in place of the step before it. */
+  replaceStart(requests: Unsent[]): void {
+    this.start = requests;
     this.linger(START_LINGER_MILLIS);
   }
 
@@ -175,8 +199,11 @@ export class UnsentRequests {
     this.room = undefined;
     const { host } = this;
     const round = [...this.ahead.splice(0), ...(isFlush ? this.others.splice(0) : [])];
+    this.underWay = round.length;
     if (round.some(isPromised)) await sized(round);
-    while (round.length > 0 || (!isFlush && this.start.length > 0)) {
+    // A start must not overtake the results that have come during this round.
+    while (round.length > 0 || (!isFlush && this.start.length > 0 && this.repeatable.length === 0)) {
+      const { start } = this;
       const own = round.splice(0, batchLength(round));
       const batch = [...this.opening, ...this.riders.splice(0), ...this.framed(own, isFlush)];
       try {
@@ -185,13 +212,17 @@ export class UnsentRequests {
       } catch (error) {
         // A bad child must not cost the results before it, so those go with the end of the run.
         this.others = own.slice(0, Math.max(0, own.findIndex((it) => it.entry.startsWith("start:child:"))));
+        // Later results of repeatable steps may rest on the refused ones.
+        if (own.some((it) => this.repeatable.includes(it))) this.ahead = this.ahead.filter((it) => !this.repeatable.includes(it));
         throw error;
       }
+      this.underWay = round.length;
+      if (this.repeatable.length > 0) this.repeatable = this.repeatable.filter((it) => !own.includes(it));
       if (batch[0] === this.opening[0]) this.opening = [];
       for (const { entry } of own) this.late.confirm(entry);
       host.isBegunStored ||= batch.some((it) => showsSteps(it.entry));
       if (host.isBegunStored) this.stopStandby();
-      if (host.isBegunStored || batch.some((it) => it.entry === "note:")) this.start = [];
+      if (this.start === start && (host.isBegunStored || batch.some((it) => it.entry === "note:"))) this.start = [];
     }
     if (this.start.length > 0) this.linger(START_LINGER_MILLIS);
   }
@@ -229,7 +260,7 @@ export class UnsentRequests {
 
   /** Forgets the requests that `close` has returned. */
   clear(): void {
-    [this.opening, this.ahead, this.others, this.start, this.riders] = [[], [], [], [], []];
+    [this.opening, this.ahead, this.others, this.start, this.riders, this.repeatable] = [[], [], [], [], [], []];
   }
 
   /** Takes the requests of a kept run's next claim. */

@@ -134,6 +134,8 @@ export interface Run {
   noteFailureAtEnd?(): void;
   /** Whether each step ends before the next one begins. */
   readonly isSerial?: boolean;
+  /** Whether repeatable steps wait for their reports, too, because the test kit replays the handler at each one. */
+  readonly reportsEveryStep?: boolean;
   /** Whether only the first call after a cancel throws, as for an untyped handler in Java. */
   readonly cancelsOnce?: boolean;
 }
