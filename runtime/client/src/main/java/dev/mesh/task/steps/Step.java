@@ -62,6 +62,7 @@ public final class Step<T> {
   private final Optional<Pauses> pauses;
   private final Tries tries;
   private final Repeats repeats;
+  private final boolean isRepeatable;
   private final Optional<Undo<T>> undo;
 
   private Step(String name, Type type, Callable<T> work, Optional<Resumable<T>> resumable) {
@@ -73,6 +74,7 @@ public final class Step<T> {
     this.pauses = Optional.empty();
     this.tries = Tries.UNBOUNDED;
     this.repeats = Repeats.AFTER_FAILURE_OR_CRASH;
+    this.isRepeatable = false;
     this.undo = Optional.empty();
   }
 
@@ -83,6 +85,22 @@ public final class Step<T> {
       Tries tries,
       Repeats repeats,
       Optional<Undo<T>> undo) {
+    this(other, retries, pauses, tries, repeats, undo, other.isRepeatable);
+  }
+
+  private Step(
+      Step<T> other,
+      Optional<Integer> retries,
+      Optional<Pauses> pauses,
+      Tries tries,
+      Repeats repeats,
+      Optional<Undo<T>> undo,
+      boolean isRepeatable) {
+    if (isRepeatable && (repeats == Repeats.NEVER || undo.isPresent())) {
+      throw new IllegalArgumentException(
+          "step '%s' is repeatable, but %s; leave out one of the two"
+              .formatted(other.name, undo.isPresent() ? "has an undo" : "may start at most once"));
+    }
     if (repeats == Repeats.NEVER && retries.orElse(0) > 0) {
       throw new IllegalArgumentException(
           "step '%s' has %d retries, but may start at most once; leave out one of the two"
@@ -96,6 +114,7 @@ public final class Step<T> {
     this.pauses = pauses;
     this.tries = tries;
     this.repeats = repeats;
+    this.isRepeatable = isRepeatable;
     this.undo = undo;
   }
 
@@ -236,6 +255,15 @@ public final class Step<T> {
   }
 
   /**
+   * Marks the work as harmless to repeat, like a read. Such steps follow each other without waiting
+   * for the mesh, so a crash may repeat several of them, with other results. No other call takes
+   * effect before their results are stored. Only exact kinds accept such a step.
+   */
+  public Step<T> repeatable() {
+    return new Step<>(this, retries, pauses, tries, repeats, undo, true);
+  }
+
+  /**
    * Sets the code that takes the step back if it has begun, with or without a result. The work then
    * starts only when the mesh has stored that start. Only exact kinds accept such a step.
    */
@@ -273,6 +301,10 @@ public final class Step<T> {
 
   public boolean hasFinalFailure() {
     return repeats != Repeats.AFTER_FAILURE_OR_CRASH;
+  }
+
+  public boolean isRepeatable() {
+    return isRepeatable;
   }
 
   public boolean isAtMostOnce() {

@@ -141,6 +141,15 @@ public final class StepCalls {
     if (given.undo().isPresent()) {
       calls.undos().checkAllowed("gives step '%s' an undo".formatted(given.name()));
     }
+    if (given.isRepeatable()
+        && !rules.get().isExact()
+        && rules.get().policy().filter(it -> it.kind().isExact()).isEmpty()) {
+      throw calls
+          .end()
+          .refuse(
+              "step '%s' is repeatable, but its kind is not exact; give the kind exact()"
+                  .formatted(given.name()));
+    }
     cancels.checkMayStart();
     Optional<String> obstacle = rules.get().guardsSteps() ? guard.get() : Optional.empty();
     if (obstacle.isPresent()) {

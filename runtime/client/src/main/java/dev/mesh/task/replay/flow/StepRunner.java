@@ -347,7 +347,11 @@ public final class StepRunner {
       if (step.isShielded && !rules.get().isExact() && Behaviour.LATE_RESULTS.isAt(host.level())) {
         unsent.shielded.addResult(step.name, copy);
       }
-      unsent.addResult(step.name, copy, step.tookMillis);
+      if (step.isRepeatable && !step.isShielded) {
+        unsent.addRepeatableResult(step.name, copy, step.tookMillis);
+      } else {
+        unsent.addResult(step.name, copy, step.tookMillis);
+      }
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
       boolean counts = !step.isInterrupted || failure instanceof UnusableResult;

@@ -132,15 +132,16 @@ public final class Waits {
         it ->
             !cancels.isPending() || it.isShielded || (cancels.isShielded() && awaited.contains(it));
     List<StepWork> due = takeDue(mayStart, all);
+    boolean goesAhead = all.equals(due) && mayGoAhead(due);
     if (!steps.isWorking()) {
       suspend(eventsOf(awaited, listened));
       return;
     } else if (!due.isEmpty() || !call.equals(noted)) {
       noted = call;
       history.awaits(all);
-      note();
+      note(goesAhead);
     }
-    start(due, mayStart, all.equals(due));
+    start(due, mayStart, all.equals(due), goesAhead);
     if (!steps.isWorking() || cancels.isDue()) {
       return; // the answer to the note has brought the cancel
     }
@@ -167,8 +168,8 @@ public final class Waits {
     } else if (!due.isEmpty()) {
       noted = "";
       history.awaits(awaited);
-      note();
-      start(due, any -> true, false);
+      note(false);
+      start(due, any -> true, false, false);
     }
     if (events.isEmpty()) {
       steps.awaitQuietly(Long.MAX_VALUE, () -> {});
@@ -201,8 +202,18 @@ public final class Waits {
     throw end.leave(Outcome.STEP, Bytes.EMPTY);
   }
 
+  /** Returns whether this is a lone repeatable step that needs no commit before its work. */
+  private boolean mayGoAhead(List<StepWork> due) {
+    return hasRunStep
+        && due.size() == 1
+        && due.get(0).isRepeatable
+        && !due.get(0).isShielded
+        && steps.hasOneStep()
+        && unsent.holdsOnlyRepeatable();
+  }
+
   /** The very first step does not wait for its note, which saves each workflow one commit. */
-  private void note() throws InterruptedException {
+  private void note(boolean goesAhead) throws InterruptedException {
     WaitNote note = history.noteWith(steps.working());
     // A cancelled task keeps too little for a late report of its first step, except in this case.
     boolean isFirst =
@@ -211,7 +222,7 @@ public final class Waits {
             && !(history.isExact() && steps.all().stream().anyMatch(it -> it.isShielded))
             && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD
             && LargeValue.referredBy(task.payload()).isEmpty();
-    if (!isFirst) {
+    if (!isFirst && !goesAhead) {
       if (!hasRunStep && !unsent.isBegunStored() && !history.isExact()) {
         history.store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
       }
@@ -221,13 +232,17 @@ public final class Waits {
     }
   }
 
-  private void start(List<StepWork> due, Predicate<StepWork> mayStart, boolean isAwaited)
+  private void start(
+      List<StepWork> due, Predicate<StepWork> mayStart, boolean isAwaited, boolean goesAhead)
       throws InterruptedException {
     if (due.isEmpty()) {
       return;
     }
     steps.markStarts(due);
-    history.flush();
+    history.addState();
+    if (!goesAhead || !unsent.holdsOnlyRepeatable()) {
+      history.flush();
+    }
     hasRunStep = true;
     end.checkGoesOn();
     notices.readCancel();

@@ -29,6 +29,7 @@ public final class StepWork extends StartedCall implements Awaitable {
   public final Optional<Duration> timeout;
   public final Optional<Duration> heartbeatTimeout;
   public final boolean isAtMostOnce;
+  public final boolean isRepeatable;
   public final boolean hasUndo;
   private final Predicate<Throwable> isNotRetried;
 
@@ -82,6 +83,7 @@ public final class StepWork extends StartedCall implements Awaitable {
     this.timeout = policy.timeout();
     this.hasFinalFailure = policy.hasFinalFailure();
     this.isAtMostOnce = policy.isAtMostOnce();
+    this.isRepeatable = policy.isRepeatable() && rules.isExact();
   }
 
   @Override

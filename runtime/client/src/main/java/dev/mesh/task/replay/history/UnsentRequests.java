@@ -48,6 +48,9 @@ public final class UnsentRequests {
   /** A first step that ends sooner needs no report of its start. */
   private static final long START_LINGER_MILLIS = 10;
 
+  /** With so many results of repeatable steps unstored, the next step waits. */
+  private static final int MAX_REPEATABLE = 32;
+
   /** All chunks but the first wait so long for further ones. */
   private static final long CHUNK_LINGER_MILLIS = 20;
 
@@ -66,8 +69,14 @@ public final class UnsentRequests {
   private long chunks;
   private boolean hasChunksOutsideSteps;
 
-  /** The requests that say that the first step has begun. The step does not wait for them. */
+  /** The requests that say that a first or repeatable step has begun, which does not wait. */
   private List<StepRequest> start = List.of();
+
+  /** What {@link #start} was when the latest batch left. */
+  private List<StepRequest> startAtBatch = List.of();
+
+  /** The repeatable steps among {@link #results}. */
+  private final Set<String> repeatable = new HashSet<>();
 
   /** The notes that go with the next batch, and are not worth one of their own, by their names. */
   private final Map<String, StepRequest> riders = new LinkedHashMap<>();
@@ -170,6 +179,29 @@ public final class UnsentRequests {
       long present = batches;
       linger(RESULT_LINGER_MILLIS, () -> batches == present && !results.isEmpty());
     }
+  }
+
+  /** Adds a result that lingers as long as a start, so that further steps share its commit. */
+  public synchronized void addRepeatableResult(String step, Bytes value, long tookMillis) {
+    if (!isClosed) {
+      releaseChunks();
+      results.add(store(step, value, tookMillis));
+      bytes += results.getLast().bytes();
+      repeatable.add(step);
+      linger(START_LINGER_MILLIS, () -> repeatable.contains(step));
+    }
+  }
+
+  /**
+   * Returns whether the ledger lacks only a few results of repeatable steps. They fit into one
+   * report, so the note of a further step is never stored without them.
+   */
+  public synchronized boolean holdsOnlyRepeatable() {
+    return others.isEmpty()
+        && gathered.isEmpty()
+        && results.size() == repeatable.size()
+        && results.size() < MAX_REPEATABLE
+        && bytes <= BATCH_BYTES;
   }
 
   /**
@@ -344,6 +376,7 @@ public final class UnsentRequests {
       return batch;
     }
     batches++;
+    startAtBatch = start;
     if (isExactMarkDue) {
       batch.add(0, EXACT);
     }
@@ -363,8 +396,8 @@ public final class UnsentRequests {
 
   @SuppressWarnings("ReferenceEquality") // an equal request may have been added since
   private synchronized void forget(List<StepRequest> sent) {
-    // The first step may have begun while a batch of chunks was under way.
-    if (sent.stream().anyMatch(it -> EntryKind.NOTE.matches(it.entry()))) {
+    // A step may have begun while the batch was under way.
+    if (start == startAtBatch && sent.stream().anyMatch(it -> EntryKind.NOTE.matches(it.entry()))) {
       start = List.of();
     }
     for (StepRequest it : sent) {
@@ -374,6 +407,7 @@ public final class UnsentRequests {
       if (riders.get(it.entry()) == it) {
         riders.remove(it.entry());
       }
+      repeatable.remove(it.entry());
       shielded.confirm(it.entry());
       isExactMarkDue = isExactMarkDue && it != EXACT;
     }
@@ -426,6 +460,7 @@ public final class UnsentRequests {
   public synchronized void reopen(List<StepRequest> rest) {
     forget(rest);
     results.clear();
+    repeatable.clear();
     others.clear();
     bytes = 0;
     start = List.of();
