@@ -220,6 +220,14 @@ final class Cases {
           cheap("its published state", HandlerTrials::state),
           cheap("steps that a task shows", HistoryTrials::shownSteps),
           cheap("steps of one run that work at the same time", HandlerTrials::parallelSteps),
+          new HeldBy(
+              "results of repeatable steps that are not stored yet",
+              "RepeatableStepsTest#atMost32ResultsAreHeldBack",
+              NO_PEER),
+          new HeldBy(
+              "the size of these unstored results",
+              "RepeatableStepsTest#atMost128KibAreHeldBack",
+              NO_PEER),
           cheap(FIRST, HandlerTrials::first),
           heavy(FIRST, HandlerTrials::stepRetries),
           cheap("progress note; error text", HandlerTrials::texts),

@@ -161,6 +161,11 @@ abstract class ForwardingHost implements RunHost {
   }
 
   @Override
+  public boolean storesEachStep() {
+    return host().storesEachStep();
+  }
+
+  @Override
   public boolean takesNotes() {
     return host().takesNotes();
   }

@@ -258,6 +258,8 @@ public final class Step<T> {
    * Marks the work as harmless to repeat, like a read. Such steps follow each other without waiting
    * for the mesh, so a crash may repeat several of them, with other results. No other call takes
    * effect before their results are stored. Only exact kinds accept such a step.
+   *
+   * @throws IllegalArgumentException if the step has an undo, or may start at most once
    */
   public Step<T> repeatable() {
     return new Step<>(this, retries, pauses, tries, repeats, undo, true);

@@ -54,6 +54,42 @@ class RepeatableStepsTest extends ThreadedRunFixture {
   }
 
   @Test
+  void atMost128KibAreHeldBack() throws Exception {
+    Step<String> half = Step.of("half", String.class, () -> "x".repeat(64 * 1024)).repeatable();
+    Step<String> full = Step.of("full", String.class, () -> "x".repeat(64 * 1024)).repeatable();
+
+    inOrder(List.of(half, read("a"), full, read("b")));
+
+    assertEquals(List.of("a0", "b3"), effects); // two reports of results, and one of the note
+  }
+
+  @Test
+  void stepsThatStartTogetherWait() throws Exception {
+    start(
+            (it, steps) ->
+                steps.step(read("a"))
+                    + steps.<String>all(List.of(steps.start(read("b")), steps.start(read("c")))))
+        .get();
+
+    assertEquals(List.of("mesh.exact", "a", "note:"), reports.get(0));
+  }
+
+  @Test
+  void aStoppingWorkerStoresTheHeldResults() throws Exception {
+    start(
+            (it, steps) -> {
+              steps.step(read("a"));
+              steps.step(read("b"));
+              run.handOver();
+              return steps.step(read("c"));
+            })
+        .get();
+
+    assertEquals(List.of("a0", "b0"), effects);
+    assertEquals(List.of(List.of("mesh.exact", "a", "b", "note:")), reports);
+  }
+
+  @Test
   void aStepWhoseStartMustBeStoredIsNotRepeatable() {
     assertThrows(IllegalArgumentException.class, () -> read("a").atMostOnce());
     assertThrows(IllegalArgumentException.class, () -> write("a").undo(was -> {}).repeatable());

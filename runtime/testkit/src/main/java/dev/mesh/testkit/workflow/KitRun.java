@@ -263,6 +263,11 @@ final class KitRun implements RunHost {
   }
 
   @Override
+  public boolean storesEachStep() {
+    return check.isOn(); // a replay can only follow a stored step
+  }
+
+  @Override
   public Instant now() {
     return Instant.ofEpochMilli(ledger.nowMillis());
   }

@@ -62,6 +62,10 @@ final class ReplayCheck {
     this.isOn = isOn;
   }
 
+  boolean isOn() {
+    return isOn;
+  }
+
   void beginRun(History history) {
     if (isOn) {
       long before = events;

@@ -20,6 +20,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -93,8 +94,8 @@ class OrdinaryCodeSimulationTest {
       boolean isParallel,
       boolean sleeps,
       String failing) {
-    static Loop draw(String name, Random random) {
-      Order order = oneOf(List.of(Order.values()), random);
+    static Loop draw(String name, List<Order> orders, Random random) {
+      Order order = oneOf(orders, random);
       return new Loop(
           name,
           order,
@@ -126,6 +127,17 @@ class OrdinaryCodeSimulationTest {
     assertEquals("stopped", endOf(1676, Exactness.NEVER));
   }
 
+  @Test
+  void onlyRepeatableStepsSeeResultsThatACrashCanLose() {
+    Set<String> events = new TreeSet<>();
+    for (int seed = 1; seed <= Integer.getInteger("mesh.sim.seeds", SEEDS / 4); seed++) {
+      Trial trial = new Trial(seed, Exactness.ALWAYS, true);
+      endOf(seed, trial);
+      events.addAll(trial.lookups.orElseThrow().events);
+    }
+    assertEquals(Set.of("at the bound", "cancelled", "several results lost"), events);
+  }
+
   /** {@link WithoutRelease05Test} calls this for kinds that are always exact. */
   static void checkSeeds(Exactness exactness, int usual) {
     Set<String> ends = new TreeSet<>();
@@ -137,7 +149,10 @@ class OrdinaryCodeSimulationTest {
   }
 
   private static String endOf(int seed, Exactness exactness) {
-    Trial trial = new Trial(new Random(new SplittableRandom(seed).nextLong()), exactness);
+    return endOf(seed, new Trial(seed, exactness, false));
+  }
+
+  private static String endOf(int seed, Trial trial) {
     try {
       return trial.judge(trial.play());
     } catch (AssertionError e) {
@@ -184,6 +199,7 @@ class OrdinaryCodeSimulationTest {
     private final Random random;
     private final List<Loop> loops;
     private final Retry retry;
+    private final Optional<Lookups> lookups;
     private final Exactness exactness;
     private final KillingLedger ledger = new KillingLedger();
     private final WorkflowKit kit = new WorkflowKit(ledger, false, 1_000_000);
@@ -201,13 +217,19 @@ class OrdinaryCodeSimulationTest {
     private int runs;
     private boolean hasLookupFailed;
 
-    Trial(Random random, Exactness exactness) {
+    Trial(int seed, Exactness exactness, boolean hasLookups) {
       this.exactness = exactness;
-      this.random = random;
+      this.random = new Random(new SplittableRandom(seed).nextLong());
+      this.lookups =
+          hasLookups
+              ? Optional.of(new Lookups(random, ledger, kit, this::crash))
+              : Optional.empty();
+      // Another order or a retry could stop the task, and so hide a wrong version of the lookups.
+      List<Order> orders = hasLookups ? List.of(Order.FIXED) : List.of(Order.values());
       this.loops =
           Stream.of("a", "b")
               .limit(1 + random.nextInt(2))
-              .map(it -> Loop.draw(it, random))
+              .map(it -> Loop.draw(it, orders, random))
               .toList();
       // An operator only gets a warning for a step that may be repeated.
       boolean isGuarded =
@@ -216,7 +238,11 @@ class OrdinaryCodeSimulationTest {
               && loops.get(0).noise() == Noise.NONE
               && loops.get(0).failing().isEmpty();
       this.retry =
-          isGuarded ? Retry.OPERATOR : oneOf(List.of(Retry.NONE, Retry.NONE, Retry.ADVICE), random);
+          hasLookups
+              ? Retry.NONE
+              : isGuarded
+                  ? Retry.OPERATOR
+                  : oneOf(List.of(Retry.NONE, Retry.NONE, Retry.ADVICE), random);
     }
 
     TaskView play() {
@@ -261,6 +287,9 @@ class OrdinaryCodeSimulationTest {
 
     private List<String> handle(Steps steps) throws Exception {
       TENANT.set("acme");
+      if (lookups.isPresent()) {
+        lookups.get().run(steps);
+      }
       List<String> got = new ArrayList<>();
       for (Loop loop : loops) {
         List<String> users = new ArrayList<>(USERS.subList(0, loop.users()));
@@ -357,6 +386,7 @@ class OrdinaryCodeSimulationTest {
     }
 
     private String work(String work, boolean fails) throws IOException {
+      lookups.ifPresent(it -> it.noteEffect(work));
       int number = starts.merge(work, 1, Integer::sum);
       mayCrash();
       if (fails && number == 1) {
@@ -367,6 +397,12 @@ class OrdinaryCodeSimulationTest {
 
     private void mayCrash() {
       if (crashes < 2 && random.nextInt(12) == 0) {
+        crash();
+      }
+    }
+
+    private void crash() {
+      if (crashes < 2) {
         crashes++;
         ledger.killWorker();
       }
@@ -375,6 +411,11 @@ class OrdinaryCodeSimulationTest {
     // ---- the oracle
 
     String judge(TaskView task) {
+      lookups.ifPresent(Lookups::judge);
+      if (lookups.filter(Lookups::isCancelled).isPresent()) {
+        assertEquals(TaskStatus.CANCELLED, task.status(), task::toString);
+        return "cancelled";
+      }
       assertTrue(Set.of("acme").containsAll(tenants), "a step has seen the tenants " + tenants);
       boolean isOrderCertain = loops.stream().allMatch(it -> it.order() == Order.FIXED);
       if (exactness == Exactness.ALWAYS) {

@@ -209,10 +209,11 @@ public final class Waits {
         && due.get(0).isRepeatable
         && !due.get(0).isShielded
         && steps.hasOneStep()
+        && !host.storesEachStep()
         && unsent.holdsOnlyRepeatable();
   }
 
-  /** The very first step does not wait for its note, which saves each workflow one commit. */
+  /** Requests the note. The very first step does not wait for it, nor does one that goes ahead. */
   private void note(boolean goesAhead) throws InterruptedException {
     WaitNote note = history.noteWith(steps.working());
     // A cancelled task keeps too little for a late report of its first step, except in this case.

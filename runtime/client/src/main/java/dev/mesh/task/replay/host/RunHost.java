@@ -162,6 +162,11 @@ public interface RunHost extends ValueTransfers.Store {
     return Behaviour.NOTES.isAt(level());
   }
 
+  /** Returns whether repeatable steps, too, wait until the earlier results are stored. */
+  default boolean storesEachStep() {
+    return false;
+  }
+
   void progress(String note);
 
   void print(String text);

@@ -85,6 +85,19 @@ class UnsentRequestsTest {
   }
 
   @Test
+  void theNoteOfAStepThatBeginsDuringAReportLeavesWithTheNext() throws Exception {
+    unsent.makeExact();
+    unsent.addStart(UnsentRequests.store("note:", WORD));
+    duringNextReport =
+        () -> {
+          unsent.addRepeatableResult("a", WORD, 0);
+          unsent.addStart(UnsentRequests.store("note:", WORD));
+        };
+    unsent.sendResults();
+    assertEquals(List.of("note:", "note:", "a"), sent);
+  }
+
+  @Test
   void aSendingTakesOnlyTheChunksFromBeforeItsStart() throws Exception {
     unsent.addChunk("a", WORD);
     duringNextReport = () -> unsent.addChunk("a", WORD);
