@@ -37,6 +37,12 @@ public final class Drafts {
 
   private static final int MAX_UNDER_WAY = 8;
 
+  /** For so long after a proposal, changes that are not urgent wait for one that is. */
+  public static final long LINGER_NANOS = 20_000_000;
+
+  /** So many changes are worth a commit, even if none is urgent. */
+  private static final int MAX_LINGERING = 16;
+
   /**
    * A change to a long history in the heap counts this many times less than its size. It still
    * counts, because a replica that has just started must read that history.
@@ -61,6 +67,7 @@ public final class Drafts {
     private final Set<String> weighed = new HashSet<>(0);
 
     private long work;
+    private int notUrgent;
 
     Draft(int expectedBytes) {
       entry = new LedgerEntry(expectedBytes);
@@ -69,6 +76,11 @@ public final class Drafts {
     /** Sets the action to run when the most recently added change is committed. */
     public void then(AfterCommit action) {
       actions.add(action);
+    }
+
+    /** Lets the most recently added change wait a moment for the commit of another one. */
+    public void markNotUrgent() {
+      notUrgent++;
     }
   }
 
@@ -198,6 +210,17 @@ public final class Drafts {
     return proposed.isEmpty()
         || (proposed.size() < MAX_UNDER_WAY
             && (hasFullEntry || sinceLastNanos >= ENTRY_EVERY_NANOS));
+  }
+
+  /** Returns whether a few changes wait for the log, and none of them is urgent. */
+  public boolean canLinger() {
+    if (waiting.size() != 1) {
+      return false;
+    }
+    Draft only = waiting.getFirst();
+    return only.notUrgent > 0
+        && only.notUrgent < MAX_LINGERING
+        && only.notUrgent == only.entry.size();
   }
 
   public boolean isEmpty() {

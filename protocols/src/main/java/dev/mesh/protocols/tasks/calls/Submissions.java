@@ -257,6 +257,9 @@ final class Submissions {
       unplaced.merge(kind, 1, Integer::sum);
     }
     draft.entry.add(new Change.Submit(call.id(), call.content(), worker, isNew));
+    if (isNew && !mayStart && call.untilEnd() && joinsBacklog(spec.serial().orElseThrow())) {
+      draft.markNotUrgent();
+    }
     draft.then(
         verdict -> {
           release(call.id());
@@ -277,6 +280,14 @@ final class Submissions {
           }
           submitted(caller, call, spec, verdict);
         });
+  }
+
+  /**
+   * Returns whether another task already waits for the key. A commit for the new task alone would
+   * not bring its end nearer, and would delay the result of the key's head.
+   */
+  private boolean joinsBacklog(Serial serial) {
+    return serial.mode() == Serial.Mode.QUEUE && state.keys().waiting(serial.key()) > 0;
   }
 
   private void submitted(PeerId caller, Call.Submit call, TaskSpec spec, Verdict verdict) {

@@ -245,6 +245,14 @@ public final class Desk {
 
   /** Returns the next entry for the log, if there is one. The host proposes it at once. */
   public Optional<Bytes> takeEntry() {
+    return takeEntry(Long.MAX_VALUE);
+  }
+
+  /**
+   * Works like {@link #takeEntry()}, this long after the last entry, but keeps an entry that {@link
+   * #canLinger} until {@link Drafts#LINGER_NANOS} have passed.
+   */
+  public Optional<Bytes> takeEntry(long sinceLastNanos) {
     if (isMeshSealed()) {
       return Optional.empty();
     }
@@ -256,7 +264,14 @@ public final class Desk {
       drafts.next();
     }
     dispatch.chores().boundResults(books.shares().withReserve());
-    return drafts.take(clock.stamp(), books.ledger());
+    return sinceLastNanos < Drafts.LINGER_NANOS && canLinger()
+        ? Optional.empty()
+        : drafts.take(clock.stamp(), books.ledger());
+  }
+
+  /** Returns whether there is a next entry, and it may wait for more changes. */
+  public boolean canLinger() {
+    return drafts.canLinger() && !state.hasWorkLeft();
   }
 
   /** Puts back the entry that was taken last, because the log has no room for it now. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.tasks.books.Drafts;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
@@ -58,6 +59,25 @@ class KeysTest {
     assertEquals("k~2", desk.award(A).id());
     assertEquals(
         "one", desk.history(desk.award(A)).find(EntryKind.KEY).orElseThrow().result().asUtf8());
+  }
+
+  private void receiveSubmission(String name, boolean untilEnd) {
+    TaskContent content = TaskContent.of(DeskFixture.spec().key("k").build(), Bytes.EMPTY);
+    desk.receive(new Call.Submit(desk.nextCall(), "k~" + name, content, untilEnd));
+  }
+
+  @Test
+  void anAwaitedTaskBehindABacklogWaitsAMomentForAnotherChange() {
+    submit("1");
+    receiveSubmission("2", true);
+    assertFalse(desk.desk.canLinger());
+    desk.turn();
+    receiveSubmission("3", true);
+    assertTrue(desk.desk.takeEntry(Drafts.LINGER_NANOS - 1).isEmpty());
+    assertTrue(desk.desk.takeEntry(Drafts.LINGER_NANOS).isPresent());
+    receiveSubmission("4", true);
+    receiveSubmission("5", false);
+    assertTrue(desk.desk.takeEntry(0).isPresent());
   }
 
   @Test

@@ -361,9 +361,11 @@ final class SimulatedLedger {
 
   private void propose() {
     while (desk.isEntryDue((world.now() - proposedAt) * 1_000_000)) {
-      Optional<Bytes> entry = desk.takeEntry();
+      Optional<Bytes> entry = desk.takeEntry((world.now() - proposedAt) * 1_000_000);
       if (entry.isEmpty()) {
-        emptyAt = world.model.time;
+        if (!desk.canLinger()) {
+          emptyAt = world.model.time;
+        }
         return;
       } else if (world.now() < fullUntil) {
         world.coverage.add(Coverage.Situation.ENTRY_PUT_BACK);

@@ -11,6 +11,7 @@ import dev.mesh.protocols.directory.LedgerStall.Cause;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.books.AnswerQueue;
 import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.books.Drafts;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.spec.LedgerId;
@@ -53,6 +54,7 @@ final class DeskHost implements LeaderService {
   private boolean hadDesk;
   private boolean proposing;
   private boolean paused;
+  private boolean lingering;
 
   /** The entries of this term that are proposed, and neither applied nor refused yet. */
   private int unsettled;
@@ -157,7 +159,7 @@ final class DeskHost implements LeaderService {
     long now = System.nanoTime();
     if (desk.get().isEntryDue(now - lastEntryAt)) {
       desk.get()
-          .takeEntry()
+          .takeEntry(now - lastEntryAt)
           .ifPresent(
               entry -> {
                 proposing = true;
@@ -166,6 +168,16 @@ final class DeskHost implements LeaderService {
                 log.orElseThrow().propose(entry, new ProposedEntry(desk.get()));
               });
     }
+    long leftNanos = Drafts.LINGER_NANOS - (now - lastEntryAt);
+    if (!lingering && leftNanos > 0 && desk.filter(Desk::canLinger).isPresent()) {
+      lingering = true;
+      EventLoop.current().schedule(this::endLinger, leftNanos);
+    }
+  }
+
+  private void endLinger() {
+    lingering = false;
+    wake.run();
   }
 
   /**
