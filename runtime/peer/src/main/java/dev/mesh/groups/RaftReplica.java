@@ -120,6 +120,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private final BooleanSupplier isHeld;
   private final SealGate seal;
   private final TermOpening opening;
+  private final BatchPace pace;
   private boolean flushScheduled;
   private boolean stopped;
 
@@ -144,6 +145,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     this.isHeld = () -> isLeader() && hold.defers(onHoldEnded);
     this.seal = SealGate.get(context.getSystem());
     this.opening = new TermOpening(parts.openingCommands(), clients, onHoldEnded);
+    this.pace = new BatchPace(clients, this::scheduleFlush);
     this.admins = new AdminRequests(parts.self(), raft);
     this.compactor = new LogCompactor(raft, machine, settings, parts.storage().store()::spareBytes);
     this.effects =
@@ -357,12 +359,14 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     if (isOpening() && effects.hasAppliedEarlierTerms()) {
       opening.advance(raft.term()).ifPresent(raft::step);
     }
+    boolean gathersOn = parts.leaderService().isEmpty() && pace.defers(); // a service has its own
     if (seal.refuses(parts.group())) {
       clients.refuseGathered(MeshSeal.REFUSAL);
-    } else if (!isOpening() && !isHeld.getAsBoolean()) {
+    } else if (!gathersOn && !isOpening() && !isHeld.getAsBoolean()) {
       clients.takeBatches().forEach(raft::step);
     }
     effects.execute(raft.flush());
+    pace.flushIfDue();
   }
 
   private Behavior<GroupMessage> onMachineWritable(MachineWritable writable) {

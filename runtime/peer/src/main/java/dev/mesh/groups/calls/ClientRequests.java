@@ -35,6 +35,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 public final class ClientRequests {
   private static final int MAX_WAITING_QUERIES = 4096;
+  private static final int SMALL_BATCH_BYTES = 8 * 1024;
 
   /** The receiver of one command's answer. */
   sealed interface Caller permits LocalCall, Remote, Service {}
@@ -127,6 +128,14 @@ public final class ClientRequests {
     commands.add(command);
     callers.add(caller);
     gatheredBytes += size;
+  }
+
+  /** Returns whether a small batch is being gathered behind an entry that is not applied yet. */
+  public boolean gathersBehindEntry() {
+    return !commands.isEmpty()
+        && gatheredBytes < SMALL_BATCH_BYTES
+        && batches.isEmpty()
+        && !uncommitted.isEmpty();
   }
 
   /** Returns everything that was gathered, as one proposal for each batch. */
