@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import threading
 import time
@@ -60,6 +61,8 @@ class _Reports:
         try:
             if must_wait:
                 await report.bell.wait(self.PATIENCE if is_next else None)
+            elif self._may_suspend:
+                await asyncio.sleep(0)  # the other runs of this round of the loop share the request
             while report.is_recorded is None:
                 if batch := self._take(report):
                     await (_uncut(self._send(batch)) if self._may_suspend else self._send(batch))
