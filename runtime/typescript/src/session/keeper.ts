@@ -15,7 +15,7 @@ export interface StandbyRequest {
   readonly body: string;
 }
 
-/** A message that leaves a request with the thread under a number, or takes that request back. Each one shows that the event loop turns. */
+/** Leaves a request with the thread under a number, or takes that request back. A message has a list of these, and shows that the event loop turns. */
 export interface StandbyNews {
   readonly standby: number;
   readonly request?: StandbyRequest;
@@ -54,9 +54,11 @@ async function post({ access, path, body }) {
   }
 }
 
-function standBy({ standby, request }) {
-  if (request) standbys.set(standby, request);
-  else standbys.delete(standby);
+function standBy(news) {
+  for (const { standby, request } of news) {
+    if (request) standbys.set(standby, request);
+    else standbys.delete(standby);
+  }
   clearTimeout(blockTimer);
   if (standbys.size === 0) return;
   blockTimer = setTimeout(() => {
@@ -87,7 +89,7 @@ async function keep(kept) {
 
 require("node:worker_threads").parentPort.on("message", (message) => {
   heardAt = performance.now();
-  if (message) ("standby" in message ? standBy : keep)(message);
+  if (message) (Array.isArray(message) ? standBy : keep)(message);
 });
 `;
 
