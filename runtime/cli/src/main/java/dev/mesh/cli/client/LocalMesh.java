@@ -25,6 +25,9 @@ import java.util.stream.IntStream;
  * may call {@link #stop} at any time.
  */
 public final class LocalMesh implements AutoCloseable {
+  /** Turns off the optimizing compiler, for peers that are too short-lived to benefit from it. */
+  public static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
+
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
   private static final long POLL_MILLIS = 100;
   private static final int TAIL_LINES = 15;
@@ -99,7 +102,12 @@ public final class LocalMesh implements AutoCloseable {
             .mapToObj(i -> Member.of(names.get(i), port + i, http + i, Credentials.NONE))
             .toList();
     return new LocalMesh(
-        command, "-D" + SHORT_GRACE, folder, members, Optional.empty(), Credentials.NONE);
+        command,
+        QUICK_COMPILER + " -D" + SHORT_GRACE,
+        folder,
+        members,
+        Optional.empty(),
+        Credentials.NONE);
   }
 
   private static List<Member> onFreePorts(int count, Credentials credentials) {

@@ -43,9 +43,6 @@ public final class DemoCommand implements Callable<Integer> {
   /** With fewer tasks, the job might end before a broken peer has failed often enough to rest. */
   private static final int BREAK_TASKS_PER_PEER = 200;
 
-  /** Turns off the JVM's optimizing compiler, because the demo is too short to benefit from it. */
-  private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1";
-
   /** Some of the shop's tasks fail on purpose, and nobody needs them for two weeks. */
   private static final String SHOP_SETTINGS = "mesh.tasks.failed-retention = 1h\n";
 
@@ -95,7 +92,7 @@ public final class DemoCommand implements Callable<Integer> {
     LocalMesh mesh =
         new LocalMesh(
             breaks ? BreakablePeer.command(data) : LocalMesh.upCommand(),
-            JAVA_OPTIONS,
+            LocalMesh.QUICK_COMPILER,
             data,
             peers,
             stay ? SHOP_SETTINGS : "");

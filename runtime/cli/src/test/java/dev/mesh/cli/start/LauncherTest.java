@@ -115,6 +115,21 @@ class LauncherTest {
     }
   }
 
+  @Test
+  void aPeerOnOneProcessorCompilesLikeANewProjectUnlessTheUserChooses() throws Exception {
+    Scripts.write(folder.resolve("bin/nproc"), "echo 1");
+    variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
+    variables.put("JAVA_TOOL_OPTIONS", "");
+    for (String it : Files.readAllLines(Path.of("src/main/resources/mesh-new/jvm.config"))) {
+      assertTrue(!it.startsWith("-XX") || option("up", it).equals(Optional.of("")), it);
+    }
+    assertEquals(Optional.empty(), option("up", "-XX:TieredStopAtLevel="));
+    assertEquals(Optional.of("1"), option("submit", "-XX:TieredStopAtLevel="));
+
+    variables.put("MESH_JAVA_OPTS", "-XX:TieredStopAtLevel=4");
+    assertEquals(Optional.empty(), option("up", "-XX:MaxInlineLevel="));
+  }
+
   /** Launches {@code command}, and returns the value of one of its JVM's options. */
   private Optional<String> option(String command, String prefix)
       throws IOException, InterruptedException {
