@@ -1,4 +1,4 @@
-# Three peers. They need the image from the Dockerfile and the secret mesh-keys; runtime/docs/install.md has the steps.
+# Three peers. They need the image from the Dockerfile and the secret mesh-keys; runtime/docs/operate/install.md has the steps.
 apiVersion: v1
 kind: ConfigMap
 metadata:

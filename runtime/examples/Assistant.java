@@ -1,5 +1,5 @@
 // An AI agent as a workflow, at a peer of its own. It streams its text, reads a large log, asks
-// another agent, and acts once two of three people agree. runtime/docs/decisions.md goes through
+// another agent, and acts once two of three people agree. runtime/docs/coordination/decisions.md goes through
 // a run. After a build:
 //   MESH_LOG_DIR=/tmp java -Dlogback.configurationFile=config/logback.xml \
 //     -cp 'runtime/cli/target/*' runtime/examples/Assistant.java /tmp/assistant 7070

@@ -4,7 +4,7 @@
     record.py FOLDER [LANGUAGE...]    uses a checkout of the release that is already built
 
 Each worker runs its language's recorded workflows at a real peer, through a proxy that takes notes.
-The result is the folder COMMIT beside this script; docs/histories.md describes its files.
+The result is the folder COMMIT beside this script; docs/internals/histories.md describes its files.
 Needs git, a JDK and npm, and a Python with openai-agents, such as the one that .ci/lint installs.
 """
 

@@ -1,4 +1,4 @@
-"""Carries out the programs of the suite of histories, which docs/histories.md defines."""
+"""Carries out the programs of the suite of histories, which docs/internals/histories.md defines."""
 
 from __future__ import annotations
 

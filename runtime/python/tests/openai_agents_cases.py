@@ -365,7 +365,7 @@ class Runs(Case):
         self.assertEqual([], self.requests)
 
     def test_the_recipe_of_the_manual(self) -> None:
-        page = (Path(__file__).parents[2] / "docs/openai-agents.md").read_text(encoding="utf-8")
+        page = (Path(__file__).parents[2] / "docs/agents/openai-agents.md").read_text(encoding="utf-8")
         recipe = re.findall(r"(?s)```python\n(.*?)```", page)[0]
         self.assertLess(recipe.count("\n"), 40)
         self.scripts["recipe"], printed = [calling("find_order", "refund", "refund", number=7)], io.StringIO()

@@ -1,4 +1,4 @@
-"""Runs the suite in runtime/conformance/histories, which docs/histories.md defines, without a peer."""
+"""Runs the suite in runtime/conformance/histories, which docs/internals/histories.md defines, without a peer."""
 
 from __future__ import annotations
 

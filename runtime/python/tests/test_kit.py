@@ -205,7 +205,7 @@ class Kit(unittest.TestCase):
 
     @unittest.skipUnless(importlib.util.find_spec("pytest"), "needs pytest")
     def test_the_example_of_the_manual_passes_under_pytest(self) -> None:
-        manual = (Path(__file__).parents[2] / "docs/testing.md").read_text(encoding="utf-8")
+        manual = (Path(__file__).parents[2] / "docs/workflows/testing.md").read_text(encoding="utf-8")
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "test_trial.py").write_text(re.findall(r"(?s)```python\n(.*?)```", manual)[0])
             done = subprocess.run([sys.executable, "-m", "pytest", "-p", "mesh.testing.pytest_plugin", folder],

@@ -121,7 +121,7 @@ class Layout(unittest.TestCase):
                 self.assertEqual([], [it for it in texts_of(tree) if re.match(f"'?({prefixes})(?! )", it)], module)
 
     def test_the_kinds_of_entries_are_those_of_the_specification(self) -> None:
-        page = (ROOT.parent / "docs/histories.md").read_text(encoding="utf-8")
+        page = (ROOT.parent / "docs/internals/histories.md").read_text(encoding="utf-8")
         cells = re.findall(r"(?m)^\| (`.*?) \|", page.partition("## The replay")[0])
         kinds = {internals._kind_of(it).name for cell in cells for it in re.findall("`(.*?)`", cell)}
         no_entries = {"ALL", "UNTIL", "CONTINUE_AS_NEW", "OTHER"}

@@ -1,4 +1,4 @@
-"""Replays what released workers have written, as docs/histories.md says, without a peer."""
+"""Replays what released workers have written, as docs/internals/histories.md says, without a peer."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-/** Runs the suite in runtime/conformance/histories, which docs/histories.md defines. */
+/** Runs the suite in runtime/conformance/histories, which docs/internals/histories.md defines. */
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";

@@ -179,7 +179,7 @@ test("refuses what it does not model", async () => {
 
 test("the example of the manual runs", () => {
   const cwd = new URL("../../", import.meta.url);
-  const input = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/testing.md", cwd), "utf8"))?.[1];
+  const input = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/workflows/testing.md", cwd), "utf8"))?.[1];
   assert.equal(execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8", timeout: 60_000 }), "passed\npassed\n");
 });
 

@@ -1,4 +1,4 @@
-/** Replays what released workers have written, as docs/histories.md says. */
+/** Replays what released workers have written, as docs/internals/histories.md says. */
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";

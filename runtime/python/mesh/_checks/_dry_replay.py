@@ -26,7 +26,7 @@ def _is_check_chosen() -> bool:
 
 def _finding(task_id: str, difference: str) -> str:
     return (f"task '{task_id}' breaks {difference}. Let a step return each value that can differ between runs;"
-            " see runtime/docs/rules.md")
+            " see runtime/docs/start/rules.md")
 
 
 def _trace_of(run: _DryRun, handler: _Handler) -> _Trace:
@@ -75,7 +75,7 @@ class _DryReplay:
         self._follow_claim()
         self.trace.end, self.replayed = end, None
         if self._mistakes:
-            return f"task '{self._run.id}' breaks {self._mistakes[0]}; see runtime/docs/rules.md"
+            return f"task '{self._run.id}' breaks {self._mistakes[0]}; see runtime/docs/start/rules.md"
         steps = [] if "error" in end else self._history_after(end)
         if not any(_is_own_call(it["name"]) for it in steps):  # such a handler may do its work without steps
             return ""

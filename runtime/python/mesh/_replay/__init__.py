@@ -1,4 +1,4 @@
-"""The engine, which replays a handler as docs/histories.md says.
+"""The engine, which replays a handler as docs/internals/histories.md says.
 
 Its rooms are host, history, flow, calls and loop, and each uses only those before it. This folder stands on top:
 _Handler puts a run together, _Execution makes its report, and _Batch runs the next tasks of its key.

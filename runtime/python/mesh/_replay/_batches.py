@@ -1,4 +1,4 @@
-"""Runs the next tasks of a key together with its head. See "Batches of a key" in docs/histories.md."""
+"""Runs the next tasks of a key together with its head. See "Batches of a key" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Stop, settle, undo, end: the one way out of a task of an exact kind. See "Endings" in docs/histories.md."""
+"""Stop, settle, undo, end: the one way out of a task of an exact kind. See "Endings" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

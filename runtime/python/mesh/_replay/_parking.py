@@ -1,4 +1,4 @@
-"""Lets a run outlast its waits. See "Cached histories" in docs/histories.md."""
+"""Lets a run outlast its waits. See "Cached histories" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The names in a history. No other module builds or parses them; docs/histories.md says what they mean."""
+"""The names in a history. No other module builds or parses them; docs/internals/histories.md says what they mean."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Evicts the kept runs that would outstay their tasks. See "Cached histories" in docs/histories.md."""
+"""Evicts the kept runs that would outstay their tasks. See "Cached histories" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The kit's rules for the ends of exact tasks. See "Endings" in docs/histories.md."""
+"""The kit's rules for the ends of exact tasks. See "Endings" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

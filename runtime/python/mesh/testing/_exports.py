@@ -1,4 +1,4 @@
-"""Replays a file of `mesh export`, as docs/histories.md says."""
+"""Replays a file of `mesh export`, as docs/internals/histories.md says."""
 
 from __future__ import annotations
 

@@ -35,7 +35,7 @@ from ._scheduler import _Scheduler
 
 _NO_ADDRESS = "http://test-kit.invalid"
 _ONLY_STRAIGHT = ("the test passes straight, but fails with a replay after each step, so a handler may break rule 1"
-                  " or rule 2 of runtime/docs/rules.md")
+                  " or rule 2 of runtime/docs/start/rules.md")
 
 
 class WorkflowKit:

@@ -71,7 +71,7 @@ class _Replays:
                 f"task '{self._task.id}' would not survive a crash after step '{self._expected_after}': its handler"
                 f" {self._expected:.300}, but when it ran again from its top, it {move:.300}. Let a step return each"
                 " value that can differ between runs, and let no step set a variable that other code reads."
-                " See rules 1 and 2 in runtime/docs/rules.md.")
+                " See rules 1 and 2 in runtime/docs/start/rules.md.")
 
 
 def _describe_end(end: Json) -> str:

@@ -24,7 +24,7 @@ export interface Trace {
 export async function findingOf(id: string, run: Trace, replay: Trace, secondReplay: () => Promise<Trace>): Promise<string | undefined> {
   let second: Promise<Trace> | undefined;
   const found = await difference(run, replay, () => (second ??= secondReplay()));
-  return found && `task '${id}' breaks ${found}. Let a step return each value that can differ between runs; see runtime/docs/rules.md`;
+  return found && `task '${id}' breaks ${found}. Let a step return each value that can differ between runs; see runtime/docs/start/rules.md`;
 }
 
 async function difference(run: Trace, replay: Trace, secondReplay: () => Promise<Trace>): Promise<string | undefined> {

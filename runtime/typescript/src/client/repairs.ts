@@ -1,4 +1,4 @@
-/** An operator's change to one task. See docs/repair.md. */
+/** An operator's change to one task. See docs/operate/repair.md. */
 export interface Repair {
   readonly action: "rerun" | "copy" | "dropSignal" | "delete" | "supply" | "terminate" | "redeliver";
   /** The step, child, timer or taken signal from which the workflow runs again, by default its start; or the signal to drop or to deliver again; or the call whose outcome is supplied. */

@@ -1,6 +1,6 @@
 /**
  * Moves the notes on a value's types between their stored form and a field like `payloadTypes`, without a loss.
- * The rest of the library knows only stored bytes. See "Notes on types" in docs/http.md.
+ * The rest of the library knows only stored bytes. See "Notes on types" in docs/reference/http.md.
  */
 
 import { Buffer } from "node:buffer";

@@ -1,4 +1,4 @@
-/** Gives each call its entry, and stops a run in which a call may get another call's outcome. See "Calls with one name" in docs/histories.md. */
+/** Gives each call its entry, and stops a run in which a call may get another call's outcome. See "Calls with one name" in docs/internals/histories.md. */
 
 import type { CallNaming } from "../replay/flow/plugins.js";
 import type { History } from "../replay/history/history.js";

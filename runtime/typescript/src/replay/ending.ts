@@ -12,7 +12,7 @@ const FAILURE = "failure ";
 /**
  * Takes a task of an exact kind from the end of its handler to its last report: stop, settle, undo, end.
  *
- * See "Endings" in docs/histories.md. The settling is in flow/settling.ts, and the undos are in calls/undos.ts.
+ * See "Endings" in docs/internals/histories.md. The settling is in flow/settling.ts, and the undos are in calls/undos.ts.
  */
 export class Ending {
   private readonly flow: Flow;

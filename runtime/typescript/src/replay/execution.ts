@@ -1,5 +1,5 @@
 /**
- * The start and the end of a run, by the rules of docs/histories.md.
+ * The start and the end of a run, by the rules of docs/internals/histories.md.
  *
  * The engine's rooms are host, history, flow and calls; the README has their map. Above them, this file calls the handler,
  * ending.ts settles and undoes, run-report.ts decides what the last report says, and keeping.ts takes a run from one claim to the next.

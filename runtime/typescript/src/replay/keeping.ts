@@ -36,7 +36,7 @@ export async function readHistory(host: Host, history: History): Promise<void> {
 }
 
 /**
- * Takes a handler's run from one claim to the next. See "Cached histories" in docs/histories.md.
+ * Takes a handler's run from one claim to the next. See "Cached histories" in docs/internals/histories.md.
  *
  * A parked run has the `end` of its wait, like a run that is not kept, so it sends nothing and can start nothing.
  * A claim takes that end back. An eviction lets the engine go on to the end of the run.

@@ -1,4 +1,4 @@
-/** Runs the next tasks of a key together with its head. See "Batches of a key" in docs/histories.md. */
+/** Runs the next tasks of a key together with its head. See "Batches of a key" in docs/internals/histories.md. */
 
 import { type Data, dataOf, field, sizeOf } from "../values/data.js";
 import { MeshError } from "../workflow/errors.js";

@@ -1,4 +1,4 @@
-/** The kit's rules for exact tasks, which stay open until their work is undone. See "Endings" in docs/histories.md. */
+/** The kit's rules for exact tasks, which stay open until their work is undone. See "Endings" in docs/internals/histories.md. */
 
 import type { Repair, RepairPlan } from "../client/repairs.js";
 import { type Data, dataOf } from "../values/data.js";

@@ -1,4 +1,4 @@
-/** Replays a file of `mesh export`, as docs/histories.md says. */
+/** Replays a file of `mesh export`, as docs/internals/histories.md says. */
 
 import { AssertionError } from "node:assert";
 import { createReadStream } from "node:fs";

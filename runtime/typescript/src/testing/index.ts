@@ -97,7 +97,7 @@ export class WorkflowKit {
     try {
       await test(new WorkflowKit({ ...options, checks: true, replayEveryStep: true }));
     } catch (cause) {
-      const why = "the test passes straight, but fails with a replay after each step, so a handler may break rule 1 or rule 2 of runtime/docs/rules.md";
+      const why = "the test passes straight, but fails with a replay after each step, so a handler may break rule 1 or rule 2 of runtime/docs/start/rules.md";
       throw Object.assign(new AssertionError({ message: `${why}: ${messageOf(cause)}` }), { cause });
     }
   }

@@ -71,7 +71,7 @@ export class Replays {
     fail(
       `task '${this.task.id}' would not survive a crash after step '${this.#expected.after}': its handler ` +
         `${this.#expected.move.slice(0, 300)}, but when it ran again from its top, it ${move.slice(0, 300)}. Let a step ` +
-        "return each value that can differ between runs, and let no step set a variable that other code reads. See rules 1 and 2 in runtime/docs/rules.md.",
+        "return each value that can differ between runs, and let no step set a variable that other code reads. See rules 1 and 2 in runtime/docs/start/rules.md.",
     );
   }
 }

@@ -11,7 +11,7 @@ export interface Limit {
   readonly per?: Duration;
 }
 
-/** The fields of docs/tasks.md and docs/keys.md. */
+/** The fields of docs/workflows/tasks.md and docs/workflows/keys.md. */
 export interface TaskOptions {
   readonly id?: string;
   readonly retries?: number;

@@ -13,7 +13,7 @@ import { KEY, provider, resultsIn, turnOf } from "./provider.js";
 const ROOT = new URL("../../../", import.meta.url);
 
 test("the manual's recipe runs", atPeer, async (t) => {
-  const recipe = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/ai-sdk.md", ROOT), "utf8"))![1]!;
+  const recipe = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/agents/ai-sdk.md", ROOT), "utf8"))![1]!;
   assert(recipe.split("\n").length < 40);
   const input = { order: "17" };
   const { url } = await provider(t, (it) => (turnOf(it) === 0 ? { calls: [["lookUp", input], ["askBoss", input], ["askBoss", input]] } : { text: resultsIn(it).join(" ") }));

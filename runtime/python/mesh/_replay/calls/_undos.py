@@ -1,4 +1,4 @@
-"""Runs the undos of steps and children. See "Undos" in docs/histories.md."""
+"""Runs the undos of steps and children. See "Undos" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The tries that may still work, although no run will learn their outcomes. See "Lost tries" in docs/histories.md."""
+"""The tries that may still work, although no run will learn their outcomes. See "Lost tries" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Learns the true outcome of all that a run has started. See "Settling" in docs/histories.md."""
+"""Learns the true outcome of all that a run has started. See "Settling" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -52,7 +52,7 @@ class _StepRunner(Protocol):
 
 
 class _Turns:
-    """The rules of "Waiting" and "Concurrent waits" in docs/histories.md. A plain handler has one open wait at most.
+    """The rules of "Waiting" and "Concurrent waits" in docs/internals/histories.md. A plain handler has one open wait at most.
 
     The wait with the lowest position has the turn. Where a later run could see other positions, the choice is stored.
     """

@@ -1,4 +1,4 @@
-/** Registers and runs the undos of steps and children. See "Undos" in docs/histories.md. */
+/** Registers and runs the undos of steps and children. See "Undos" in docs/internals/histories.md. */
 
 import { InvalidValue } from "../../values/errors.js";
 import { describe, WrongVersion } from "../../workflow/errors.js";

@@ -9,7 +9,7 @@ export const STOPPED = "another branch has unwound the work of this one, or has 
 /** A handler that catches so many cancels in one run does so in a loop without end. */
 const MAX_REPEATS = 100_000;
 
-/** Decides which calls throw Cancelled. See "Cancels" and "Clean-ups" in docs/histories.md. */
+/** Decides which calls throw Cancelled. See "Cancels" and "Clean-ups" in docs/internals/histories.md. */
 export class Cancellation {
   /** Whether the call at hand was made inside `uncancellable`. */
   isShielded = false;

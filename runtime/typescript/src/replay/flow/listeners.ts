@@ -20,7 +20,7 @@ interface Hearing {
   end?: { readonly error?: unknown };
 }
 
-/** Decides which signal a listener gets at which wait. `Turns` asks whenever the handler is idle. See "Listeners" in docs/histories.md. */
+/** Decides which signal a listener gets at which wait. `Turns` asks whenever the handler is idle. See "Listeners" in docs/internals/histories.md. */
 export class Listeners {
   /** By the names of their signals, in the order of the calls. */
   readonly open = new Map<string, Listener>();

@@ -5,7 +5,7 @@ import { unsent } from "../history/unsent-requests.js";
 /** How long a try that has timed out, or has lost its run, may still work. */
 export const LOST_MILLIS = 30_000;
 
-/** Starts and finds the timers of tries that may still work elsewhere. See "Lost tries" in docs/histories.md. */
+/** Starts and finds the timers of tries that may still work elsewhere. See "Lost tries" in docs/internals/histories.md. */
 export class LostTries {
   /** The steps with a lost try that has no timer yet. */
   readonly untimed = new Set<Step>();

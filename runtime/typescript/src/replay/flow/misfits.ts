@@ -1,4 +1,4 @@
-/** Reads a signal before the handler gets it. See "Signals that do not fit" in docs/histories.md. */
+/** Reads a signal before the handler gets it. See "Signals that do not fit" in docs/internals/histories.md. */
 
 import { decode } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";

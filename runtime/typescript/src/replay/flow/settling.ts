@@ -17,7 +17,7 @@ interface Stand {
   readonly hasReturned?: boolean;
 }
 
-/** Stops the work of a run, and waits for the true outcome of all that the run has started. See "Settling" in docs/histories.md. */
+/** Stops the work of a run, and waits for the true outcome of all that the run has started. See "Settling" in docs/internals/histories.md. */
 export class Settling {
   /** @param suspend ends the run for a wait. It throws, unless the run is kept and a claim resumes it. */
   constructor(private readonly flow: Flow, private readonly suspend: (entries: string[]) => Promise<void>) {}

@@ -188,7 +188,7 @@ export class Steps implements TryListener {
     this.paused.delete(step);
   }
 
-  /** Stops a step for good. See "Stopped steps" in docs/histories.md. */
+  /** Stops a step for good. See "Stopped steps" in docs/internals/histories.md. */
   stop(step: Step): void {
     if (step.isStopped) return;
     step.isStopped = true;

@@ -29,7 +29,7 @@ export function untilRejectionsAreKnown({ unhandled }: Host): Promise<void> {
 }
 
 /**
- * Makes concurrent code repeat itself. See "Concurrent waits" in docs/histories.md.
+ * Makes concurrent code repeat itself. See "Concurrent waits" in docs/internals/histories.md.
  *
  * In a turn, one wait ends, and the handler runs until all its microtasks are done. The wait with the lowest position
  * has the turn. Where a later run could see other positions, the choice is stored. So every run settles the handler's

@@ -11,7 +11,7 @@ import { AllWait, bounded, enter, type Open, UntilWait } from "./waits.js";
 const MAX_KEPT_PAYLOAD = 1024;
 const ENDLESS = "the handler waits in until, but nothing could change its condition; open a listener first, or give until a 'timeout'";
 
-/** Starts steps, reads events, or ends the run, while no open wait can end. See "Waiting" in docs/histories.md. */
+/** Starts steps, reads events, or ends the run, while no open wait can end. See "Waiting" in docs/internals/histories.md. */
 export class Waiting {
   readonly settling: Settling;
   /** The call and the turn of the last note; empty if the next wait needs a new note. */

@@ -18,7 +18,7 @@ export interface Entry {
   readonly value: Data;
 }
 
-/** A run's copy of its task's history, and how far the run has replayed it. See "The replay" in docs/histories.md. */
+/** A run's copy of its task's history, and how far the run has replayed it. See "The replay" in docs/internals/histories.md. */
 export class History {
   readonly requests: UnsentRequests;
   readonly entries = new Map<string, Entry>();

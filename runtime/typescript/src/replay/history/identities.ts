@@ -1,4 +1,4 @@
-/** The ids of calls and the idempotency keys of steps. All libraries write them alike; see docs/histories.md. */
+/** The ids of calls and the idempotency keys of steps. All libraries write them alike; see docs/internals/histories.md. */
 
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";

@@ -90,7 +90,7 @@ export class KeyState {
     history.requests.add(unsent("note:key", request));
   }
 
-  /** Chooses the state that goes with the end of the run. See "Clean-ups" in docs/histories.md. */
+  /** Chooses the state that goes with the end of the run. See "Clean-ups" in docs/internals/histories.md. */
   async finish(cancels: CancelStatus): Promise<void> {
     if (this.history.isExact) {
       this.save();

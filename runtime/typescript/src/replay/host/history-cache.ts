@@ -1,4 +1,4 @@
-/** The histories that a worker keeps between the runs of its tasks. See "Cached histories" in docs/histories.md. */
+/** The histories that a worker keeps between the runs of its tasks. See "Cached histories" in docs/internals/histories.md. */
 
 import { sizeOf } from "../../values/data.js";
 import type { HistoryPage, WireEntry } from "./run.js";

@@ -19,7 +19,7 @@ class RecipesPageTest {
   private static final Pattern HANDLER = Pattern.compile("(?ms)throws Exception \\{$(.*?)^  }$");
 
   @ParameterizedTest
-  @ValueSource(strings = {"recipes.md", "sagas.md"})
+  @ValueSource(strings = {"workflows/recipes.md", "workflows/sagas.md"})
   void showsTheTestedClassesInUnderFortyLinesEach(String page) throws IOException {
     List<String> blocks = javaBlocks("runtime/docs/" + page);
     assertFalse(blocks.isEmpty());
@@ -37,7 +37,7 @@ class RecipesPageTest {
     String source = Files.readString(SOURCES.resolve("Rules.java"));
     assertEquals(
         HANDLER.matcher(source).results().map(it -> withoutLayout(it.group(1).strip())).toList(),
-        javaBlocks("runtime/docs/rules.md").stream().map(it -> withoutLayout(it.strip())).toList());
+        javaBlocks("runtime/docs/start/rules.md").stream().map(it -> withoutLayout(it.strip())).toList());
   }
 
   static List<String> javaBlocks(String page) throws IOException {

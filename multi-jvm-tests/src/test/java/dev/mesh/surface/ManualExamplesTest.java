@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ManualExamplesTest {
   private static final List<String> PAGES =
-      List.of("embedding.md", "steps.md", "signals.md", "keys.md", "testing.md");
+      List.of("languages/embedding.md", "workflows/steps.md", "workflows/signals.md", "workflows/keys.md", "workflows/testing.md");
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```java$(.*?)^```$");
 
   @Test

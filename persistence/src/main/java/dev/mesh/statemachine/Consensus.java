@@ -8,7 +8,7 @@ public enum Consensus {
   /**
    * Survives f of 3f + 1 replicas that crash or lie. {@code mesh.pbft.trust-list} names the
    * replicas. Machines that have applied the same commands must write byte-identical snapshots.
-   * {@code runtime/docs/byzantine.md} lists all differences from Raft.
+   * {@code runtime/docs/coordination/byzantine.md} lists all differences from Raft.
    */
   PBFT
 }

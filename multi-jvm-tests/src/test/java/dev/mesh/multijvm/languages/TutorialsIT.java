@@ -61,7 +61,7 @@ class TutorialsIT {
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void java(MeshCluster cluster) throws Exception {
-    create("java", "tutorial-java");
+    create("java", "start/tutorial-java");
     assertPageQuotes("src/main/java/orders/Orders.java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
@@ -71,7 +71,7 @@ class TutorialsIT {
 
   @Test
   void spring() throws Exception {
-    create("spring", "tutorial-java");
+    create("spring", "start/tutorial-java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
     int http = Ports.free();
@@ -88,7 +88,7 @@ class TutorialsIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   @Tag("long")
   void springClientOnBoot4(MeshCluster cluster) throws Exception {
-    create("spring-client --boot 4", "tutorial-java");
+    create("spring-client --boot 4", "start/tutorial-java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
     Files.writeString(project.resolve("application.properties"), "server.port=0");
@@ -97,7 +97,7 @@ class TutorialsIT {
 
   @Test
   void pekko() throws Exception {
-    create("pekko", "multi-node");
+    create("pekko", "languages/multi-node");
     assertPageQuotesParts("java", "src/test/java/orders/PartitionTest.java");
     assertPageQuotesParts("xml", "pom.xml");
     String maven = mavenWithoutTheMesh();
@@ -119,7 +119,7 @@ class TutorialsIT {
   @Test
   @Tag("long")
   void pekkoPassesItsMultiNodeTest() throws Exception {
-    create("pekko", "multi-node");
+    create("pekko", "languages/multi-node");
     assertHas(
         "Tests run: 3, Failures: 0", shell(project, mavenWithoutTheMesh() + shown("mvn test")));
   }
@@ -127,7 +127,7 @@ class TutorialsIT {
   @Test
   @Tag("long")
   void clusterBootstrapFormsAMeshOfThree() throws Exception {
-    create("pekko", "cluster-bootstrap");
+    create("pekko", "languages/cluster-bootstrap");
     Path pom = project.resolve("pom.xml");
     String end = "\n  </dependencies>";
     Files.writeString(pom, Files.readString(pom).replace(end, blocks("xml").get(0) + end));
@@ -165,7 +165,7 @@ class TutorialsIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void python(MeshCluster cluster) throws Exception {
     Languages.assumePython();
-    create("python", "tutorial-python");
+    create("python", "start/tutorial-python");
     assertPageQuotes("orders.py");
     shell(folder, Runtimes.OLDEST_PYTHON.orDefault() + "python3 -m venv --without-pip bare");
     String python = "unset PYTHONPATH; source ../bare/bin/activate\n";
@@ -176,7 +176,7 @@ class TutorialsIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void typeScript(MeshCluster cluster) throws Exception {
     Languages.assumeNode();
-    create("typescript", "tutorial-typescript");
+    create("typescript", "start/tutorial-typescript");
     assertPageQuotes("src/orders.ts");
     String node = Runtimes.OLDEST_NODE.orDefault() + "unset NODE_PATH\n";
     shell(project, node + shown("npm install") + " --prefer-offline --no-audit");
@@ -189,7 +189,7 @@ class TutorialsIT {
   @Tag("long")
   void threePeersSurviveTheLossOfOneAndKeepTheirData() throws Exception {
     Languages.assumePython();
-    create("python", "tutorial-python");
+    create("python", "start/tutorial-python");
     String dev =
         "exec '%s/bin/mesh' dev --http %d --port %d"
             .formatted(unpacked, threePorts(), threePorts());

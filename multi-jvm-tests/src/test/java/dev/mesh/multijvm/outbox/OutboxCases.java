@@ -429,7 +429,7 @@ abstract class OutboxCases {
    * delete one.
    */
   static List<String> sqlOfTheManual() throws IOException {
-    String page = Files.readString(Path.of("..", "runtime", "docs", "outbox.md"));
+    String page = Files.readString(Path.of("..", "runtime", "docs", "languages/outbox.md"));
     return Pattern.compile("(?ms)^```sql$(.*?)^```$")
         .matcher(page)
         .results()

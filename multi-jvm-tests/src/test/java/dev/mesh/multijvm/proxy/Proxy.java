@@ -40,7 +40,7 @@ record Proxy(Process process, String url) implements AutoCloseable {
 
   /** Starts nginx with the file that the manual gives for passes. */
   static Proxy forPasses(Path keys, List<Integer> peers) throws IOException {
-    String page = Files.readString(Path.of("../runtime/docs/proxies.md"));
+    String page = Files.readString(Path.of("../runtime/docs/operate/proxies.md"));
     return start("nginx", page.split("```(nginx)?", -1)[1], "", keys, peers);
   }
 

@@ -67,7 +67,7 @@ final class SyncedMark implements AutoCloseable {
   static void check(Path folder, OptionalLong mark, long recovered) {
     if (recovered < mark.orElse(0)) {
       throw new StoreException(
-          "the store in %s has lost acknowledged writes: it has synced %d changes, but its files end after %d; move the data folder away, and the peer joins again as a newcomer; if no other peer has the data, restore a backup, or see 'Lost writes' in runtime/docs/recovery.md"
+          "the store in %s has lost acknowledged writes: it has synced %d changes, but its files end after %d; move the data folder away, and the peer joins again as a newcomer; if no other peer has the data, restore a backup, or see 'Lost writes' in runtime/docs/operate/recovery.md"
               .formatted(folder, mark.getAsLong(), recovered));
     }
   }

@@ -95,7 +95,7 @@ class ManualTest {
 
   @Test
   void listsExactlyTheCommandsThatExist() throws IOException {
-    String firstCells = String.join(" ", find(FIRST_CELL, prose(MANUAL.resolve("commands.md"))));
+    String firstCells = String.join(" ", find(FIRST_CELL, prose(MANUAL.resolve("reference/commands.md"))));
     assertDescribed(commandsBelow(Main.commandLine()).toList(), find(CODE, firstCells));
   }
 
@@ -105,7 +105,7 @@ class ManualTest {
         Files.readAllLines(ROUTES).stream()
             .filter(line -> !line.isBlank() && !line.startsWith("#") && !line.contains(" | "))
             .toList();
-    assertDescribed(routes, find(ROUTE, prose(MANUAL.resolve("http.md"))));
+    assertDescribed(routes, find(ROUTE, prose(MANUAL.resolve("reference/http.md"))));
   }
 
   private static void assertDescribed(List<String> existing, List<String> described) {

@@ -22,7 +22,7 @@ record Row(String what, String bound) {
   static List<Row> readAll() {
     List<Row> rows = new ArrayList<>();
     String section = "";
-    for (String line : read(PROJECT.resolve("runtime/docs/limits.md")).lines().toList()) {
+    for (String line : read(PROJECT.resolve("runtime/docs/reference/limits.md")).lines().toList()) {
       section = line.startsWith("## ") ? line : section;
       if (SECTIONS.contains(section) && line.startsWith("| ") && !line.startsWith("| What |")) {
         String[] cells = line.replaceAll("\\[([^]]*)]\\([^)]*\\)", "$1").split("\\|", -1);

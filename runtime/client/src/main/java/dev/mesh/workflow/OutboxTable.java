@@ -91,7 +91,7 @@ final class OutboxTable {
       } catch (SQLException e) {
         if (!table.exists()) { // otherwise another application was quicker
           throw new SQLException(
-              "cannot create the table mesh_outbox (%s); create it as runtime/docs/outbox.md shows"
+              "cannot create the table mesh_outbox (%s); create it as runtime/docs/languages/outbox.md shows"
                   .formatted(e.getMessage()),
               e.getSQLState(),
               e);

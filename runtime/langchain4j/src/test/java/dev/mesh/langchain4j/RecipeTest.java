@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RecipeTest extends AgentFixture {
   @Test
   void theRecipeWaitsForItsApproval(@TempDir Path folder) throws Exception {
-    String page = Files.readString(Path.of("..", "docs", "langchain4j.md"));
+    String page = Files.readString(Path.of("..", "docs", "agents/langchain4j.md"));
     String recipe =
         Pattern.compile("(?ms)^```java\n(.*?)^```$")
             .matcher(page)

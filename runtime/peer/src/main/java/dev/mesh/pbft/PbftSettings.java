@@ -31,7 +31,7 @@ public record PbftSettings(
 
   /** The error for a peer without a trust list. */
   public static final String MISSING =
-      "this peer takes no part in pBFT; set mesh.pbft.trust-list, as runtime/docs/byzantine.md shows";
+      "this peer takes no part in pBFT; set mesh.pbft.trust-list, as runtime/docs/coordination/byzantine.md shows";
 
   /**
    * Reads the settings and the trust list. Returns empty if no list is configured.

@@ -26,7 +26,7 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /** The actors of a peer are those that the manual draws, on the dispatchers that it names. */
 class ActorTreeTest {
-  private static final Path MANUAL = Path.of("../docs/architecture.md");
+  private static final Path MANUAL = Path.of("../docs/internals/architecture.md");
   private static final Map<String, String> DISPATCHERS =
       Map.of(
           "pekko.actor.default-dispatcher", "default",

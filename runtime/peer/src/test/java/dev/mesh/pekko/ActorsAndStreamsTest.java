@@ -131,7 +131,7 @@ class ActorsAndStreamsTest {
             .replaceAll("\\s", "");
     List<String> blocks =
         Pattern.compile("(?ms)^```\\w+$(.*?)^```$")
-            .matcher(Files.readString(Path.of("../docs/actors.md")))
+            .matcher(Files.readString(Path.of("../docs/languages/actors.md")))
             .results()
             .map(it -> it.group(1))
             .toList();

@@ -146,7 +146,7 @@ class MeshOutboxTest {
   static void startTwice() throws Exception {
     // Unlike a handler, a filter stays when Spring Boot sets up the logging again.
     WARNINGS.setFilter(line -> WARNED_KINDS.add(line.getParameters()[0]));
-    String manual = Files.readString(Path.of("..", "docs", "outbox.md"));
+    String manual = Files.readString(Path.of("..", "docs", "languages/outbox.md"));
     int start = manual.indexOf("CREATE TABLE");
     Path schema =
         Files.writeString(

@@ -67,7 +67,7 @@ class EntryKindTest {
   @Test
   void theSpecificationHasEachKindWithItsAuthor() throws IOException {
     List<String[]> rows =
-        Files.readAllLines(Path.of("../runtime/docs/histories.md")).stream()
+        Files.readAllLines(Path.of("../runtime/docs/internals/histories.md")).stream()
             .dropWhile(it -> !it.startsWith("| Entry | Written by |"))
             .skip(2)
             .takeWhile(it -> it.startsWith("|"))

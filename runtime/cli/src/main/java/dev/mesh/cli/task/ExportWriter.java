@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Writes the lines of an export; {@code runtime/docs/histories.md} describes them. */
+/** Writes the lines of an export; {@code runtime/docs/internals/histories.md} describes them. */
 record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream out) {
   private static final int FORMAT = 1;
 

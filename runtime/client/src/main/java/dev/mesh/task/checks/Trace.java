@@ -70,7 +70,7 @@ record Trace(List<Call> calls, Outcome outcome, String end) {
     return difference(replay, secondReplay)
         .map(
             it ->
-                "task '%s' breaks %s. Let a step return each value that can differ between runs; see runtime/docs/rules.md"
+                "task '%s' breaks %s. Let a step return each value that can differ between runs; see runtime/docs/start/rules.md"
                     .formatted(task, it));
   }
 

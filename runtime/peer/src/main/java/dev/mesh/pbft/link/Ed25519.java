@@ -102,7 +102,7 @@ public final class Ed25519 implements PublicKeys {
         the list lacks the line '%s'; if you have a copy of this peer's listed key, put it back as %s in the data folder. \
         If the replicas have never run, add the line at all participants. \
         Otherwise put the line into the list that 'mesh trust list' prints, start this peer with that list, \
-        and run 'mesh trust approve' at the replicas, as runtime/docs/byzantine.md shows\
+        and run 'mesh trust approve' at the replicas, as runtime/docs/coordination/byzantine.md shows\
         """
             .formatted(
                 TrustList.line(self.value(), "HOST:PORT", key.publicKey()), SigningKey.FILE));

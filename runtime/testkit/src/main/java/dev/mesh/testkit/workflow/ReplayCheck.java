@@ -179,7 +179,7 @@ final class ReplayCheck {
     if (difference.isEmpty() && expected.filter(it -> !it.equals(actual)).isPresent()) {
       difference =
           Optional.of(
-              "task '%s' would not survive a crash after step '%s': its handler %s, but when it ran again from its top, it %s. Let a step return each value that can differ between runs (time, random numbers, outside state), and let no step set a variable that other code reads. See rules 1 and 2 in runtime/docs/rules.md."
+              "task '%s' would not survive a crash after step '%s': its handler %s, but when it ran again from its top, it %s. Let a step return each value that can differ between runs (time, random numbers, outside state), and let no step set a variable that other code reads. See rules 1 and 2 in runtime/docs/start/rules.md."
                   .formatted(task, stepBeforeReplay, expected.get().text(), actual.text()));
     }
   }

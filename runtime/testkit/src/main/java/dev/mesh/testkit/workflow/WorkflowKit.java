@@ -136,7 +136,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
       test.run(replayingEveryStep().checks(true));
     } catch (AssertionError e) {
       throw new AssertionError(
-          "the test passes straight, but fails with a replay after each step, so a handler may break rule 1 or rule 2 of runtime/docs/rules.md: "
+          "the test passes straight, but fails with a replay after each step, so a handler may break rule 1 or rule 2 of runtime/docs/start/rules.md: "
               + e.getMessage(),
           e);
     }

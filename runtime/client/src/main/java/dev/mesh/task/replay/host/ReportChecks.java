@@ -318,7 +318,7 @@ public final class ReportChecks {
   static void checkName(String name, boolean isOfKind, String kind) {
     require(
         isOfKind && ENTRY.matcher(name).matches(),
-        "'%s' is not the name of %s; see the entries in runtime/docs/histories.md",
+        "'%s' is not the name of %s; see the entries in runtime/docs/internals/histories.md",
         RunTexts.shortenProgress(name),
         kind);
   }
