@@ -21,7 +21,8 @@ class RecipesPageTest {
   @ParameterizedTest
   @ValueSource(strings = {"workflows/recipes.md", "workflows/sagas.md"})
   void showsTheTestedClassesInUnderFortyLinesEach(String page) throws IOException {
-    List<String> blocks = javaBlocks("runtime/docs/" + page);
+    List<String> blocks =
+        javaBlocks("runtime/docs/" + page).stream().filter(it -> it.startsWith("class ")).toList();
     assertFalse(blocks.isEmpty());
     for (String block : blocks) {
       String name = block.split(" ", 3)[1];

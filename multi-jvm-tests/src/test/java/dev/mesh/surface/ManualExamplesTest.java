@@ -11,12 +11,18 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Compiles the Java blocks of the manual's pages on embedding, steps, signals, keys and testing.
- */
+/** Compiles the Java blocks of the manual's pages on embedding and on workflows. */
 class ManualExamplesTest {
   private static final List<String> PAGES =
-      List.of("languages/embedding.md", "workflows/steps.md", "workflows/signals.md", "workflows/keys.md", "workflows/testing.md");
+      List.of(
+          "languages/embedding.md",
+          "workflows/steps.md",
+          "workflows/failures.md",
+          "workflows/deploys.md",
+          "workflows/sagas.md",
+          "workflows/signals.md",
+          "workflows/keys.md",
+          "workflows/testing.md");
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```java$(.*?)^```$");
 
   @Test
