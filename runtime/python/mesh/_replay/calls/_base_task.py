@@ -210,7 +210,7 @@ class _BaseTask:
 
         An exact workflow stores the state with its next call or its end, and only an undo restores it.
         Any other task stores it with the result or with continue_as_new(). A failure changes nothing.
-        Such a task that is cancelled stores it if its work is done, as docs/workflows/keys.md says.
+        Such a task that is cancelled stores it if its work is done, as docs/releases/other-kinds-tasks.md says.
         Fields of the stored state that its type does not know stay.
         """
         with self._flow.call():
