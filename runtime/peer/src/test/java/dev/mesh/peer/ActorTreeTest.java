@@ -2,6 +2,7 @@ package dev.mesh.peer;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mesh.MeshOfOne;
 import dev.mesh.groups.link.PeerRefs;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorRefWithCell;
 import org.junit.jupiter.api.Test;
@@ -27,6 +29,8 @@ import scala.jdk.javaapi.CollectionConverters;
 /** The actors of a peer are those that the manual draws, on the dispatchers that it names. */
 class ActorTreeTest {
   private static final Path MANUAL = Path.of("../docs/internals/architecture.md");
+  private static final Path PICTURE = Path.of("../actors.svg");
+  private static final Pattern PICTURED_ACTOR = Pattern.compile("data-actor=\"([^\"]+)\"");
   private static final Map<String, String> DISPATCHERS =
       Map.of(
           "pekko.actor.default-dispatcher", "default",
@@ -64,6 +68,15 @@ class ActorTreeTest {
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(() -> assertEquals(drawn, descendants("", guardian)));
     }
+  }
+
+  @Test
+  void thePictureInTheReadmeShowsAPartOfThatTree() throws IOException {
+    List<String> paths = drawnTree().stream().map(it -> it.split(" ")[0]).toList();
+    List<String> pictured =
+        PICTURED_ACTOR.matcher(Files.readString(PICTURE)).results().map(it -> it.group(1)).toList();
+    assertFalse(pictured.isEmpty());
+    assertEquals(List.of(), pictured.stream().filter(it -> !paths.contains(it)).toList());
   }
 
   /** Returns the path and the dispatcher of each actor. Numbers become N, and groups NAME. */
