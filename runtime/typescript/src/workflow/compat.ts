@@ -1,6 +1,6 @@
 import { InvalidValue } from "../values/errors.js";
 
-/** The release whose behaviour a program gets where 0.4 and 0.5 contradict each other. See "From 0.4" in docs/releases/upgrading.md. */
+/** The release whose behaviour a program gets where 0.4 and 0.5 contradict each other. See docs/releases/upgrading-from-0.4.md. */
 export type Compat = "0.4" | "0.5";
 
 /** Returns the choice in MESH_COMPAT, if there is one. Throws InvalidValue. */
