@@ -1,4 +1,4 @@
-"""Matches the calls of one name with the uses of that name. See "Calls with one name" in docs/internals/histories.md."""
+"""Matches the calls of one name with its uses. See "Calls with one name" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The state of a task's key, and which state leaves with the end of a run. See "Cancels" in docs/internals/histories.md."""
+"""The state of a task's key, and which state a run ends with. See "Cancels" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The tries that may still work, although no run will learn their outcomes. See "Lost tries" in docs/internals/histories.md."""
+"""Tries that may still work, but whose outcomes no run learns. See "Lost tries" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

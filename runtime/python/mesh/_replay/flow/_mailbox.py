@@ -1,4 +1,4 @@
-"""Decides where listeners get their signals. See "Listeners" and "Signals that do not fit" in docs/internals/histories.md."""
+"""Gives listeners their signals. See "Listeners" and "Signals that do not fit" in docs/internals/histories.md."""
 
 from __future__ import annotations
 

@@ -52,9 +52,10 @@ class _StepRunner(Protocol):
 
 
 class _Turns:
-    """The rules of "Waiting" and "Concurrent waits" in docs/internals/histories.md. A plain handler has one open wait at most.
+    """The rules of "Waiting" and "Concurrent waits" in docs/internals/histories.md.
 
     The wait with the lowest position has the turn. Where a later run could see other positions, the choice is stored.
+    A plain handler has one open wait at most.
     """
 
     MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
