@@ -44,7 +44,8 @@ class ExamplesIT {
 
   @Test
   void theManualShowsTheProjectionAsItIs() throws Exception {
-    String page = Files.readString(EXAMPLES.resolveSibling("docs").resolve("coordination/persistence.md"));
+    String page =
+        Files.readString(EXAMPLES.resolveSibling("docs").resolve("coordination/persistence.md"));
     int start = page.indexOf("record Total(");
     String shown = page.substring(start, page.indexOf("```", start));
     assertHas(

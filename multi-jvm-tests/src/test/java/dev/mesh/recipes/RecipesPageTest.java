@@ -38,7 +38,9 @@ class RecipesPageTest {
     String source = Files.readString(SOURCES.resolve("Rules.java"));
     assertEquals(
         HANDLER.matcher(source).results().map(it -> withoutLayout(it.group(1).strip())).toList(),
-        javaBlocks("runtime/docs/start/rules.md").stream().map(it -> withoutLayout(it.strip())).toList());
+        javaBlocks("runtime/docs/start/rules.md").stream()
+            .map(it -> withoutLayout(it.strip()))
+            .toList());
   }
 
   static List<String> javaBlocks(String page) throws IOException {

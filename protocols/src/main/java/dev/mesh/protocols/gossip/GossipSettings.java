@@ -28,7 +28,9 @@ public record GossipSettings(
   /** The largest value of {@code maxPeers}. */
   public static final int MAX_PEERS = 1_000_000;
 
-  /** The settings of every peer. The figures in runtime/docs/reference/benchmarks.md rest on them. */
+  /**
+   * The settings of every peer. The figures in runtime/docs/reference/benchmarks.md rest on them.
+   */
   public static final GossipSettings DEFAULT =
       new GossipSettings(3, 2, 1, 64 * 1024, 20_000, EntryLimits.DEFAULT);
 

@@ -34,7 +34,9 @@ public record OverlaySettings(
   /** The largest value of {@code maxAge}. */
   public static final int MAX_AGE = 10_000;
 
-  /** The settings of every peer. The figures in runtime/docs/reference/benchmarks.md rest on them. */
+  /**
+   * The settings of every peer. The figures in runtime/docs/reference/benchmarks.md rest on them.
+   */
   public static final OverlaySettings DEFAULT = new OverlaySettings(3, 4, 5, 40, 8, 4, 3, 60);
 
   public OverlaySettings {

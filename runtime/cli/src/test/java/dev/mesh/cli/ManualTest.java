@@ -95,7 +95,8 @@ class ManualTest {
 
   @Test
   void listsExactlyTheCommandsThatExist() throws IOException {
-    String firstCells = String.join(" ", find(FIRST_CELL, prose(MANUAL.resolve("reference/commands.md"))));
+    String firstCells =
+        String.join(" ", find(FIRST_CELL, prose(MANUAL.resolve("reference/commands.md"))));
     assertDescribed(commandsBelow(Main.commandLine()).toList(), find(CODE, firstCells));
   }
 

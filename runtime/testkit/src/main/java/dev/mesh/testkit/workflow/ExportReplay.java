@@ -24,7 +24,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Replays a file of {@code mesh export}, one task at a time; see {@code runtime/docs/internals/histories.md}.
+ * Replays a file of {@code mesh export}, one task at a time; see {@code
+ * runtime/docs/internals/histories.md}.
  */
 final class ExportReplay {
   private static final int FORMAT = 1;
