@@ -101,7 +101,7 @@
     <!-- Most tests end before the optimizing JIT compiler pays off. Simulations turn it on again. -->
     <mesh.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</mesh.test.jit>
     <!-- With little inlining, it pays off within seconds. -->
-    <mesh.simulation.jit>-XX:MaxInlineLevel=2 -XX:MaxInlineSize=20 -XX:FreqInlineSize=20 -XX:InlineSmallCode=500 -XX:C1MaxInlineLevel=2 -XX:C1MaxInlineSize=12 -XX:TypeProfileLevel=0 -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0 -XX:Tier0ProfilingStartPercentage=2000</mesh.simulation.jit>
+    <mesh.simulation.jit>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6 -XX:Tier3DelayOn=1 -XX:Tier3DelayOff=0 -XX:Tier0ProfilingStartPercentage=2000</mesh.simulation.jit>
     <!-- Seconds after which the JVM that runs a module's tests is killed. -->
     <surefire.timeout>1200</surefire.timeout>
     <failsafe.timeout>3600</failsafe.timeout>
