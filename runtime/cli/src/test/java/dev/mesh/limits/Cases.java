@@ -98,6 +98,10 @@ final class Cases {
           cheap("`timeout` and `backoff` of a task", TaskTrials::timeoutAndBackoff),
           new HeldBy("tasks that wait for one key", "TaskSimulationTest#keepsItsPromises", MACHINE),
           new HeldBy(
+              "new tasks that wait to share a commit, if their key has a backlog and their callers wait for their end",
+              "KeysTest#anAwaitedTaskBehindABacklogWaitsAMomentForAnotherChange",
+              "a client cannot tell so short a wait from a slow commit"),
+          new HeldBy(
               "the state of a key",
               "KeyedTasksTest#aStateMayHave256KiB",
               "the kit runs the same rules"),

@@ -41,6 +41,11 @@ final class BatchPace {
     }
   }
 
+  /** Ends the wait without a flush, because the replica stops. */
+  void cancel() {
+    isWaiting = false;
+  }
+
   private boolean isDue() {
     return !clients.gathersBehindEntry() || System.nanoTime() - dueNanos >= 0;
   }

@@ -49,6 +49,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  *   <li>commands and reads of clients, and their answers: {@link ClientRequests}
  *   <li>changes of members and of the leader: {@link AdminRequests}
  *   <li>what a new leader proposes first: {@link TermOpening}
+ *   <li>how long commands wait to share an entry: {@link BatchPace}
  *   <li>when the log is compacted: {@link LogCompactor}
  * </ul>
  *
@@ -402,6 +403,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private Behavior<GroupMessage> onPostStop(PostStop signal) {
     stopped = true;
     timers.cancelAll();
+    pace.cancel();
     parts.transport().onShortHeartbeat(Optional.empty());
     effects.close();
     clients.close();

@@ -78,6 +78,10 @@ class KeysTest {
     receiveSubmission("4", true);
     receiveSubmission("5", false);
     assertTrue(desk.desk.takeEntry(0).isPresent());
+    for (int count = 1; count <= 16; count++) {
+      receiveSubmission("more-" + count, true);
+      assertEquals(count == 16, desk.desk.takeEntry(0).isPresent());
+    }
   }
 
   @Test

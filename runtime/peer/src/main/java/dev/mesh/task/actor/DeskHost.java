@@ -59,7 +59,8 @@ final class DeskHost implements LeaderService {
   /** The entries of this term that are proposed, and neither applied nor refused yet. */
   private int unsettled;
 
-  private long lastEntryAt;
+  /** By {@link System#nanoTime}, which may be negative. The first entry does not linger. */
+  private long lastEntryAt = System.nanoTime() - Drafts.LINGER_NANOS;
 
   /**
    * @param millis the monotonic clock by which stalls are measured

@@ -1,5 +1,6 @@
 package dev.mesh.task.actor;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,16 +9,23 @@ import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.directory.LedgerStall.Cause;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.desk.Desk;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.task.Task;
+import dev.mesh.task.ledger.TaskContents;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what a ledger's leader reports when its log does not take or commit its entries. */
+/** Tests when a ledger's leader proposes entries, and what it reports if they are not committed. */
 class DeskHostTest {
   private static final PeerId SELF = new PeerId("self");
   private static final DeskSettings SETTINGS =
@@ -40,6 +48,7 @@ class DeskHostTest {
   @TempDir Path folder;
 
   private long nowMillis;
+  private long lastCall = 1;
   private Store store;
   private TaskMachine machine;
   private DeskHost host;
@@ -72,13 +81,56 @@ class DeskHostTest {
     return host.stall(SELF, 0).map(LedgerStall::cause);
   }
 
+  private void commit(Bytes entry, LeaderService.Proposal proposal) {
+    proposal.accepted();
+    proposal.applied(
+        machine.apply(machine.appliedIndex() + 1, Build.LATEST_LEVEL, List.of(entry)).get(0));
+  }
+
+  /** Submits awaited tasks of one key until one lingers, and returns the id of that task. */
+  private String submitUntilOneLingers() {
+    Desk desk = host.desk().orElseThrow();
+    TaskContent content = TaskContents.of(Task.of("work").key("k"));
+    while (++lastCall < 1_000) {
+      String id = "k~" + lastCall;
+      desk.receive(SELF, new Call.Submit(lastCall, id, content, true), NOW);
+      host.propose();
+      if (desk.canLinger()) {
+        return id;
+      }
+    }
+    throw new AssertionError("no submission has lingered");
+  }
+
+  /** Without a worker or ticks, only the host's own timer can end the wait. */
+  @Test
+  void commitsALingeringSubmissionAlthoughTheHeadOfItsKeyNeverEnds() {
+    ActorTestKit kit = ActorTestKit.create();
+    try {
+      EventLoop loop = EventLoop.of(kit.system()).join();
+      lead(this::commit);
+      for (int round = 0; round < 2; round++) {
+        String id =
+            CompletableFuture.supplyAsync(
+                    () -> {
+                      host.attach(() -> {});
+                      String lingering = submitUntilOneLingers();
+                      host.attach(host::propose);
+                      return lingering;
+                    },
+                    loop)
+                .join();
+
+        await().until(() -> loop.submit(() -> machine.state().isKnown(id)).get());
+      }
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
   @Test
   void reportsNothingWhileTheLogCommits() {
-    lead(
-        (entry, proposal) -> {
-          proposal.accepted();
-          proposal.applied(machine.apply(machine.appliedIndex() + 1, List.of(entry)).get(0));
-        });
+    lead(this::commit);
 
     assertEquals(Optional.empty(), stallAfter31Seconds());
     assertTrue(machine.appliedIndex() > 0);
