@@ -78,7 +78,11 @@ class ManualTest {
   @Test
   void theIndexListsEveryPage() throws IOException {
     Path index = MANUAL.resolve("README.md");
-    List<Path> listed = links(index).stream().map(it -> target(index, it)).toList();
+    List<Path> listed =
+        links(index).stream()
+            .filter(it -> !it.startsWith("#"))
+            .map(it -> target(index, it))
+            .toList();
     assertEquals(List.of(index), without(manualPages(), listed));
   }
 
