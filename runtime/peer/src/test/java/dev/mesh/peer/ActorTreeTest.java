@@ -72,7 +72,7 @@ class ActorTreeTest {
 
   @Test
   void thePictureInTheReadmeShowsAPartOfThatTree() throws IOException {
-    List<String> paths = drawnTree().stream().map(it -> it.split(" ")[0]).toList();
+    List<String> paths = drawnTree().stream().map(it -> it.split(" ", -1)[0]).toList();
     List<String> pictured =
         PICTURED_ACTOR.matcher(Files.readString(PICTURE)).results().map(it -> it.group(1)).toList();
     assertFalse(pictured.isEmpty());
