@@ -196,7 +196,11 @@ abstract class OutboxCases {
       mesh.workflows().handle(hash, (bytes, steps) -> Arrays.hashCode(bytes));
       TaskHandle<Integer> hashed = outbox.enqueue(connection, hash.task(binary));
       connection.commit();
-      awaitEmptyTable();
+      // MySQL is slow with such rows, and each look takes a new connection.
+      soon()
+          .atMost(Duration.ofMinutes(10))
+          .pollInterval(Duration.ofSeconds(1))
+          .until(database::waitingIds, List.of()::equals);
       assertEquals(LargeValue.MAX_BYTES - 2, task.result());
       assertEquals(Arrays.hashCode(binary), hashed.result());
     }
