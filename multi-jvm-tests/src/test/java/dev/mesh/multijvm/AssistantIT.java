@@ -37,9 +37,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Runs {@code runtime/examples/Assistant.java} at three peers, and kills one in mid-sentence. */
 @Tag("lane2")
+@ResourceLock("applications") // six of them would start too slowly on two cores
 class AssistantIT {
   private static final Kind<String, String> ASSISTANT =
       Kind.of("assistant", String.class, String.class);

@@ -23,12 +23,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Runs an application in three processes and kills one of them. The application stores sharded,
  * event-sourced entities in the mesh, and uses Pekko's own split brain resolver.
  */
 @Tag("lane2")
+@ResourceLock("applications") // six of them would start too slowly on two cores
 class ShopIT {
   private static final int PROCESSES = 3;
   private static final int CARTS = 30;
