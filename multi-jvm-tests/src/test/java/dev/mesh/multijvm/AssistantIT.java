@@ -153,7 +153,6 @@ class AssistantIT {
       Files.writeString(
           folder.resolve(name + ".conf"),
           """
-          include required(file("../config/fast.conf"))
           pekko.remote.artery.canonical.port = %d
           mesh { expect = 3, seeds = %s, capabilities = [%s] }
           """
