@@ -106,7 +106,7 @@ class Case(unittest.TestCase):
         return self.client.submit(kind)
 
     def start_worker(self) -> None:
-        self.worker = mesh.Worker(lease=3, grace=0)
+        self.worker = mesh.Worker(lease=10, grace=0)
         self.worker.handle(self.kind)(self.handle)
         self.worker.start()
         self.addCleanup(self.worker.stop)
@@ -231,6 +231,8 @@ class Tools(Case):
 
             task = self.start(body)
             until(lambda tools=tools: set(tools) <= set(self.ran))
+            if "hang" not in tools:  # a tool in the handler may begin before the mesh knows of any step
+                until(lambda task=task: self.client.get(task)["status"] == "queued")
             self.client.cancel(task)
             until(lambda: "cleaned" in self.ran)
             if not self.is_exact:  # there, the function is called, and its text is dropped

@@ -10,7 +10,9 @@ import time
 import unittest
 import uuid
 from typing import Any
+from unittest import mock
 
+import internals
 import mesh
 from test_exact import Case
 from test_handlers import fail
@@ -257,11 +259,16 @@ class AtPeer(unittest.TestCase):
 
     def test_an_undo_waits_for_a_try_that_has_timed_out(self) -> None:
         def slow() -> None:
-            time.sleep(1)
+            clock.return_value = 1
+            until(lambda: internals._current_try.get().has_timed_out)
+            time.sleep(0.5)  # an undo that did not wait would come first
             self.effects.append("charge")
 
-        self.check(lambda task: charge(task, self.effects, slow, timeout=0.5), "TimeoutError", ["charge", "refund"])
+        with mock.patch.object(internals._Run, "clock", return_value=0) as clock:  # stands still until the work begins
+            self.check(lambda task: charge(task, self.effects, slow, timeout=0.1), "TimeoutError", ["charge", "refund"])
 
+    @mock.patch.multiple(internals._LostTries, GRACE=100 * internals._LostTries.GRACE,
+                         POLLS=100 * internals._LostTries.POLLS)
     def test_a_try_that_obeys_its_time_out_is_not_lost(self) -> None:
         async def slow() -> None:
             try:

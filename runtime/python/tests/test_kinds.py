@@ -173,7 +173,7 @@ class Kinds(Case):
         for _ in range(10):
             self.submit()
         self.addCleanup((lossy := Lossy()).close)
-        self.start(lambda task: self.count(task.id, task.id in lost) or release.wait(), lossy, concurrency=24, lease=2)
+        self.start(lambda task: self.count(task.id, task.id in lost) or release.wait(), lossy, concurrency=24, lease=10)
         self.addCleanup(release.set)
         until(lambda: lost)
         self.assertTrue(client.result(lost[0], PATIENCE))

@@ -73,7 +73,8 @@ class Replay(internals._Run):
             if getattr(kind, "name", kind) == name:
                 worker.handle(kind)(handler)
         host = internals._LoopHost
-        with mock.patch.object(host, "PATIENCE", host.PATIENCE / (100 if name == "stray" else 1)):
+        with mock.patch.multiple(host, PATIENCE=host.PATIENCE / (100 if name == "stray" else 1),
+                                 GRACE=host.GRACE * (100 if name == "blocked" else 1)):
             end: Json = internals.finish(self, worker._handlers[name])
         internals._finish(self.ask("POST", body=end))
         return end

@@ -70,13 +70,14 @@ class InKit(unittest.TestCase):
         [unread] = handle.get()["unread"]
         self.assertEqual(("bad", caught.exception.reason), (unread["id"], unread["reason"]))
         deadline = time.monotonic() + 60
-        while True:  # the run that has replied may still go on
+        while True:  # the task has continued as new, so a repair is a conflict while a worker claims or runs it
             try:
                 handle.repair("redeliver", entry=unread["entry"])
                 break
             except mesh.MeshError as error:
-                if "is running" not in str(error) or time.monotonic() > deadline:
+                if error.status != 409 or time.monotonic() > deadline:
                     raise
+            time.sleep(0.02)
         handle.ask(ADD, 0)
         handle.result(60)
         self.assertEqual((1, 1), (handle.get()["unreadCount"], len(handle.get()["warnings"])))

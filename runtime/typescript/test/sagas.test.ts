@@ -108,7 +108,9 @@ test("an exact task waits for a timed-out try before its undo, inside its interc
   assert.deepEqual(log, ["charge", "refund", "end"]);
 });
 
-test("a try that obeys its time-out is not lost", async () => {
+test("a try that obeys its time-out is not lost", async (t) => {
+  const now = performance.now();
+  t.mock.method(performance, "now", () => now); // a stall must not use up the grace before its timer has started
   const kit = new WorkflowKit({ checks: false });
   const slow = ({ signal }: RunningStep) => once(signal, "abort").then(() => setTimeout(20));
   kit.worker.handle(order, (_, task) => task.step("pay", slow, { timeout: 1, undo: () => undefined }));

@@ -62,7 +62,8 @@ for (const isKit of [true, false]) {
     for (const it of [1, 2]) await handle.ask(add, it);
     const { unread = [] } = await handle.describe();
     assert.deepEqual(unread.map((it) => [it.id, typeof it.reason]), [["bad", "string"]]);
-    await until(() => handle.repair({ action: "redeliver", entry: unread[0]!.entry }).catch((it) => assert.match(String(it), /is running/)));
+    // The task has continued as new, so a repair is a conflict while a worker claims or runs it.
+    await until(() => handle.repair({ action: "redeliver", entry: unread[0]!.entry }).catch((it: mesh.MeshError) => assert.equal(it.status, 409, it)));
     await handle.ask(add, 0);
     await handle.result();
     const { unreadCount, warnings } = await handle.describe();
