@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the guarantees that an exact kind adds to an agent. */
 @Tag("lane2")
 class DurabilityTest extends StageFixture {
-  private final WorkflowKit kit = WorkflowKit.create();
+  private WorkflowKit kit;
 
   interface Later {
     CompletableFuture<String> chat(String script);
@@ -69,7 +70,12 @@ class DurabilityTest extends StageFixture {
     }
   }
 
-  private static AiServices<Agent> withOptions(Steps steps, ToolOptions options) {
+  @BeforeEach
+  void createKit() {
+    kit = WorkflowKit.create();
+  }
+
+  private AiServices<Agent> withOptions(Steps steps, ToolOptions options) {
     return stage
         .in(steps)
         .agent(Agent.class)

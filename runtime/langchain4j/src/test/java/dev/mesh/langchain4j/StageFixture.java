@@ -8,23 +8,25 @@ import java.io.IOException;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
 
 /** Runs agents of an exact kind in the test kit, on one {@link Stage} for each class. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class StageFixture {
   static final Kind<String, String> KIND = Kind.of("agent", String.class, String.class).exact();
-  static Stage stage;
+  Stage stage; // not static, because the subclasses run side by side
 
   @BeforeAll
-  static void openStage() throws IOException {
+  void openStage() throws IOException {
     stage = new Stage();
   }
 
   @AfterAll
-  static void closeStage() throws IOException {
+  void closeStage() throws IOException {
     stage.close();
   }
 
-  static TaskHandle<String> start(WorkflowKit kit, Handler<String, String> handler) {
+  TaskHandle<String> start(WorkflowKit kit, Handler<String, String> handler) {
     stage.takeEffects();
     kit.workflows().handle(KIND, handler);
     return kit.workflows().start(KIND.task(""));
