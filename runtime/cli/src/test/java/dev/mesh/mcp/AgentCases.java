@@ -78,7 +78,8 @@ abstract class AgentCases extends McpFixture {
       assertEquals(task, check("ann").at("/tasks/0").asText());
       assertTrue(check("plain").has("lastSeen"));
       assertEquals("up", statusOf("plain"));
-      assertEquals("up", statusOf("thinker"));
+      // A stall may end its pulse, too, and then only a heartbeat brings it back.
+      await().atMost(TIMEOUT).until(() -> statusOf("thinker"), "up"::equals);
 
       sendAsCommand("ann", AgentHeartbeat.MESSAGE);
       assertEquals("up", statusOf("ann"));

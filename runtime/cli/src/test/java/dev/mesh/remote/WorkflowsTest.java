@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.worker.RemoteWorker;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.task.Task;
@@ -16,6 +18,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
@@ -134,6 +137,7 @@ class WorkflowsTest {
   void aStoppingWorkerHandsAnExactTaskOverBetweenTwoSteps() throws Exception {
     Kind<Void, String> payroll = Kind.of("payroll", Void.class, String.class).exact();
     CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch stopping = new CountDownLatch(1);
     Function<String, Handler<Void, String>> code =
         worker ->
             (none, steps) -> {
@@ -143,24 +147,25 @@ class WorkflowsTest {
                           String.class,
                           () -> {
                             begun.countDown();
-                            Thread.sleep(300);
+                            stopping.await();
                             return worker;
                           })
                       .atMostOnce();
-              String payer = "old";
-              for (int person = 0; person < 40 && payer.equals("old"); person++) {
-                payer = steps.withId(person).step(pay);
-              }
-              return payer;
+              return steps.withId(1).step(pay) + " " + steps.withId(2).step(pay);
             };
     TaskHandle<String> task = doors.get("outside").start(payroll.task(null));
-    try (Workflows old = RemoteWorkflows.at(url)) {
-      old.handle(payroll, code.apply("old"));
+    try (RemoteWorker old = RemoteWorker.of(RemoteMesh.at(url))) {
+      old.handle(payroll.name(), new KindHandler<>(payroll, code.apply("old")));
       assertTrue(begun.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+      Thread closer = new Thread(() -> old.close(TIMEOUT));
+      closer.start();
+      // A closing worker tells its runs before it waits for anything.
+      await().atMost(TIMEOUT).until(closer::getState, Thread.State.TIMED_WAITING::equals);
+      stopping.countDown();
     }
     doors.get("outside").handle(payroll, code.apply("new"));
 
-    assertEquals("new", task.result(TIMEOUT));
+    assertEquals("old new", task.result(TIMEOUT));
   }
 
   @Test

@@ -85,7 +85,10 @@ class WorkersCommandTest {
     claim("scan", "wait = 30s");
     assertEquals(8, client.get("/v1/demand/scan").path("slotsNeeded").asInt());
     assertHas("scan gpu 0 3 3 0", words("workers"));
-    assertHas("{\"kind\":\"echo\",\"slotsNeeded\":0,", client.get("/v1/demand"));
+    // The leaders learn of the peer's own kinds from its first bid.
+    await()
+        .untilAsserted(
+            () -> assertHas("{\"kind\":\"echo\",\"slotsNeeded\":0,", client.get("/v1/demand")));
   }
 
   @Test
