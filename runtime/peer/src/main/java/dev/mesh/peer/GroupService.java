@@ -215,7 +215,7 @@ final class GroupService {
             operations,
             GroupOperations.ANSWER_TIMEOUT),
         new MajorityRecovery(
-            peer, metadata, mesh, members, system, lifecycle.systemObsolete()::complete),
+            peer, metadata, mesh, members, system, lifecycle::markSystemObsolete),
         new Backups(
             OpenCalls.get(system),
             ReplicatedLogExtension.get(system)::log,
@@ -242,7 +242,7 @@ final class GroupService {
 
   private void losePlace(String why) {
     metadata.losePlace(why);
-    lifecycle.systemObsolete().complete(why);
+    lifecycle.markSystemObsolete(why);
   }
 
   private ReplicaBalancer.Environment balancerEnvironment() {

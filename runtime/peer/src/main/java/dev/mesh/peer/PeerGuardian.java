@@ -243,7 +243,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     } else if (report instanceof DiscoveryActor.Report.Waiting it) {
       condition.onDiscoveryStatus(it.status());
     } else if (report instanceof DiscoveryActor.Report.SystemObsolete it) {
-      lifecycle.systemObsolete().complete(it.why());
+      lifecycle.markSystemObsolete(it.why());
     } else if (report instanceof DiscoveryActor.Report.CannotJoin it) {
       lifecycle.refuse(it.why());
     } else if (report instanceof DiscoveryActor.Report.Forgotten it) {

@@ -65,6 +65,16 @@ public final class PeerLifecycle {
     fail(refusal);
   }
 
+  /** Asks for a new actor system. Logs the reason, because an application may not ask for it. */
+  public void markSystemObsolete(String why) {
+    if (systemObsolete.complete(why)) {
+      LoggerFactory.getLogger(PeerLifecycle.class)
+          .warn(
+              "This peer needs a new actor system: {}. `mesh up` starts one by itself, whereas an application must act on Mesh.mustBeReplaced()",
+              why);
+    }
+  }
+
   /** Returns the services for operators; empty until this peer belongs to a mesh. */
   public Optional<OperatorServices> operatorServices() {
     return operatorServices;
