@@ -363,7 +363,9 @@ final class SimulatedLedger {
     while (desk.isEntryDue((world.now() - proposedAt) * 1_000_000)) {
       Optional<Bytes> entry = desk.takeEntry((world.now() - proposedAt) * 1_000_000);
       if (entry.isEmpty()) {
-        if (!desk.canLinger()) {
+        if (desk.canLinger()) {
+          world.coverage.add(Coverage.Situation.ENTRY_LINGERS);
+        } else {
           emptyAt = world.model.time;
         }
         return;
