@@ -31,10 +31,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Exports the tasks of a real peer, and replays them against the same and against other code. */
+@Tag("lane2")
 class ExportReplayTest {
   private static final Kind<String, String> ORDER = Kind.of("order", String.class, String.class);
   private static final String LARGE = "x".repeat(300_000);

@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ import org.slf4j.LoggerFactory;
  * Tries {@code MESH_COMPAT}, {@code MESH_CHECK} and {@code jdk.serialFilter}, which a JVM cannot
  * change, in JVMs of their own.
  */
+@Tag("lane2")
 class ProcessSettingsTest {
   @TempDir private Path folder;
 

@@ -214,8 +214,7 @@ final class GroupService {
             state::directory,
             operations,
             GroupOperations.ANSWER_TIMEOUT),
-        new MajorityRecovery(
-            peer, metadata, mesh, members, system, lifecycle::markSystemObsolete),
+        new MajorityRecovery(peer, metadata, mesh, members, system, lifecycle::markSystemObsolete),
         new Backups(
             OpenCalls.get(system),
             ReplicatedLogExtension.get(system)::log,
