@@ -278,6 +278,13 @@ class Times(Case):
 
         self.assertRaisesRegex(AssertionError, "clock stands still", self.race(endless).result, timeout=1)
 
+    def test_the_time_out_of_a_result_ends_a_run_that_begins_late(self) -> None:
+        scheduler, looked = self.kit._scheduler, threading.Event()
+        give_up, execute = scheduler._give_up, scheduler._execute
+        with mock.patch.multiple(scheduler, _give_up=lambda: (give_up(), looked.set()),
+                                 _execute=lambda claim: looked.wait(60) and execute(claim)):
+            self.test_the_time_out_of_a_result_ends_an_endless_step()
+
     def test_a_timer_beats_a_step_that_moves_the_clock(self) -> None:
         def test(kit: WorkflowKit) -> None:
             self.kit = kit

@@ -48,6 +48,10 @@ class _Scheduler:
         finally:
             self._run_limit = outer
 
+    def _watch(self, limit: float, ended: threading.Event) -> None:
+        while not ended.wait(limit):  # after a stall, the run may not have begun at the first look
+            self._give_up()
+
     def _give_up(self) -> None:
         """Ends an exact run from another thread. Tests of other kinds may rely on runs that outlast a time-out."""
         if (run := self.run) and self.running and run.begun is _EXACT_MARK:
@@ -142,9 +146,9 @@ class _Scheduler:
     def _run(self, task: _Record) -> None:
         self._claim(task)
         self._replays = replays = _Replays(task) if self._replays_every_step else None
-        watch = threading.Timer(self._run_limit, self._give_up)
+        ended = threading.Event()
         if self._run_limit < threading.TIMEOUT_MAX:
-            watch.start()
+            threading.Thread(target=self._watch, args=(self._run_limit, ended)).start()
         try:
             while task.token:
                 if replays:
@@ -158,7 +162,7 @@ class _Scheduler:
                         self._ledger.fail(task, str(self.fault), is_permanent=True)
                     raise self.fault
         finally:
-            watch.cancel()
+            ended.set()
             self.running = self.fault = None
 
     def report(self, task: _Record, body: Json) -> Json:
