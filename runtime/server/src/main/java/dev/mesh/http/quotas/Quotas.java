@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,8 @@ public final class Quotas {
   private final Tokens tokens;
   private final AtomicBoolean isRefreshing = new AtomicBoolean();
   private final AtomicBoolean hasWarned = new AtomicBoolean();
+  private final AtomicLong reads = new AtomicLong();
+  private long latestRead;
   private volatile Map<String, TeamUse> latest = Map.of();
   private volatile long dueNanos = System.nanoTime();
 
@@ -119,11 +122,16 @@ public final class Quotas {
   }
 
   private CompletionStage<Map<String, TeamUse>> readLedgers() {
-    return ledgers().list().thenApply(this::keep);
+    long number = reads.incrementAndGet();
+    return ledgers().list().thenApply(teams -> keep(number, teams));
   }
 
-  private Map<String, TeamUse> keep(Map<String, TeamUse> teams) {
-    latest = teams;
+  /** Keeps the result of a read, unless a later read has overtaken it. */
+  private synchronized Map<String, TeamUse> keep(long number, Map<String, TeamUse> teams) {
+    if (number > latestRead) {
+      latestRead = number;
+      latest = teams;
+    }
     return teams;
   }
 
