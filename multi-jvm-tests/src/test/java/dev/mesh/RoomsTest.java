@@ -13,11 +13,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Holds the order of the packages in the Java library and its adapter, as their READMEs show it.
  */
+@Tag("lane2")
 class RoomsTest {
   private static JavaClasses all;
 

@@ -15,9 +15,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a peer under load, and checks that the others complete its tasks. */
+@Tag("lane2")
 class KilledPeerIT {
   private static final int TASKS = 300;
 

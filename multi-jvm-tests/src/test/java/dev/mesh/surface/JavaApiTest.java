@@ -25,9 +25,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the Java API small, whole and compatible with all releases. */
+@Tag("lane2")
 class JavaApiTest {
   private static final DescribedPredicate<JavaClass> STABLE =
       describe("are stable API", type -> ApiTypes.status(type) == API.Status.STABLE);

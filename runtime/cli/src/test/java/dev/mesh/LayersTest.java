@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
@@ -47,6 +48,7 @@ import org.apache.pekko.pattern.Patterns;
 @AnalyzeClasses(
     packages = "dev.mesh",
     importOptions = {ImportOption.DoNotIncludeTests.class, LayersTest.NoTestJars.class})
+@ArchTag("lane2")
 class LayersTest {
   private static final String[] OWN_JARS = {
     "dev.mesh.cli.bench..",

@@ -13,6 +13,7 @@ import dev.mesh.protocols.GroupId;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -107,6 +108,7 @@ class GroupStoreTest {
   }
 
   @Test
+  @Tag("lane2")
   void freesAReplacedOrDroppedStateAtOnceButNotUnderAView() {
     long oneState = 48L << 20;
     try (Store store =

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.tree.ClassNode;
@@ -31,6 +32,7 @@ import org.objectweb.asm.tree.ClassNode;
  * Checks that no code that computes replicated state depends on its JVM: not on the locale, the
  * zone, the charset, the line separator, the order of a hash table, or an object's identity.
  */
+@Tag("lane2")
 class ReplicatedStateTest {
   private static final List<Class<?>> MACHINES =
       List.of(

@@ -35,12 +35,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A mesh that may still have peers of 0.3 accepts what those accept. */
 @Timeout(120)
+@Tag("lane2")
 class HttpAtLevel1Test {
   private static final Duration LONG = Duration.ofSeconds(30);
 

@@ -102,6 +102,7 @@ class FinalBackupTest {
   }
 
   @Test
+  @Tag("lane2")
   void theRestoreHasEveryAcknowledgedWriteAndTheOldMeshStaysSealedUntilItIsUnsealed()
       throws Exception {
     Mesh old = start("old", LEDGERS);

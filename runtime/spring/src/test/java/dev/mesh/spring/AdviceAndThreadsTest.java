@@ -31,6 +31,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,7 @@ import org.springframework.web.client.RestClient;
 import reactor.core.publisher.Mono;
 
 /** Handlers under retry advice, on executors and in transactions, at a peer with one slot. */
+@Tag("lane2")
 class AdviceAndThreadsTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final DriverManagerDataSource SOURCE =

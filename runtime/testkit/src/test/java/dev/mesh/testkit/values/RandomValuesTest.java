@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * warning, and a new process must see the same, in the same order. {@code -Dmesh.values.seeds} sets
  * the number of seeds.
  */
+@Tag("lane2")
 class RandomValuesTest {
   private static final int SEEDS = Integer.getInteger("mesh.values.seeds", 150);
 

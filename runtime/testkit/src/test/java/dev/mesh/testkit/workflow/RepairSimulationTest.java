@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * <p>The operator follows the manual: the work that a plan lists as running again is undone by
  * hand. {@code mesh.sim.factor} multiplies the seeds, and {@code mesh.sim.seed} runs only one.
  */
+@Tag("lane2")
 class RepairSimulationTest {
   private static final int SEEDS = 200;
   private static final String ORDER = "order";

@@ -60,6 +60,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
+@Tag("lane2")
 class ClientStarterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final InMemorySpanExporter SPANS = InMemorySpanExporter.create();
@@ -213,7 +214,6 @@ class ClientStarterTest {
   }
 
   @Test
-  @Tag("lane2")
   void offRemovesAScheduleAndADashOnlyWarns() {
     Logger log = Logger.getLogger(DeclaredSchedule.class.getName());
     Set<Object> named = ConcurrentHashMap.newKeySet();
@@ -229,7 +229,6 @@ class ClientStarterTest {
   }
 
   @Test
-  @Tag("lane2")
   void aLazyApplicationRelaysTheRowsOfAnEarlierRun() {
     String lazy = "spring.main.lazy-initialization=true";
     try (var first = startOther(lazy, WithDatabase.class)) {
