@@ -102,6 +102,14 @@ class GracefulStopTest {
   }
 
   @Test
+  void aStopDoesNotAskForANewActorSystem() throws Exception {
+    startWithRunningTask("0s");
+    CompletableFuture<String> replacement = mesh.mustBeReplaced().toCompletableFuture();
+    application.close();
+    assertThrows(ExecutionException.class, replacement::get);
+  }
+
+  @Test
   void aDownedMemberDoesNotWait() throws Exception {
     startWithRunningTask(LONG_GRACE);
     CoordinatedShutdown.get(mesh.system()).runAll(CoordinatedShutdown.clusterDowningReason());

@@ -318,11 +318,21 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
    * application ends the actor system; that case does not count as a removal.
    */
   private boolean wasRemoved(ClusterView view) {
-    return view.standing() == ClusterView.Standing.REMOVED
-        && CoordinatedShutdown.get(getContext().getSystem())
-            .getShutdownReason()
-            .filter(reason -> !reason.equals(CoordinatedShutdown.clusterDowningReason()))
-            .isEmpty();
+    return view.standing() == ClusterView.Standing.REMOVED && orderlyStop().isEmpty();
+  }
+
+  /** Returns why the actor system ends; empty if it goes on, or if the cluster has downed it. */
+  private Optional<CoordinatedShutdown.Reason> orderlyStop() {
+    return CoordinatedShutdown.get(getContext().getSystem())
+        .getShutdownReason()
+        .filter(reason -> !reason.equals(CoordinatedShutdown.clusterDowningReason()));
+  }
+
+  /** Asks for a new actor system, unless the application itself ends this one. */
+  private void restartSystem(String why) {
+    if (orderlyStop().stream().allMatch(CoordinatedShutdown.clusterLeavingReason()::equals)) {
+      report(new Report.SystemObsolete(why));
+    }
   }
 
   private void report(Report report) {
@@ -369,7 +379,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     } else if (effect instanceof Discovery.Effect.ForgottenByMesh it) {
       report(new Report.Forgotten(it.why()));
     } else if (effect instanceof Discovery.Effect.RestartSystem it) {
-      report(new Report.SystemObsolete(it.why()));
+      restartSystem(it.why());
     } else if (effect instanceof Discovery.Effect.GiveUp it) {
       giveUp(
           adoption
