@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -167,14 +169,7 @@ public final class WorkerViews {
             Collectors.groupingBy(it -> it.content().readSpec().requirement(), Collectors.toList()))
         .forEach((requirement, tasks) -> add.accept(demandOfHeld(requirement, tasks)));
     Predicate<Bytes> mayStart = it -> !pauses.isPaused(Requirement.kindOf(it));
-    Map<String, Integer> permits = new HashMap<>();
-    state
-        .heldTasks()
-        .forEach(it -> state.heldTask(it.id()).ifPresent(task -> takePermits(task, permits)));
-    int most = shareOfLine(mayStart);
-    lines.due(mayStart, most).stream()
-        .collect(Collectors.groupingBy(Place::line))
-        .forEach((line, due) -> add.accept(demandOf(line, due, due.size() == most, permits)));
+    countDue(mayStart, add);
     state
         .lanes()
         .backlogs(MAX_LANES)
@@ -185,6 +180,33 @@ public final class WorkerViews {
               }
             });
     return new ArrayList<>(all.values());
+  }
+
+  private void countDue(Predicate<Bytes> mayStart, Consumer<Demand> add) {
+    Map<String, Integer> permits = new HashMap<>();
+    state
+        .heldTasks()
+        .forEach(it -> state.heldTask(it.id()).ifPresent(task -> takePermits(task, permits)));
+    List<Place> heads = lines.due(mayStart);
+    if (heads.size() > MAX_COUNTED) { // a read for each line would hold up the ledger for seconds
+      oldestOfRequirements(heads)
+          .forEach(it -> add.accept(demandOf(it.line(), List.of(it), true, permits)));
+      return;
+    }
+    int most = shareOfLine(mayStart, heads.size());
+    lines.due(mayStart, most).stream()
+        .collect(Collectors.groupingBy(Place::line))
+        .forEach((line, due) -> add.accept(demandOf(line, due, due.size() == most, permits)));
+  }
+
+  /** Returns the head of each requirement that has waited longest, for the oldest requirements. */
+  private List<Place> oldestOfRequirements(List<Place> heads) {
+    Stamp now = clock.stamp();
+    Comparator<Place> oldestFirst = Comparator.comparingLong(it -> -it.waitMillis(now));
+    Map<Bytes, Place> oldest = new LinkedHashMap<>();
+    heads.forEach(
+        it -> oldest.merge(it.line().requirement(), it, BinaryOperator.minBy(oldestFirst)));
+    return oldest.values().stream().sorted(oldestFirst).limit(MAX_COUNTED).toList();
   }
 
   /** A holder counts as a worker unless it drains, even if it has not bid at this leader yet. */
@@ -212,12 +234,11 @@ public final class WorkerViews {
   }
 
   /** Returns how many tasks are counted in each line. Long lines get what short ones leave. */
-  private int shareOfLine(Predicate<Bytes> mayStart) {
-    int count = lines.due(mayStart).size();
+  private int shareOfLine(Predicate<Bytes> mayStart, int count) {
     if (count <= 1) {
       return MAX_COUNTED;
     }
-    int even = Math.max(1, MAX_COUNTED / count);
+    int even = MAX_COUNTED / count;
     List<Place> first = lines.due(mayStart, even);
     int full =
         Collections.frequency(

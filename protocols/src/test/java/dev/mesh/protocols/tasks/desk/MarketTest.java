@@ -137,6 +137,19 @@ class MarketTest {
   }
 
   @Test
+  void tooManyLinesCountOnlyTheOldestTaskOfEachRequirement() {
+    desk.submit("oldest", spec().needs("c0").priority(-1).build(), "");
+    desk.pass(1_000);
+    for (int i = 0; i < 10_000; i++) {
+      desk.submit("t" + i, spec().needs("c" + i / 100).priority(i % 100).build(), "");
+    }
+    List<Demand> demands = workers().demands();
+    assertEquals(100, demands.size());
+    assertTrue(demands.stream().allMatch(it -> it.due() == 1 && it.isAtLeast()));
+    assertEquals(1_000, demands.get(0).oldestWaitMillis());
+  }
+
+  @Test
   void aRestEndsWhenNobodyStandsIn() {
     start("busy", "long", spec());
     failFive("broken", Outcome.FAILURE);
