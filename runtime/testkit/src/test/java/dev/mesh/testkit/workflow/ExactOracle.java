@@ -27,6 +27,7 @@ record ExactOracle(Story story, Plan plan) {
         !run.isExact
             || run.warnings
                 .lines()
+                .filter(it -> !isInherited(it))
                 .allMatch(it -> hasLostTry && it.contains("has not told its outcome")),
         "an exact run has a warning",
         run.warnings);
@@ -37,6 +38,11 @@ record ExactOracle(Story story, Plan plan) {
             .filter(it -> it.hasEnded(End.WAITS))
             .allMatch(it -> it.isExact == run.isExact);
     require(keepsRules || story.rerun.isPresent(), "an open task has changed its rules", run.part);
+  }
+
+  /** A task that turns exact keeps the warnings of its earlier runs. */
+  private boolean isInherited(String warning) {
+    return story.runs.stream().anyMatch(it -> !it.isExact && it.warnings.contains(warning));
   }
 
   private boolean isAfterRerun(Work work) {

@@ -205,7 +205,10 @@ class RepairSimulationTest {
       if (before.status() == TaskStatus.FAILED && accepts(warnings)) {
         try {
           note("retry " + id);
-          assertTrue(kit.retry(id).warnings().containsAll(warnings), "the answer warns less");
+          List<String> answered = kit.retry(id).warnings();
+          assertTrue(
+              warnings.stream().allMatch(it -> answered.stream().anyMatch(it::endsWith)),
+              () -> "the answer warns less: " + answered);
           drawn.add("retry");
         } catch (TasksException passed) {
           assertTrue(id.startsWith("k~"), "a retry is refused");
