@@ -264,13 +264,9 @@ final class AnswerChecks {
   private void checkPreviews(ModelTask task, List<HistoryEntry> previews) {
     // The previews of a task that no page has are made with the bounds of real peers.
     boolean isOnPage = !task.hasOwnRetention && !mayBeGone(task.id);
-    long counted =
-        previews.stream()
-            .filter(
-                it ->
-                    !Set.of("note:warnings", "outran:", "successors:", "original:")
-                        .contains(it.name()))
-            .count();
+    Set<String> alwaysShown =
+        Set.of("note:warnings", "outran:", "successors:", "original:", "unread:", "cleanup:");
+    long counted = previews.stream().filter(it -> !alwaysShown.contains(it.name())).count();
     assertTrue(
         !isOnPage || counted <= world.scenario.bounds().previews(),
         () -> task + " shows " + previews);
