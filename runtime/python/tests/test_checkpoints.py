@@ -72,7 +72,7 @@ class Checkpoints(Case):
             has_tried.set()
 
         def handler(task: mesh.Task) -> bool:
-            self.assertRaises(TimeoutError, task.step, "load", work, task, timeout=0.01)
+            self.assertRaises(TimeoutError, task.step, "load", work, task, timeout=1)  # time for the work to begin
             is_over.set()
             return has_tried.wait(30)
 
