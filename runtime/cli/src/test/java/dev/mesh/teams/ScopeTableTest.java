@@ -89,6 +89,21 @@ class ScopeTableTest {
     runAgainst("gamma", true);
   }
 
+  @Test
+  void aFollowedPathHasOneLineForEachRefusedTask() {
+    actAs("delta", false);
+    String mine = own.get("task");
+    peer.takeLines();
+    user.live(
+        "/v1/tasks?ids=zebra3.a,zebra3.b," + mine,
+        answer -> {
+          user.send("DELETE", "/v1/tasks/" + mine, "");
+          return answer.text().contains("\"cancelled\"");
+        });
+    assertEquals(
+        2, peer.takeLines().stream().filter(it -> it.field("outcome").equals("forbidden")).count());
+  }
+
   private void actAs(String team, boolean limited) {
     String scope = "team: %s, mayNotify: [localhost]".formatted(team);
     User whole = peer.token(team + "-app", scope);

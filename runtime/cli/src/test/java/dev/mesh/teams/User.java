@@ -21,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A caller that speaks plain HTTP and JSON, and shares no code with the server or the libraries.
@@ -119,6 +120,11 @@ record User(HttpClient http, String url, String name, String token, Consumer<Str
 
   /** Returns the first answer that {@code /v1/live} gives for a route. */
   Answer live(String target) {
+    return live(target, any -> true);
+  }
+
+  /** Follows a path until the first answer that passes the check. */
+  Answer live(String target, Predicate<Answer> isLast) {
     HttpResponse<InputStream> it =
         http.sendAsync(
                 request("/v1/live?it=" + encode(target)).build(),
@@ -128,10 +134,14 @@ record User(HttpClient http, String url, String name, String token, Consumer<Str
       if (it.statusCode() != 200) {
         return new Answer(it.statusCode(), lines.readLine(), "");
       }
-      String data =
-          lines.lines().filter(line -> line.startsWith("data:")).findFirst().orElseThrow();
-      JsonNode event = MAPPER.readTree(data.substring("data:".length()));
-      return new Answer(event.path("status").asInt(), event.path("body").toString(), "");
+      Answer answer;
+      do {
+        String data =
+            lines.lines().filter(line -> line.startsWith("data:")).findFirst().orElseThrow();
+        JsonNode event = MAPPER.readTree(data.substring("data:".length()));
+        answer = new Answer(event.path("status").asInt(), event.path("body").toString(), "");
+      } while (!isLast.test(answer));
+      return answer;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

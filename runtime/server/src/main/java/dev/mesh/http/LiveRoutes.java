@@ -98,12 +98,11 @@ final class LiveRoutes {
     private final Outlet out;
     private final long openedNanos = System.nanoTime();
     private byte[] latest = {};
-    private boolean isRefusalLogged;
 
     Follower(String name, String path, Call call, Outlet out) {
       this.name = name;
       this.path = path;
-      this.call = call;
+      this.call = call.repeating();
       this.out = out;
     }
 
@@ -123,10 +122,8 @@ final class LiveRoutes {
               });
     }
 
-    /** Logs a lack of rights once, because the reads repeat as long as the stream is open. */
     private Response refusal(Throwable failure) {
-      if (!isRefusalLogged && Problem.of(failure).status() == 403) {
-        isRefusalLogged = true;
+      if (Problem.of(failure).status() == 403) {
         call.audit().part("GET /v1/live", Audit.Kind.READ, path.split("\\?", 2)[0], failure);
       }
       return JsonResponses.problem(failure);

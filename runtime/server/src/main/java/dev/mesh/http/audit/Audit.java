@@ -15,7 +15,10 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +71,16 @@ public final class Audit {
   private volatile boolean hasEnded;
   private final AtomicBoolean hasChanged = new AtomicBoolean();
 
+  /** Tells whether a failure gets its line. It is shared with the parts. */
+  private final Predicate<Audit> isNews;
+
   public Audit(boolean isOn, Exchange exchange, String action, Kind kind) {
+    this(isOn, exchange, action, kind, any -> true);
+  }
+
+  private Audit(
+      boolean isOn, Exchange exchange, String action, Kind kind, Predicate<Audit> isNews) {
+    this.isNews = isNews;
     this.isOn = isOn;
     this.exchange = exchange;
     this.action = action;
@@ -138,7 +150,7 @@ public final class Audit {
 
   /** Returns the audit for one part of the request, which has its own action and outcome. */
   public Audit part(String partAction, Kind partKind) {
-    Audit part = new Audit(isOn, exchange, partAction, partKind);
+    Audit part = new Audit(isOn, exchange, partAction, partKind, isNews);
     part.by(caller);
     return part;
   }
@@ -148,6 +160,18 @@ public final class Audit {
     Audit part = part(partAction, partKind);
     part.about(id);
     part.ended(failure);
+  }
+
+  /** Returns the audit for a read that repeats. Each refusal among its parts gets one line. */
+  public Audit repeating() {
+    Set<String> written = ConcurrentHashMap.newKeySet();
+    Audit reads = new Audit(isOn, exchange, action, kind, it -> written.add(it.subject()));
+    reads.by(caller);
+    return reads;
+  }
+
+  private synchronized String subject() {
+    return action + ids;
   }
 
   /** Writes the line for the end of the request. {@code failure} is null after a success. */
@@ -190,7 +214,7 @@ public final class Audit {
   private void write(Problem problem) {
     boolean lacksRights = problem.status() == 401 || problem.status() == 403;
     boolean isFailedChange = kind != Kind.READ && !hasChanged.get();
-    if ((lacksRights || isFailedChange) && isOn && LOG.isInfoEnabled()) {
+    if ((lacksRights || isFailedChange) && isOn && LOG.isInfoEnabled() && isNews.test(this)) {
       LOG.info(line(outcomeOf(problem)));
     }
   }

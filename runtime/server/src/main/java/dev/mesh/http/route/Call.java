@@ -57,6 +57,11 @@ public record Call(
     return new Call(exchange, caller, audit, names, query, read);
   }
 
+  /** Returns this call for a read that repeats, see {@link Audit#repeating}. */
+  public Call repeating() {
+    return new Call(exchange, caller, audit.repeating(), names, query, body);
+  }
+
   /** Returns this call with another part of the path. */
   public Call withPath(String name, String value) {
     Map<String, String> all = new HashMap<>(names);
