@@ -398,7 +398,7 @@ class ParallelSteps(InKit):
 
         async def handler(task: mesh.AsyncTask) -> None:
             with contextlib.suppress(TimeoutError):
-                await task.step("s", hang, timeout=0.01)
+                await task.step("s", hang, timeout=1)
             while not self.watcher.steps:
                 await asyncio.sleep(0)
 

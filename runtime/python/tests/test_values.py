@@ -454,12 +454,12 @@ class Durations(Kit):
         for work in (hang, release.wait):
             async def handler(task: mesh.AsyncTask, *, work: Any = work) -> str:
                 try:
-                    return str(await task.step("slow", work, timeout=0.05))
+                    return str(await task.step("slow", work, timeout=0.75))
                 except TimeoutError as error:
                     await task.sleep(1)
                     return str(error)
 
-            self.assertEqual('"step \'slow\' has not ended within 0.05 s"', Mesh().finish(handler)["result"])
+            self.assertEqual('"step \'slow\' has not ended within 0.75 s"', Mesh().finish(handler)["result"])
         self.assertTrue(is_cancelled.wait(60))
 
 
