@@ -25,6 +25,7 @@ public final class BufferedRows {
   private static final Change DELETED = new Change(Optional.empty(), false);
 
   private final Rows stored;
+  private final RecentReads recent;
 
   /** The changes since the latest checkpoint. */
   private Layer<Change> pending = new Layer<>();
@@ -36,6 +37,7 @@ public final class BufferedRows {
 
   public BufferedRows(Rows stored) {
     this.stored = stored;
+    this.recent = new RecentReads(stored);
   }
 
   // ---- changing
@@ -65,7 +67,7 @@ public final class BufferedRows {
 
   public Optional<Bytes> get(Key key) {
     Change change = change(key);
-    return change == null ? stored.get(key) : change.value();
+    return change == null ? recent.get(key) : change.value();
   }
 
   /** Returns a row if it is in the heap. */
@@ -190,6 +192,7 @@ public final class BufferedRows {
 
   /** Drops the changes of all checkpoints so far, because the stored rows have them now. */
   public void written() {
+    recent.clear();
     writing = new Layer<>();
   }
 }

@@ -47,6 +47,8 @@ class BufferedRowsTest {
         rows.put(key, value);
       }
       assertEquals(model.get(key), rows.get(key));
+      Key other = key(draws.below(100));
+      assertEquals(model.get(other), rows.get(other));
       boolean backwards = draws.chance(50);
       int limit = 1 + draws.below(20);
       List<Row> expected = new ArrayList<>();
