@@ -92,12 +92,13 @@ final class Applier {
   }
 
   private long drain() {
-    long startNanos = waiting.size() > 1 ? System.nanoTime() : 0;
+    long startNanos = System.nanoTime();
     while (!paused && !waiting.isEmpty()) {
       CompletionStage<Void> writable = machine.whenWritable();
       if (writable.toCompletableFuture().isDone()) {
         apply(waiting.poll());
-        if (!waiting.isEmpty() && System.nanoTime() - startNanos >= TURN_NANOS) {
+        // Also after the last entry, because the next one may already be in the mailbox.
+        if (System.nanoTime() - startNanos >= TURN_NANOS) {
           paused = true;
           loop.schedule(onWritable, PAUSE_NANOS); // a message would still be part of this turn
         }

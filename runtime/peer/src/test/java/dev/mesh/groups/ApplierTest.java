@@ -1,6 +1,7 @@
 package dev.mesh.groups;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.groups.calls.ClientRequests;
@@ -17,6 +18,7 @@ import dev.mesh.protocols.raft.log.EntryType;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -31,8 +33,20 @@ class ApplierTest extends ThreeReplicas {
 
   @Test
   void appliesSlowEntriesInSeveralTurnsOfTheLoop() {
+    apply(ENTRY_NANOS, entries -> turns.add(applier.apply(entries)));
+    assertTrue(turns.size() >= ENTRIES / 2, turns::toString);
+  }
+
+  @Test
+  void endsTheTurnAfterASlowEntryThatHasComeAlone() {
+    apply(2 * ENTRY_NANOS, entries -> entries.forEach(it -> turns.add(applier.apply(List.of(it)))));
+    assertEquals(1, turns.get(ENTRIES - 1), turns::toString);
+  }
+
+  /** Hands the entries over in one task of the loop, and waits until all are applied. */
+  private void apply(long entryNanos, Consumer<List<Entry>> handOver) {
     stores.put(A, Store.open(folder, new StoreSettings(1 << 20, 1 << 20, 16 << 20, 16 << 20)));
-    StateMachine machine = new KeyValueMachine(stores.get(A), GROUP).takes(ENTRY_NANOS);
+    StateMachine machine = new KeyValueMachine(stores.get(A), GROUP).takes(entryNanos);
     ClientRequests clients =
         new ClientRequests(
             machine, settings(), new LocalReplica(settings().calls(), call -> {}), () -> 1);
@@ -48,10 +62,9 @@ class ApplierTest extends ThreeReplicas {
           applier =
               new Applier(
                   machine, clients, FeatureGate.THIS_BUILD, 0, () -> turns.add(applier.resume()));
-          turns.add(applier.apply(entries));
+          handOver.accept(entries);
         });
 
     await().until(() -> turns.contains((long) ENTRIES));
-    assertTrue(turns.size() >= ENTRIES / 2, turns::toString);
   }
 }
