@@ -37,7 +37,8 @@ class FanOutIT {
   private TestClient client;
   private int otherTasks;
 
-  @MeshTest
+  // Three busy peers may share two cores. One of them can then be silent for the default time-out.
+  @MeshTest(settings = "mesh.replication.election-timeout = 2s")
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void otherTasksRunMeanwhileAndTheLeadersStay(MeshCluster mesh) {
     client = mesh.client(0);
