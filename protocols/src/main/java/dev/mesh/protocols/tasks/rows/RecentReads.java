@@ -22,7 +22,7 @@ final class RecentReads {
   }
 
   Optional<Bytes> get(Key key) {
-    int slot = Math.floorMod(key.hashCode(), SLOTS);
+    int slot = Math.floorMod(Arrays.hashCode(key.array()), SLOTS);
     Read earlier = slots[slot];
     if (earlier != null && earlier.key().equals(key)) {
       return earlier.value();
