@@ -35,6 +35,7 @@ import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Orders.StepId;
+import dev.mesh.protocols.tasks.messages.UseOfSteps;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Attempts;
@@ -47,7 +48,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -56,18 +56,6 @@ import java.util.function.Predicate;
  * worker when the log has committed that decision.
  */
 public final class Results {
-  private static final Set<EntryKind> PLAIN_NOTES =
-      Set.of(
-          EntryKind.CHUNK,
-          EntryKind.TAG,
-          EntryKind.UNTAG,
-          EntryKind.POLICY,
-          EntryKind.WARNINGS,
-          EntryKind.STACK);
-
-  private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
-      Set.of(EntryKind.FAILURE, EntryKind.WORKING);
-
   private static final long ROOM_PAUSE_MILLIS = 1_000;
 
   /**
@@ -183,15 +171,11 @@ public final class Results {
   private void decide(Result report, AfterCommit then) {
     Result result = KeyBatches.withoutBatch(report);
     TaskRow task = accepting(result).orElse(null);
-    boolean usesSteps =
-        result.outcome() == Outcome.SUSPENDED
-            || result.outcome() == Outcome.CONTINUED
-            || showsSteps(result.commands());
     Optional<String> missing =
         task == null
             ? Optional.empty()
             : ValueChecks.missingValue(result, task.record().history(), references);
-    if (task == null && !usesSteps) {
+    if (task == null && !UseOfSteps.isShownBy(result)) {
       then.run(Verdict.STALE);
     } else if (task == null) {
       stopped.recordLate(result, then);
@@ -224,26 +208,6 @@ public final class Results {
       }
       then.run(verdict);
     };
-  }
-
-  /**
-   * A handler without steps, too, may publish its state, emit chunks, set tags, and note its
-   * policy, its warnings and its failure.
-   */
-  private static boolean showsSteps(List<StepCommand> commands) {
-    boolean hasPlain = false;
-    boolean needsPlain = false;
-    for (StepCommand command : commands) {
-      EntryKind kind = command.kind();
-      if (PLAIN_NOTES.contains(kind)) {
-        hasPlain = true;
-      } else if (BESIDE_PLAIN_NOTES.contains(kind)) {
-        needsPlain = true;
-      } else if (!isState(command)) {
-        return true;
-      }
-    }
-    return needsPlain && !hasPlain;
   }
 
   private Optional<TaskRow> accepting(Result result) {

@@ -1,14 +1,17 @@
 package dev.mesh.protocols.tasks.worker;
 
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.Orders.StepId;
+import dev.mesh.protocols.tasks.messages.UseOfSteps;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A task that a {@link Worker} holds. */
 final class HeldTask {
@@ -82,6 +85,20 @@ final class HeldTask {
 
   private Optional<Result> next() {
     return steps.isEmpty() ? result : Optional.of(steps.element());
+  }
+
+  /** Returns the mark that the handler uses steps, if an unconfirmed report shows that. */
+  Optional<StepCommand> unconfirmedMark() {
+    if (unconfirmed().anyMatch(it -> it.commands().contains(StepCommand.Store.EXACT))) {
+      return Optional.of(StepCommand.Store.EXACT);
+    }
+    return unconfirmed().anyMatch(UseOfSteps::isShownBy)
+        ? Optional.of(StepCommand.Store.BEGUN)
+        : Optional.empty();
+  }
+
+  private Stream<Result> unconfirmed() {
+    return Stream.concat(steps.stream(), result.stream());
   }
 
   /** Takes a confirmation, and returns whether the handler may go on because of it. */

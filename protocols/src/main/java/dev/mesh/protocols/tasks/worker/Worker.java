@@ -165,10 +165,13 @@ public final class Worker {
   }
 
   private void revoke(HeldTask item, List<AwardId> stop) {
-    // A result may never have reached the ledger.
     boolean isIdle = item.result.isPresent() || arrived.contains(item.award);
     drop(item, stop);
-    item.result.ifPresent(it -> reportStop(item.id(), lateResultsIn(it.commands())));
+    if (item.result.isPresent()) {
+      // The result may be lost or late, so the ledger hears again what a clean-up depends on.
+      List<StepCommand> late = lateResultsIn(item.result.get().commands());
+      reportStop(item.id(), Stream.concat(item.unconfirmedMark().stream(), late.stream()).toList());
+    }
     if (isIdle) {
       left(item.id());
     }

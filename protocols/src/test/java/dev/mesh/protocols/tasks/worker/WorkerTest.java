@@ -136,6 +136,35 @@ class WorkerTest {
     assertEquals(List.of(), reportedOutcomes(3_000));
   }
 
+  @Test
+  void reportsTheUseOfStepsAgainIfAnUnconfirmedResultIsRevoked() {
+    StepCommand step = new StepCommand.Store("charge", Bytes.EMPTY);
+    List<StepCommand> begun = List.of(StepCommand.Store.BEGUN);
+    assertEquals(List.of(), commandsAfterRevoke(1, Outcome.SUCCESS));
+    assertEquals(begun, commandsAfterRevoke(2, Outcome.SUCCESS, step));
+    assertEquals(begun, commandsAfterRevoke(3, Outcome.SUSPENDED));
+    assertEquals(
+        List.of(StepCommand.Store.EXACT),
+        commandsAfterRevoke(4, Outcome.SUCCESS, StepCommand.Store.EXACT, step));
+  }
+
+  /** Ends a run, loses the report of its result, and revokes the award. */
+  private List<StepCommand> commandsAfterRevoke(
+      long token, Outcome outcome, StepCommand... commands) {
+    order(award("x", token));
+    start("x", token);
+    worker.ended(new Result("x", token, 0, outcome, Bytes.EMPTY, List.of(commands)), 0, 0);
+    assertEquals(List.of(outcome), reportedOutcomes(0));
+    List<AwardId> revoked = List.of(new AwardId("x", token));
+    Orders orders =
+        new Orders(
+            SELF.incarnation(), ordered, 1, List.of(), List.of(), List.of(), revoked, List.of());
+    worker.receive(0, orders, queue::remove, 0);
+    return worker.report(0, 0).orElseThrow().results().stream()
+        .flatMap(it -> it.commands().stream())
+        .toList();
+  }
+
   private List<Outcome> reportedOutcomes(long now) {
     worker.tick(now);
     return worker.report(0, now).stream()
