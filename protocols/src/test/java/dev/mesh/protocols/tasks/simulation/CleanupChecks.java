@@ -104,7 +104,9 @@ final class CleanupChecks {
       } else if (isRunning(child) && !child.hasCleanup) {
         world.coverage.add(Coverage.Situation.CLEANUP_BEHIND_RUN_OF_CHILD);
         return Optional.of("the run of " + child);
-      } else if (isStoppedAtLevel2(child) && openCleanupOf(child).isPresent()) {
+      } else if (isStoppedAtLevel2(child)
+          && !child.hasLeftBeforeCleanup
+          && openCleanupOf(child).isPresent()) {
         world.coverage.add(Coverage.Situation.CLEANUP_BEHIND_CLEANUP);
         return Optional.of("the clean-up of " + child);
       }

@@ -276,6 +276,7 @@ final class KeyChecks {
     key.usedAt = now;
     if (task.isStopped()) {
       world.coverage.add(Situation.STOPPED_HEAD);
+      task.wasStoppedAsHead = true;
       key.stopped = task.award != null && task.award.isStopping ? task : key.stopped;
       key.head = task.hasBegunWithSteps() && task.cleansUpAfter == null ? task : null;
     } else if (end.status() == Status.COMPLETED) {
@@ -394,9 +395,10 @@ final class KeyChecks {
   /** Gives the key of a stopped head to its clean-up. */
   void handOver(ModelTask stopped, ModelTask cleanup) {
     SimulatedLedger ledger = world.ledgerOf(stopped.id);
-    // A task that has continued as new may have its key again, without a run.
+    // A task that has continued as new may have its key again, without a run. A head without
+    // stored steps keeps its key if an earlier run has reported a first step late.
     boolean hasKeyAgain =
-        stopped.endings.size() == 1
+        (stopped.endings.size() == 1 || stopped.wasStoppedAsHead)
             && stopped
                 .key()
                 .flatMap(it -> ledger.viewOf(it).head())

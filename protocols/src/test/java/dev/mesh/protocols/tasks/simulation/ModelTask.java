@@ -319,6 +319,12 @@ final class ModelTask {
   /** Whether the task has waited for its key in a cycle of waits. */
   boolean wasInDeadlock;
 
+  /** Whether the task had its key when it was stopped. */
+  boolean wasStoppedAsHead;
+
+  /** Whether the end of its stopped run has overtaken the report that a first step had begun. */
+  boolean hasLeftBeforeCleanup;
+
   /** Whether the task is a clean-up that has got the key from its task. */
   boolean hasInheritedKey;
 

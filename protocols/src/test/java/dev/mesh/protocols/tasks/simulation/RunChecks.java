@@ -198,7 +198,10 @@ final class RunChecks {
 
   private void runEnded(Change.RunEnded change) {
     assertTrue(ledger.isAtLevel2());
-    log.awards.get(change.token()).isStopping = false;
+    ModelTask.Award award = log.awards.get(change.token());
+    award.task.hasLeftBeforeCleanup |=
+        award.isStopping && !award.task.hasCleanup && !award.task.hasBegunWithSteps();
+    award.isStopping = false;
   }
 
   // ---- ends

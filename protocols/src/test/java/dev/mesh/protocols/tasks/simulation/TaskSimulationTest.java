@@ -52,6 +52,13 @@ class TaskSimulationTest {
     assertDoesNotThrow(() -> run(894, new Coverage()));
   }
 
+  /** The report of a first step comes after the end of its run (834), or before a retry (841). */
+  @Test
+  void aLateReportOfAFirstStepLeadsToACleanup() {
+    assertDoesNotThrow(() -> run(834, new Coverage()));
+    assertDoesNotThrow(() -> run(841, new Coverage()));
+  }
+
   @Test
   @Tag("lane2")
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
