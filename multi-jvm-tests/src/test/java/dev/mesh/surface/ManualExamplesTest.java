@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles the Java blocks of the manual's pages on embedding and on workflows. */
+@Tag("lane2")
 class ManualExamplesTest {
   private static final List<String> PAGES =
       List.of(

@@ -36,24 +36,28 @@ class TaskSimulationTest {
 
   /** A caller waits for a task that is run again, and that is not kept after its end. */
   @Test
+  @Tag("lane2")
   void aRareSeedPasses() {
     assertEquals(run(565, new Coverage()), run(565, new Coverage()));
   }
 
   /** A task with a key fails behind its predecessor, and gets the key by a rerun. */
   @Test
+  @Tag("lane2")
   void aRerunSeesTheStateOfItsKey() {
     assertDoesNotThrow(() -> run(516, new Coverage()));
   }
 
   /** The clock is set back while a due task waits behind a delayed one of its key. */
   @Test
+  @Tag("lane2")
   void aKeyKeepsItsOrderWhenTheClockGoesBack() {
     assertDoesNotThrow(() -> run(894, new Coverage()));
   }
 
   /** The report of a first step comes after the end of its run (834), or before a retry (841). */
   @Test
+  @Tag("lane2")
   void aLateReportOfAFirstStepLeadsToACleanup() {
     assertDoesNotThrow(() -> run(834, new Coverage()));
     assertDoesNotThrow(() -> run(841, new Coverage()));
