@@ -21,6 +21,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * in this JVM if that replica leads. All other calls go through the group's {@link GroupRouter}.
  */
 public final class RoutedLog implements ReplicatedLog {
+  private static final Duration ROUTER_PAUSE = Duration.ofMillis(50);
+
   private final Map<GroupId, ActorRef<GroupRouter.Command>> routers;
   private final Map<GroupId, LocalReplica> replicas;
   private final Supplier<Optional<String>> writeRefusal;
@@ -90,17 +92,26 @@ public final class RoutedLog implements ReplicatedLog {
   }
 
   private CompletionStage<Applied> route(GroupId group, LocalCall call) {
+    route(group, call, callTimeout.toMillis() / 2);
+    return call;
+  }
+
+  /**
+   * Waits for the router of a new group, because a caller can learn of the group before it starts.
+   */
+  private void route(GroupId group, LocalCall call, long millisLeft) {
     ActorRef<GroupRouter.Command> router = routers.get(group);
-    if (router == null) {
+    if (router != null) {
+      router.tell(call);
+    } else if (millisLeft > 0 && !call.isDone()) {
+      calls.runAfter(ROUTER_PAUSE, () -> route(group, call, millisLeft - ROUTER_PAUSE.toMillis()));
+    } else {
       call.fail(
           UNAVAILABLE,
           "this peer does not know %s; it knows %s"
               .formatted(
                   group.describe(),
                   routers.keySet().stream().map(GroupId::value).sorted().toList()));
-    } else {
-      router.tell(call);
     }
-    return call;
   }
 }

@@ -62,6 +62,30 @@ class GroupRouterTest {
   }
 
   @Test
+  void aCallWaitsForTheRouterOfANewGroup() {
+    Map<GroupId, ActorRef<GroupRouter.Command>> routers = new ConcurrentHashMap<>();
+    var log = new RoutedLog(routers, Map.of(), Optional::empty, kit.system(), USUAL.timeout());
+    var index = log.readIndex(new GroupId(1)).toCompletableFuture();
+    routers.put(new GroupId(1), router(USUAL));
+    GroupCall.Read read = a.expectMessageClass(GroupCall.Read.class);
+    read.replyTo()
+        .tell(
+            new GroupCall.Answers(
+                List.of(new GroupCall.Answer(read.ids().get(0), 3, Bytes.EMPTY))));
+    assertEquals(3, index.join());
+  }
+
+  @Test
+  void aCallToAnUnknownGroupEndsWithoutEffect() {
+    var log =
+        new RoutedLog(Map.of(), Map.of(), Optional::empty, kit.system(), SHORT_TIMEOUT.timeout());
+    var answer = log.propose(new GroupId(1), Bytes.EMPTY).toCompletableFuture();
+    Throwable failure = assertThrows(CompletionException.class, answer::join).getCause();
+    assertEquals(
+        Reason.UNAVAILABLE, assertInstanceOf(ReplicatedLogException.class, failure).reason());
+  }
+
+  @Test
   void asksAnotherReplicaWhenTheFirstIsSilent() {
     var router = router(FAST_RETRIES);
     var answer = call(router, LocalCall.Kind.READ, "");
