@@ -246,9 +246,9 @@ public final class Waits {
     }
     hasRunStep = true;
     end.checkGoesOn();
-    notices.readCancel();
     boolean runsHere = isAwaited && steps.hasOneStep();
     for (StepWork step : due) {
+      notices.readCancel(); // it may have come since the step before has begun
       if (!mayStart.test(step)) {
         steps.withdraw(step);
       } else if (!runsHere) {
