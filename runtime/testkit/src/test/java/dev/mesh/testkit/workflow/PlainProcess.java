@@ -62,6 +62,12 @@ final class PlainProcess {
   private boolean isShielded;
   private boolean hasSeenCancel;
 
+  /**
+   * Whether the task was cancelled before it began this {@code uncancellable}, which then protects
+   * nothing.
+   */
+  private boolean isInOvertakenBlock;
+
   /** The latest call, if it has waited for a signal and timed out. */
   private Optional<Saw> timeOut = Optional.empty();
 
@@ -84,7 +90,9 @@ final class PlainProcess {
 
   void follow(Event event) {
     if (event instanceof Entered it) {
-      isShielded = it.isShielded();
+      isInOvertakenBlock |= run.isCleanup && run.isExact && !hasSeenCancel;
+      isInOvertakenBlock &= it.isShielded();
+      isShielded = it.isShielded() && !isInOvertakenBlock;
     } else if (event instanceof Started it) {
       starts.put(it.op().id(), new Start(it.op(), clock, isShielded, hasSeenCancel));
       timeOut = Optional.empty();

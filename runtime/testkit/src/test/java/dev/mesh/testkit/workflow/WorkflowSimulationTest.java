@@ -106,6 +106,11 @@ class WorkflowSimulationTest {
     assertEquals(1 + PLAYS, plays(63, true, Exactness.ALWAYS).size());
   }
 
+  @Test
+  void aCancelThatOvertakesTheFirstReportStopsAnUncancellableBlock() {
+    assertEquals(1 + PLAYS, plays(79, true, Exactness.ALWAYS).size());
+  }
+
   static LongStream seeds(int usual) {
     Long only = Long.getLong("mesh.sim.seed");
     long first = Long.getLong("mesh.sim.first", 1);
