@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles the example with which the Javadoc of each entry type opens. */
+@Tag("lane2")
 class JavadocExamplesTest {
   private static final List<String> ENTRY_TYPES =
       List.of(

@@ -198,6 +198,7 @@ class TrustListTest {
   }
 
   @Test
+  @Tag("lane2")
   void aPeerMakesAPrivateKeyAndStartsOnlyWithAListThatFitsIt() throws IOException {
     assertHas(
         "lacks the line 'r0 HOST:PORT",

@@ -97,16 +97,19 @@ class WorkflowSimulationTest {
   /** Each of these seeds draws something that the usual seeds miss. */
   @ParameterizedTest
   @ValueSource(longs = {138, 12_709, 13_574, 13_592, 14_423, 15_480, 17_949})
+  @Tag("lane2")
   void rareSeedsPass(long seed) {
     assertEquals(1 + PLAYS, plays(seed, true).size());
   }
 
   @Test
+  @Tag("lane2")
   void aCancelBetweenTheStartsOfParallelStepsStopsTheLaterOnes() {
     assertEquals(1 + PLAYS, plays(63, true, Exactness.ALWAYS).size());
   }
 
   @Test
+  @Tag("lane2")
   void aCancelThatOvertakesTheFirstReportStopsAnUncancellableBlock() {
     assertEquals(1 + PLAYS, plays(79, true, Exactness.ALWAYS).size());
   }
