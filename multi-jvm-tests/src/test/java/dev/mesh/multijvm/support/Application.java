@@ -58,7 +58,7 @@ public final class Application implements AutoCloseable {
   /** Waits until the application answers a GET request with status 200. */
   public void awaitAnswer(String path) {
     await(name + " answers " + path)
-        .atMost(TestPeer.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT.multipliedBy(2)) // on busy cores, the start alone takes a minute
         .failFast(
             () -> {
               if (!jvm.isAlive()) {
