@@ -21,7 +21,9 @@ import java.util.TreeSet;
  *
  * <ul>
  *   <li><b>Wait</b>: a peer stays outside while it is not on the majority side ({@link
- *       dev.mesh.protocols.partition.PartitionJudge}), because that side would remove it again.
+ *       dev.mesh.protocols.partition.PartitionJudge}), because that side would remove it again. If
+ *       it has quarantined another peer, it replaces its actor system instead: a quarantine lasts
+ *       until one of the two systems ends, and a peer with the majority stays.
  *   <li><b>Join</b>: if another peer is in a cluster, this peer joins through that peer.
  *   <li><b>Form</b>: if no peer is in a cluster, all vote for the registered peer with the lowest
  *       id on the majority side. A peer forms the cluster when a majority has voted for it. A peer
@@ -67,6 +69,9 @@ final class ClusterEntry {
   /** The number of attempts to join the cluster. */
   private int joins;
 
+  /** The address of the last actor system that this one has quarantined before joining. */
+  private Optional<String> quarantined = Optional.empty();
+
   private boolean restarting;
   private String status = "starting";
 
@@ -92,6 +97,12 @@ final class ClusterEntry {
 
   void updateRegistry(Set<PeerId> latest) {
     registry = new TreeSet<>(latest);
+  }
+
+  void updateQuarantined(String address) {
+    if (isOutside()) {
+      quarantined = Optional.of(address);
+    }
   }
 
   /** Returns a human-readable status: what this peer is doing or waiting for. */
@@ -184,7 +195,9 @@ final class ClusterEntry {
     if (!verdict.writable()) {
       changeVote(Optional.empty(), nowMillis);
       status = "waiting outside the cluster: " + verdict.why();
-      return List.of();
+      return quarantined
+          .map(it -> restart("Pekko has quarantined the peer at " + it + " before this one joined"))
+          .orElse(List.of());
     }
     boolean trying =
         triedAtMillis.isPresent()

@@ -80,6 +80,9 @@ public final class Discovery {
 
     /** The actor system at {@code address} has removed and quarantined the local actor system. */
     record QuarantinedBy(String address) implements Input {}
+
+    /** The local actor system drops all messages to and from the one at {@code address}. */
+    record HasQuarantined(String address) implements Input {}
   }
 
   /** The actions that discovery asks its host to carry out. */
@@ -202,6 +205,8 @@ public final class Discovery {
       protocolVersion = Hello.versionOfMeshFoundedAt(it.level());
     } else if (input instanceof Input.QuarantinedBy it) {
       effects.addAll(entry.leaveAfterQuarantine(it.address()));
+    } else if (input instanceof Input.HasQuarantined it) {
+      entry.updateQuarantined(it.address());
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }

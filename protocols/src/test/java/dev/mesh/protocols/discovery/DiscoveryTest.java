@@ -96,6 +96,27 @@ class DiscoveryTest {
   }
 
   @Test
+  void restartsOnceIfItMustWaitOutsideAfterItsOwnQuarantine() {
+    Discovery core = discovery("a", ABC);
+    Verdict cut = Verdict.readOnly("the link to c is cut");
+    assertEquals(0, restarts(core.handle(judged(cut))));
+    core.handle(new Input.HasQuarantined("c:1"));
+    assertEquals(0, restarts(core.handle(judged(Verdict.WRITABLE))));
+    assertEquals(1, restarts(core.handle(judged(cut))));
+    assertEquals(0, restarts(core.handle(judged(cut))));
+  }
+
+  @Test
+  void staysInItsClusterAfterItsOwnQuarantine() {
+    Discovery core = discovery("a", ABC);
+    core.handle(clusterChanged(peers("a", "b"), peers("a", "b")));
+    core.handle(new Input.HasQuarantined("c:1"));
+    assertEquals(0, restarts(core.handle(judged(Verdict.readOnly("b is out of reach")))));
+    // Pekko shows a removed member like one that has not joined, until its cluster has stopped.
+    assertEquals(0, restarts(core.handle(new Input.ClusterChanged(0, ClusterView.OUTSIDE))));
+  }
+
+  @Test
   void refusesStrangersOnceAndAnswersThem() {
     Discovery core = discovery("a", ABC);
     Hello otherName = asking("b", "other", Hello.PROTOCOL_VERSION);

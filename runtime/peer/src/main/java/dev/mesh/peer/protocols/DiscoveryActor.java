@@ -47,6 +47,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 import org.apache.pekko.cluster.typed.JoinSeedNodes;
 import org.apache.pekko.cluster.typed.Subscribe;
+import org.apache.pekko.remote.artery.QuarantinedEvent;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,6 +89,8 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
   private record Updated(PeerUpdate update) implements Command {}
 
   private record Quarantined(String by) implements Command {}
+
+  private record HasQuarantined(String other) implements Command {}
 
   enum Event implements Command {
     TICK,
@@ -206,6 +209,16 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
         .getSystem()
         .eventStream()
         .tell(new EventStream.Subscribe<>(ThisActorSystemQuarantinedEvent.class, quarantined));
+    if (check.joinsByDiscovery()) {
+      ActorRef<QuarantinedEvent> own =
+          context.messageAdapter(
+              QuarantinedEvent.class,
+              it -> new HasQuarantined(ClusterMembership.hostPort(it.uniqueAddress().address())));
+      context
+          .getSystem()
+          .eventStream()
+          .tell(new EventStream.Subscribe<>(QuarantinedEvent.class, own));
+    }
     context
         .getSystem()
         .eventStream()
@@ -222,6 +235,8 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
         .onMessage(Greeting.class, this::onGreeting)
         .onMessage(Introduced.class, this::onIntroduced)
         .onMessage(Quarantined.class, it -> handle(new Discovery.Input.QuarantinedBy(it.by())))
+        .onMessage(
+            HasQuarantined.class, it -> handle(new Discovery.Input.HasQuarantined(it.other())))
         .onMessage(PeerStops.class, this::onPeerStops)
         .onMessage(Updated.class, this::onUpdated)
         .onMessageEquals(Event.TICK, this::onTick)
