@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -201,31 +202,20 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
         context.messageAdapter(
             ClusterEvent.ClusterDomainEvent.class, event -> Event.CLUSTER_CHANGED);
     cluster.subscriptions().tell(Subscribe.create(changes, ClusterEvent.ClusterDomainEvent.class));
-    ActorRef<ThisActorSystemQuarantinedEvent> quarantined =
-        context.messageAdapter(
-            ThisActorSystemQuarantinedEvent.class,
-            event -> new Quarantined(ClusterMembership.hostPort(event.remoteAddress().address())));
-    context
-        .getSystem()
-        .eventStream()
-        .tell(new EventStream.Subscribe<>(ThisActorSystemQuarantinedEvent.class, quarantined));
+    subscribe(
+        ThisActorSystemQuarantinedEvent.class,
+        it -> new Quarantined(ClusterMembership.hostPort(it.remoteAddress().address())));
     if (check.joinsByDiscovery()) {
-      ActorRef<QuarantinedEvent> own =
-          context.messageAdapter(
-              QuarantinedEvent.class,
-              it -> new HasQuarantined(ClusterMembership.hostPort(it.uniqueAddress().address())));
-      context
-          .getSystem()
-          .eventStream()
-          .tell(new EventStream.Subscribe<>(QuarantinedEvent.class, own));
+      subscribe(
+          QuarantinedEvent.class,
+          it -> new HasQuarantined(ClusterMembership.hostPort(it.uniqueAddress().address())));
     }
-    context
-        .getSystem()
-        .eventStream()
-        .tell(
-            new EventStream.Subscribe<>(
-                JoinActor.Introduction.class,
-                context.messageAdapter(JoinActor.Introduction.class, Introduced::new)));
+    subscribe(JoinActor.Introduction.class, Introduced::new);
+  }
+
+  private <E> void subscribe(Class<E> type, Function<E, Command> adapt) {
+    ActorRef<E> adapter = getContext().messageAdapter(type, adapt::apply);
+    getContext().getSystem().eventStream().tell(new EventStream.Subscribe<>(type, adapter));
   }
 
   @Override
