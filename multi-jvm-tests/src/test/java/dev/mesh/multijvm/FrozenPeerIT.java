@@ -15,9 +15,14 @@ import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,6 +65,46 @@ class FrozenPeerIT {
         .untilAsserted(() -> assertEquals(before, frozen.client().tasks()));
     TaskChecks.assertAcceptedOnce(mesh.peers(), client, ids);
     assertTrue(hasEvent(frozen.client(), "mode-changed", "mode", "ok"));
+  }
+
+  /** The reads race with the news of the next term, so there are many, and several rounds. */
+  @MeshTest(peers = 3, settings = TestMesh.TASK_SETTINGS)
+  void aResumedLeaderDoesNotDenyWhatItsSuccessorHasAccepted(MeshCluster mesh) {
+    for (int round = 0; round < 5; round++) {
+      mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
+      TestPeer frozen =
+          await("a leader of the ledger")
+              .atMost(TestPeer.TIMEOUT)
+              .until(
+                  () -> mesh.peers().stream().filter(FrozenPeerIT::leadsLedger).findAny(),
+                  Optional::isPresent)
+              .orElseThrow();
+      TestClient other = mesh.peer(frozen == mesh.peer(0) ? 1 : 0).client();
+      String id = "t" + round;
+      readOften(frozen.client(), id).forEach(it -> assertEquals(404, it.join()));
+
+      frozen.freeze();
+      TaskChecks.awaitAccepted(other, id);
+      List<CompletableFuture<Integer>> reads = readOften(frozen.client(), id);
+      TaskChecks.awaitCompleted(other, List.of(id));
+      frozen.resume();
+
+      reads.forEach(it -> assertTrue(Set.of(200, 503).contains(it.join()), id + ": " + it.join()));
+    }
+  }
+
+  /** The ledger is the group with the highest number. */
+  private static boolean leadsLedger(TestPeer peer) {
+    int ledger = Collections.max(peer.client().voters().keySet());
+    return peer.client().id().equals(peer.client().leaders().get(ledger));
+  }
+
+  private static List<CompletableFuture<Integer>> readOften(TestClient client, String id) {
+    Executor threads = read -> new Thread(read).start();
+    return Stream.generate(
+            () -> CompletableFuture.supplyAsync(() -> client.task(id).status(), threads))
+        .limit(32)
+        .toList();
   }
 
   private static boolean hasEvent(TestClient client, String event, String field, String value) {

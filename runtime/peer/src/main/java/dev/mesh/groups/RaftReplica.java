@@ -158,7 +158,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
                 clients,
                 admins,
                 new StatusReporter(parts),
-                new ServiceRunner(parts.leaderService(), this::propose),
+                new ServiceRunner(parts.leaderService(), new ServiceLog()),
                 opening,
                 gate),
             self,
@@ -217,11 +217,14 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
   private Behavior<GroupMessage> onRead(GroupCall.Read read) {
     if (isLeader()) {
-      long nowMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-      return step(new Input.Read(clients.read(read), nowMillis));
+      return step(readOf(clients.read(read)));
     }
     read.replyTo().tell(new GroupCall.NotLeader(read.ids(), otherLeader()));
     return this;
+  }
+
+  private static Input readOf(long id) {
+    return new Input.Read(id, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
   }
 
   private Behavior<GroupMessage> onQuery(GroupCall.Query query) {
@@ -229,10 +232,18 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     return this;
   }
 
-  /** Takes a command of the leader service. */
-  private void propose(Bytes command, LeaderService.Proposal proposal) {
-    clients.gather(command, proposal);
-    scheduleFlush();
+  /** Takes the requests of the leader service. */
+  private final class ServiceLog implements LeaderService.Log {
+    @Override
+    public void propose(Bytes command, LeaderService.Proposal proposal) {
+      clients.gather(command, proposal);
+      scheduleFlush();
+    }
+
+    @Override
+    public void confirmLeadership(Runnable onConfirmed) {
+      self.tell(new CoreInput(readOf(clients.read(onConfirmed))));
+    }
   }
 
   // Requests of operators, of the replica balancer and of this peer's replica manager.

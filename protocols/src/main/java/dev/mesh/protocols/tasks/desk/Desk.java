@@ -72,7 +72,7 @@ public final class Desk {
   /**
    * Work for the host of a desk.
    *
-   * @param answers the answers to send, by calling peer
+   * @param answers the answers by calling peer. They leave through an {@link AnswerGate}
    * @param orders the orders to send, by worker
    * @param reads the answers that need the disk
    * @param mail the letters for other ledgers, by their numbers. The host sends each batch in a

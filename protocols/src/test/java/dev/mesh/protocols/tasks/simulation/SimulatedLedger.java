@@ -72,6 +72,7 @@ final class SimulatedLedger {
   private final Set<Long> waiting = new TreeSet<>();
 
   private SimulatedPeer leader;
+  private SimulatedGate gate;
 
   /** Null while no live peer believes that it leads. */
   private Desk desk;
@@ -104,6 +105,11 @@ final class SimulatedLedger {
 
   long term() {
     return term;
+  }
+
+  /** Returns whether a majority still follows the leader of a term. */
+  boolean isLedIn(long leadersTerm) {
+    return term == leadersTerm && !isDeposed;
   }
 
   /** Returns when the latest proposed entry is committed. */
@@ -256,6 +262,7 @@ final class SimulatedLedger {
             world.draws.fork(),
             world.moment());
     desk.updateFreeDisk(1 << 30);
+    gate = new SimulatedGate(world, this, leader);
     world.livePeers().forEach(this::announceTo);
   }
 
@@ -295,6 +302,7 @@ final class SimulatedLedger {
     if (at == leader && desk != null) {
       for (Call call : calls) {
         waiting.add(call.number());
+        gate.received(caller, call);
         desk.receive(caller, call, world.moment());
       }
       flush();
@@ -322,6 +330,7 @@ final class SimulatedLedger {
     Desk.Output output = desk.takeOutput();
     output.answers().forEach(this::answer);
     output.reads().forEach(read -> answer(read.caller(), List.of(read.answer().get())));
+    gate.flush();
     output.orders().forEach((to, orders) -> world.wire.send(leader.id, to, this, orders));
     output.mail().forEach((to, letters) -> deliver(world.ledgers.get(to), letters));
     waiting.removeIf(number -> world.callers.witnessOf(number).isEmpty());
@@ -339,7 +348,11 @@ final class SimulatedLedger {
       world.callers.witnessOf(answer.call()).ifPresent(it -> it.answered(answer));
       waiting.remove(answer.call());
     }
-    world.wire.sendAnswers(leader.id, caller, this, answers);
+    if (world.answersAtOnce) {
+      world.wire.sendAnswers(leader.id, caller, this, answers);
+    } else {
+      gate.core.answered(caller, answers);
+    }
   }
 
   private void deliver(SimulatedLedger other, Letter.Batch letters) {
@@ -381,14 +394,16 @@ final class SimulatedLedger {
       committedAt =
           Math.max(Math.max(committedAt, slowUntil), world.now() + world.draws.between(2, 15));
       long proposedIn = term;
-      world.events.after(committedAt - world.now(), () -> commitNext(proposedIn));
+      long mark = gate.core.mark();
+      world.events.after(committedAt - world.now(), () -> commitNext(proposedIn, mark));
     }
   }
 
-  private void commitNext(long proposedIn) {
-    if (term == proposedIn && !isDeposed) {
+  private void commitNext(long proposedIn, long mark) {
+    if (isLedIn(proposedIn)) {
       Bytes verdicts = commit(proposals.remove(), List.of());
       leader.replicaOf(this).applyAll();
+      gate.core.confirmed(mark);
       desk.committed(verdicts);
       flush();
     }

@@ -49,6 +49,12 @@ public final class TaskSimulation {
     workload = new Workload(world);
   }
 
+  /** Lets the leaders answer as those of release 0.5 do. */
+  TaskSimulation answeringAtOnce() {
+    world.answersAtOnce = true;
+    return this;
+  }
+
   /** Runs a seed at level 1 with the bounds of real peers, and returns each ledger's entries. */
   public static List<List<Bytes>> entriesOfLevel1(SeededRandom draws) {
     Scenario scenario = Scenario.draw(draws).atLevel1WithRealBounds();

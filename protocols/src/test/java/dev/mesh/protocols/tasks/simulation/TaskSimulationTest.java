@@ -38,29 +38,29 @@ class TaskSimulationTest {
   @Test
   @Tag("lane2")
   void aRareSeedPasses() {
-    assertEquals(run(565, new Coverage()), run(565, new Coverage()));
+    assertEquals(runRare(565), runRare(565));
   }
 
   /** A task with a key fails behind its predecessor, and gets the key by a rerun. */
   @Test
   @Tag("lane2")
   void aRerunSeesTheStateOfItsKey() {
-    assertDoesNotThrow(() -> run(516, new Coverage()));
+    assertDoesNotThrow(() -> runRare(516));
   }
 
   /** The clock is set back while a due task waits behind a delayed one of its key. */
   @Test
   @Tag("lane2")
   void aKeyKeepsItsOrderWhenTheClockGoesBack() {
-    assertDoesNotThrow(() -> run(894, new Coverage()));
+    assertDoesNotThrow(() -> runRare(894));
   }
 
   /** The report of a first step comes after the end of its run (834), or before a retry (841). */
   @Test
   @Tag("lane2")
   void aLateReportOfAFirstStepLeadsToACleanup() {
-    assertDoesNotThrow(() -> run(834, new Coverage()));
-    assertDoesNotThrow(() -> run(841, new Coverage()));
+    assertDoesNotThrow(() -> runRare(834));
+    assertDoesNotThrow(() -> runRare(841));
   }
 
   @Test
@@ -94,10 +94,22 @@ class TaskSimulationTest {
     return coverage;
   }
 
-  /** Runs a seed, and returns a hash of all entries and verdicts. */
   private static long run(long seed, Coverage coverage) {
+    return run(simulationOf(seed, coverage));
+  }
+
+  /** Returns a hash of all entries and verdicts. */
+  private static long run(TaskSimulation simulation) {
+    return simulation.run().stream().map(LedgerLog::entries).toList().hashCode();
+  }
+
+  /** These seeds meet their cases only if no answer waits. */
+  private static long runRare(long seed) {
+    return run(simulationOf(seed, new Coverage()).answeringAtOnce());
+  }
+
+  private static TaskSimulation simulationOf(long seed, Coverage coverage) {
     SeededRandom draws = new SeededRandom(seed);
-    return new TaskSimulation(Scenario.draw(draws), draws, coverage)
-        .run().stream().map(LedgerLog::entries).toList().hashCode();
+    return new TaskSimulation(Scenario.draw(draws), draws, coverage);
   }
 }

@@ -51,6 +51,9 @@ final class World {
   /** The error of the wall clock, which all peers share. */
   long clockErrorMillis;
 
+  /** Whether leaders answer without a proof that they still lead, as in release 0.5. */
+  boolean answersAtOnce;
+
   World(Scenario scenario, SeededRandom draws, Coverage coverage) {
     this.scenario = scenario;
     this.draws = draws;

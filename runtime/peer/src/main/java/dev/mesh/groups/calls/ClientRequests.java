@@ -78,6 +78,10 @@ public final class ClientRequests {
   private final Map<Long, Batch> uncommitted = new LinkedHashMap<>();
 
   private final Map<Long, GroupCall.Read> reads = new HashMap<>();
+
+  /** The reads of the leader service. The core answers or refuses each of them. */
+  private final Map<Long, Runnable> serviceReads = new HashMap<>();
+
   private final PriorityQueue<WaitingQuery> queries =
       new PriorityQueue<>(Comparator.comparingLong(waiting -> waiting.query().atLeast()));
   private final Map<ActorRef<GroupCall.Reply>, List<GroupCall.Answer>> answers = new HashMap<>();
@@ -227,6 +231,9 @@ public final class ClientRequests {
    * their calls fail; otherwise their calls go to another replica.
    */
   public void onRefused(Effect.Refused refused, boolean isLeader) {
+    if (serviceReads.remove(refused.id()) != null) {
+      return;
+    }
     GroupCall.Read read = reads.remove(refused.id());
     if (read != null) {
       read.replyTo().tell(refusal(read.ids(), refused, isLeader));
@@ -302,7 +309,18 @@ public final class ClientRequests {
     return lastId;
   }
 
+  /** Keeps a read of the leader service, like that of a client. */
+  public long read(Runnable onReady) {
+    serviceReads.put(++lastId, onReady);
+    return lastId;
+  }
+
   public void onReadReady(Effect.ReadReady ready) {
+    Runnable onReady = serviceReads.remove(ready.id());
+    if (onReady != null) {
+      onReady.run();
+      return;
+    }
     GroupCall.Read read = reads.remove(ready.id());
     for (long id : read.ids()) {
       addAnswer(read.replyTo(), new GroupCall.Answer(id, ready.index(), Bytes.EMPTY));

@@ -9,13 +9,18 @@ import dev.mesh.protocols.Bytes;
 public interface LeaderService {
 
   /** The log of the group. Valid while this replica leads. */
-  @FunctionalInterface
   interface Log {
     /**
      * Proposes a command. Wait for {@link Proposal#accepted}, {@link Proposal#refused} or {@link
      * Proposal#tooLarge} before the next proposal.
      */
     void propose(Bytes command, Proposal proposal);
+
+    /**
+     * Asks a majority whether this replica still leads, as for a linearizable read. {@code
+     * onConfirmed} never runs if the replica does not, or if too many reads wait.
+     */
+    void confirmLeadership(Runnable onConfirmed);
   }
 
   /**

@@ -6,6 +6,7 @@ import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.books.AnswerQueue;
 import dev.mesh.protocols.tasks.calls.MailSender;
+import dev.mesh.protocols.tasks.desk.AnswerGate;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
@@ -107,7 +108,10 @@ final class AuctionActor extends BatchingActor {
   private void receive(PeerId sender, TaskFrame frame, Desk desk) {
     Moment now = now();
     if (frame instanceof TaskFrame.Calls it) {
-      it.calls().forEach(call -> desk.receive(sender, call, now));
+      for (Call call : it.calls()) {
+        host.gate().received(sender, call);
+        desk.receive(sender, call, now);
+      }
     } else if (frame instanceof TaskFrame.Report it) {
       desk.receive(it.report(), peer.reputation().applyAsDouble(sender), now);
     }
@@ -159,12 +163,12 @@ final class AuctionActor extends BatchingActor {
     Desk.Output output = desk.takeOutput();
     long term = host.term();
     output.orders().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Work(term, it)));
-    output.answers().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Answers(it)));
+    AnswerGate gate = host.gate();
+    output.answers().forEach(gate::answered);
+    host.confirmLeadership();
+    gate.takeAnswers().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Answers(it)));
     for (AnswerQueue.Read it : output.reads()) {
-      resume(
-          desk,
-          host.read(it),
-          answer -> router.send(it.caller(), ledger, new TaskFrame.Answers(List.of(answer))));
+      resume(desk, host.read(it), answer -> gate.answered(it.caller(), List.of(answer)));
     }
     output.mail().forEach((to, letters) -> deliver(to, letters, desk));
   }

@@ -12,6 +12,7 @@ import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.books.AnswerQueue;
 import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.books.Drafts;
+import dev.mesh.protocols.tasks.desk.AnswerGate;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.spec.LedgerId;
@@ -46,6 +47,7 @@ final class DeskHost implements LeaderService {
 
   private Runnable wake = () -> {};
   private Optional<Desk> desk = Optional.empty();
+  private AnswerGate gate = new AnswerGate();
 
   /** The log; empty while another replica leads. */
   private Optional<Log> log = Optional.empty();
@@ -102,6 +104,7 @@ final class DeskHost implements LeaderService {
 
   private void closeDesk() {
     desk.ifPresent(Desk::close);
+    gate = new AnswerGate();
     desk = Optional.empty();
   }
 
@@ -128,6 +131,25 @@ final class DeskHost implements LeaderService {
   /** Returns the desk; empty while another replica leads. */
   Optional<Desk> desk() {
     return desk;
+  }
+
+  /** Returns the gate through which all calls and answers of the desk must pass. */
+  AnswerGate gate() {
+    return gate;
+  }
+
+  /** Begins a round of heartbeats if the gate needs one. */
+  void confirmLeadership() {
+    if (gate.takeRound()) {
+      AnswerGate asking = gate;
+      long mark = asking.mark();
+      log.orElseThrow()
+          .confirmLeadership(
+              () -> {
+                asking.confirmed(mark);
+                wake.run();
+              });
+    }
   }
 
   /** Returns why the ledger makes no progress under this leader, if it makes none. Thread-safe. */
@@ -188,6 +210,7 @@ final class DeskHost implements LeaderService {
   private final class ProposedEntry implements Proposal {
     private final Desk proposer;
     private final long proposedIn = term;
+    private final long mark = gate.mark();
 
     ProposedEntry(Desk proposer) {
       this.proposer = proposer;
@@ -239,6 +262,7 @@ final class DeskHost implements LeaderService {
       settle();
       watch.onProgress();
       if (isCurrent()) {
+        gate.confirmed(mark);
         proposer.committed(verdicts);
       }
       wake.run();

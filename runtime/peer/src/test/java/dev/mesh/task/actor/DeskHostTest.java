@@ -19,6 +19,7 @@ import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.desk.Desk;
+import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.spec.LedgerId;
@@ -27,11 +28,13 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.ledger.TaskContents;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,6 +50,7 @@ class DeskHostTest {
 
   @TempDir Path folder;
 
+  private final List<Runnable> rounds = new ArrayList<>();
   private long nowMillis;
   private long lastCall = 1;
   private Store store;
@@ -66,8 +70,20 @@ class DeskHostTest {
   }
 
   /** Begins to lead, and lets the desk get a call that needs an entry. */
-  private void lead(LeaderService.Log log) {
-    host.begin(log, 1);
+  private void lead(BiConsumer<Bytes, LeaderService.Proposal> log) {
+    host.begin(
+        new LeaderService.Log() {
+          @Override
+          public void propose(Bytes command, LeaderService.Proposal proposal) {
+            log.accept(command, proposal);
+          }
+
+          @Override
+          public void confirmLeadership(Runnable onConfirmed) {
+            rounds.add(onConfirmed);
+          }
+        },
+        1);
     host.open(LedgerId.ONLY, new HashPlacement(Ring.of(Map.of())), NOW);
     host.desk().orElseThrow().receive(SELF, new OperatorCall.SetPaused(1, "work", true), NOW);
   }
@@ -126,6 +142,39 @@ class DeskHostTest {
     } finally {
       kit.shutdownTestKit();
     }
+  }
+
+  private void answer(long call) {
+    host.gate().received(SELF, new Call.Seal(call));
+    host.gate().answered(SELF, List.of(new Answer.Sealed(call)));
+  }
+
+  @Test
+  void takesACommitAsProofOnlyForTheCallsBeforeItsProposal() {
+    List<Runnable> commits = new ArrayList<>();
+    lead((entry, proposal) -> commits.add(() -> commit(entry, proposal)));
+    answer(1);
+    host.propose();
+    answer(2);
+
+    commits.get(0).run();
+
+    assertEquals(Map.of(SELF, List.of(new Answer.Sealed(1))), host.gate().takeAnswers());
+  }
+
+  @Test
+  void takesARoundAsProofOnlyForTheDeskThatBeganIt() {
+    for (long call = 1; call <= 2; call++) {
+      host.end();
+      lead(this::commit);
+      answer(call);
+      host.confirmLeadership();
+    }
+
+    rounds.get(0).run();
+    assertEquals(Map.of(), host.gate().takeAnswers());
+    rounds.get(1).run();
+    assertEquals(Map.of(SELF, List.of(new Answer.Sealed(2))), host.gate().takeAnswers());
   }
 
   @Test
