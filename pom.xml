@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.mesh</groupId>
   <artifactId>mesh-parent</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <name>Mesh Coordinator</name>
   <description>A peer-to-peer coordination runtime for the JVM, on Apache Pekko</description>

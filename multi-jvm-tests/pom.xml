@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.mesh</groupId>
     <artifactId>mesh-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>mesh-testkit</artifactId>
   <name>Mesh test kit and multi-JVM tests: real sockets, real faults</name>

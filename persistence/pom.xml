@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.mesh</groupId>
     <artifactId>mesh-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>mesh-persistence</artifactId>
   <name>Mesh persistence: what peers remember</name>

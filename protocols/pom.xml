@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.mesh</groupId>
     <artifactId>mesh-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>mesh-protocols</artifactId>
   <name>Mesh protocols: what peers say and decide</name>

@@ -4,7 +4,7 @@
   <!-- No parent: as in a user's project, Spring Boot's BOM alone chooses the versions of the libraries. -->
   <groupId>dev.mesh</groupId>
   <artifactId>mesh-spring-example</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <name>Mesh example: a shop on Spring Boot</name>
 
   <properties>

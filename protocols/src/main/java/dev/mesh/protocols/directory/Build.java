@@ -23,8 +23,11 @@ public record Build(String version, int minLevel, int maxLevel) {
   /** The level of all rules that the replicas of release 0.5 would not apply alike. */
   public static final int LEVEL_4 = 4;
 
+  /** The level of all rules that the replicas of release 0.6 would not apply alike. */
+  public static final int LEVEL_5 = 5;
+
   /** The highest level that this program has. {@link Behaviour} says what each level brings. */
-  public static final int LATEST_LEVEL = LEVEL_4;
+  public static final int LATEST_LEVEL = LEVEL_5;
 
   public static final int MAX_VERSION_LENGTH = 64;
 
