@@ -4,6 +4,7 @@ import static dev.mesh.protocols.directory.Build.BASE_LEVEL;
 import static dev.mesh.protocols.directory.Build.LEVEL_2;
 import static dev.mesh.protocols.directory.Build.LEVEL_3;
 import static dev.mesh.protocols.directory.Build.LEVEL_4;
+import static dev.mesh.protocols.directory.Build.LEVEL_5;
 
 /**
  * A behaviour that a mesh has only from some feature level on. Each constant says what happens
@@ -239,7 +240,12 @@ public enum Behaviour {
   /** Most signals of a long queue wait outside the history. Before, each fresh start copies all. */
   SIGNAL_BACKLOGS(LEVEL_4),
   /** A task that gets its key by a rerun sees the state of that key. Before, it sees no key. */
-  KEY_STATE_IN_RERUN(LEVEL_4);
+  KEY_STATE_IN_RERUN(LEVEL_4),
+
+  // ---- level 5, release 0.7
+
+  /** A signal of a backlog keeps its place in the history. Before, outcomes can overtake it. */
+  SIGNALS_IN_PLACE(LEVEL_5);
 
   private final int level;
 

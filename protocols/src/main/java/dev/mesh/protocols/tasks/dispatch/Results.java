@@ -189,6 +189,8 @@ public final class Results {
               Outcome.FAILURE,
               Bytes.utf8(missing.get())),
           any -> then.run(Verdict.STALE));
+    } else if (stopsForSignals(task, result, then)) {
+      return;
     } else if (result.commands().isEmpty()) {
       conclude(task, result, learning(task, result, then));
     } else {
@@ -197,6 +199,24 @@ public final class Results {
     if (task != null && task.isHead() && result.outcome() == Outcome.SUCCESS && missing.isEmpty()) {
       batches.write(task, report).ifPresent(it -> queue.awardNext(it, task.bytes()));
     }
+  }
+
+  /** Stops a run that needs more of its signals, and returns whether it has done so. */
+  private boolean stopsForSignals(TaskRow task, Result result, AfterCommit then) {
+    History history = task.record().history();
+    if (!WindowCheck.appliesTo(history) || !state.has(Behaviour.SIGNALS_IN_PLACE)) {
+      return false;
+    }
+    WindowCheck check = new WindowCheck(history, result);
+    check.nextParallelism().ifPresent(it -> record(task, result, List.of(it), verdict -> {}));
+    Optional<Change.WidenWindow> widening = check.widening();
+    if (widening.isPresent()) {
+      writeWithCommands(task, check.finishedWork(), verdict -> {});
+      Draft draft = drafts.latestToRewrite(task, 0);
+      draft.entry.add(widening.get());
+      draft.then(any -> then.run(Verdict.STALE));
+    }
+    return widening.isPresent();
   }
 
   /** Returns an action that first learns from a result, if that result counts. */

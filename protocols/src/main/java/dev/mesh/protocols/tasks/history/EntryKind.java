@@ -240,6 +240,10 @@ public enum EntryKind {
   CLEARED("cleared:", LEDGER),
   /** Counts the signals that wait outside the history, see {@link SignalBacklog}. */
   BACKLOG("backlog:", LEDGER, EXACT, REPLACING, OUTLIVES_RUNS),
+  /** Marks where such signals have come, see {@link Arrivals}. Their bound covers these marks. */
+  ARRIVAL("arrival:", Author.NOTE),
+  /** The {@link Parallelism} of a task with a long queue of signals. */
+  PARALLELISM("parallelism:", LEDGER, EXACT, REPLACING),
   /**
    * The digest and the spec of the task that untaken signals start, see {@link StartingSignals}.
    */
@@ -406,7 +410,7 @@ public enum EntryKind {
   }
 
   public boolean isNote() {
-    return author == Author.NOTE;
+    return author == Author.NOTE && this != ARRIVAL;
   }
 
   /** Returns the largest size of a note's value; 0 for any other kind. */

@@ -33,6 +33,10 @@ public record SignalBacklog(
           : this;
     }
 
+    public Pair asStarting() {
+      return new Pair(Requests.withRole(sent, Role.STARTS), signal);
+    }
+
     public History addTo(History history) {
       return history.plus(sent).plus(QueuedSignals.asNext(history, signal));
     }
@@ -70,6 +74,11 @@ public record SignalBacklog(
     return counts.isEmpty();
   }
 
+  /** Returns whether an entry is a signal of a name that waits here. */
+  public boolean mayHave(String entry) {
+    return EntryKind.SIGNAL.matches(entry) && counts.containsKey(EntryNames.signalOf(entry));
+  }
+
   public int size() {
     return counts.values().stream().mapToInt(Integer::intValue).sum();
   }
@@ -84,6 +93,10 @@ public record SignalBacklog(
 
   public SignalBacklog withoutFirst(Pair pair) {
     return counting(pair, -1, first + 1);
+  }
+
+  public SignalBacklog replacing(Pair old, Pair next) {
+    return counting(next, 1, first).counting(old, -1, first);
   }
 
   private SignalBacklog counting(Pair pair, int sign, long nextFirst) {

@@ -343,6 +343,16 @@ public sealed interface Change {
       Optional<TaskContent> start)
       implements OfTask {}
 
+  // ---- from level 5 on
+
+  /**
+   * Stops a run, and lets its task run again with more signals of its backlog.
+   *
+   * @param signal the entry that the next run needs; empty for all signals
+   */
+  @Code(72)
+  record WidenWindow(String id, long token, Optional<String> signal) implements OfTask {}
+
   // ---- only in the logs and backups of release 0.2
 
   /** Stores a finished step. */

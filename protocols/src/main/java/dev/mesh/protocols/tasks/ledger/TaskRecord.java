@@ -255,6 +255,11 @@ public record TaskRecord(
         && (award.get().state() == Award.State.HELD || award.get().state() == Award.State.RETURNED);
   }
 
+  /** Returns whether the latest run may still add to the history. */
+  public boolean acceptsReports() {
+    return award.filter(it -> accepts(it.token())).isPresent();
+  }
+
   /** Returns the approximate size of this record, in memory and in binary form. */
   public int bytes() {
     int sum = bytes(id, content) + history.bytes() + tries.bytes();

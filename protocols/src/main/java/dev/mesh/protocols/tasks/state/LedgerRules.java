@@ -46,7 +46,7 @@ import java.util.function.UnaryOperator;
  *   <tr><td>unknown</td><td>{@link #submit}</td><td>waiting, or held at once</td></tr>
  *   <tr><td>waiting</td><td>{@link #award}</td><td>held</td></tr>
  *   <tr><td>held</td><td>{@link #retry}, {@link #giveBack}, {@link #passOn}, {@link #suspend},
- *       {@link #continueAsNew}</td><td>waiting</td></tr>
+ *       {@link #continueAsNew}, {@link #widenWindow}</td><td>waiting</td></tr>
  *   <tr><td>waiting, held</td><td>{@link #end}</td><td>failed, or ended on a page</td></tr>
  *   <tr><td>waiting</td><td>{@link #endInBatch}</td><td>ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #reopen}</td><td>waiting</td></tr>
@@ -102,6 +102,7 @@ final class LedgerRules {
         .on(Change.CarryOut.class, this::carryOut)
         .on(Change.Suspend.class, it -> suspend(it, task -> state.workflows.begun(task.fit())))
         .on(Change.ContinueAsNew.class, this::continueAsNew)
+        .on(Change.WidenWindow.class, this::widenWindow)
         .on(Change.Signal.class, state.signals::first)
         .on(Change.QueueSignal.class, state.signals::queue)
         .on(Change.SignalOrStart.class, state.signals::queueOrStart)
@@ -329,6 +330,14 @@ final class LedgerRules {
     return tasks.change(
         tasks.accepting(change.id(), change.token()),
         it -> state.workflows.continued(state.keys.continued(it.fit()), change.next()));
+  }
+
+  private Verdict widenWindow(Change.WidenWindow change) {
+    return tasks.change(
+        tasks.accepting(change.id(), change.token()),
+        it ->
+            it.with(it.record().waiting(Award.State.SUSPENDED, it.record().tries()))
+                .with(state.windows.widened(it, change.signal())));
   }
 
   // ---- ends

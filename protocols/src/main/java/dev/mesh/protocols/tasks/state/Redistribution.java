@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -154,6 +155,9 @@ public final class Redistribution {
         task -> {
           if (ledger.keeps(task.id())) {
             TaskRecord whole = source.attachments.backlogs().whole(task.record());
+            if (whole.acceptsReports() && !SignalBacklog.of(task.record().history()).isEmpty()) {
+              whole = whole.waiting(Award.State.SUSPENDED, whole.tries()); // its run lacks signals
+            }
             state.attachments.copy(whole, source.attachments, target::storeIfDue);
             copy(task.with(whole), offset);
             state.shared.acquire(task, source.shared);

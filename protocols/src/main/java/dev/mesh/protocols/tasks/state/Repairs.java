@@ -53,8 +53,11 @@ final class Repairs {
       return Verdict.STALE;
     }
     state.seals.add(change.call());
+    // The run of a copied task goes on, so its entries must keep their positions.
+    boolean goesOn = repair.action() == Repair.Action.COPY && entry.has(Behaviour.SIGNALS_IN_PLACE);
     Stream.of(id, planned.plan().task())
         .distinct()
+        .filter(any -> !goesOn)
         .forEach(it -> state.find(it).ifPresent(state.windows::withoutBacklog));
     String from =
         " from "

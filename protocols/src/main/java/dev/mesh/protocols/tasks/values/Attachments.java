@@ -77,7 +77,7 @@ public final class Attachments {
   }
 
   public BacklogRows backlogs() {
-    return new BacklogRows(rows, space, values);
+    return new BacklogRows(entry, rows, space, values);
   }
 
   public Overflow overflow() {

@@ -2,16 +2,20 @@ package dev.mesh.protocols.tasks.values;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.history.SignalBacklog.Pair;
+import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,11 +28,13 @@ import java.util.stream.IntStream;
  * bytes of their kind. The task must get each returned history in the same change.
  */
 public final class BacklogRows {
+  private final CurrentEntry entry;
   private final BufferedRows rows;
   private final Space space;
   private final LargeValues values;
 
-  BacklogRows(BufferedRows rows, Space space, LargeValues values) {
+  BacklogRows(CurrentEntry entry, BufferedRows rows, Space space, LargeValues values) {
+    this.entry = entry;
     this.rows = rows;
     this.space = space;
     this.values = values;
@@ -73,7 +79,15 @@ public final class BacklogRows {
     }
     return pairs.isEmpty()
         ? task
-        : task.withData(task.content().payload(), SignalBacklog.NONE.storeIn(history));
+        : task.withData(
+            task.content().payload(), SignalBacklog.NONE.storeIn(placed(task.history(), history)));
+  }
+
+  /** Returns a history whose appended signals stand where they have arrived. */
+  private History placed(History before, History appended) {
+    return entry.ledgerHas(Behaviour.SIGNALS_IN_PLACE)
+        ? Arrivals.placed(appended, before.entries().size(), SignalBacklog.of(before).first())
+        : appended;
   }
 
   // ---- changing
@@ -82,6 +96,22 @@ public final class BacklogRows {
     SignalBacklog backlog = SignalBacklog.of(history);
     put(task, backlog.first() + backlog.size(), pair);
     return backlog.withLast(pair).storeIn(history);
+  }
+
+  /** Lets the signal with this id start a next task; empty if no such plain signal waits here. */
+  public Optional<History> letStart(TaskRow task, String sent) {
+    History history = task.record().history();
+    SignalBacklog backlog = SignalBacklog.of(history);
+    long row = backlog.first();
+    for (Pair pair : of(task.record())) {
+      if (pair.sent().name().equals(sent) && !StartingSignals.mayStart(pair.sent())) {
+        put(task, row, pair.asStarting());
+        count(task, pair, -1);
+        return Optional.of(backlog.replacing(pair, pair.asStarting()).storeIn(history));
+      }
+      row++;
+    }
+    return Optional.empty();
   }
 
   /** Moves the signals from a position on to the front of the backlog. Each must have an id. */
@@ -101,7 +131,7 @@ public final class BacklogRows {
         History.of(all.stream().filter(it -> !moved.contains(it.name())).toList()));
   }
 
-  /** Moves up to so many of the oldest signals to the end of the history. */
+  /** Moves up to so many of the oldest signals into the history. */
   public History moveIn(TaskRow task, History history, int count) {
     SignalBacklog backlog = SignalBacklog.of(history);
     if (backlog.isEmpty()) {
@@ -116,7 +146,7 @@ public final class BacklogRows {
       backlog = backlog.withoutFirst(pair);
       next = pair.addTo(next);
     }
-    return backlog.storeIn(next);
+    return backlog.storeIn(placed(history, next));
   }
 
   private void put(TaskRow task, long number, Pair pair) {

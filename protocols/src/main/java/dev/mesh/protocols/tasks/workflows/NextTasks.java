@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
@@ -141,7 +142,10 @@ public final class NextTasks {
   /** Returns whether a task that completes passes its whole backlog on, which can then stay. */
   public boolean takesBacklogOf(TaskRow task) {
     SignalBacklog backlog = SignalBacklog.of(task.record().history());
-    return !backlog.isEmpty() && backlog.plain() == 0 && hasNext(task);
+    return !backlog.isEmpty()
+        && backlog.plain() == 0
+        && hasNext(task)
+        && !Arrivals.hasLaterSignal(task.record().history());
   }
 
   /** Returns whether a completed task still waits for its next one. */

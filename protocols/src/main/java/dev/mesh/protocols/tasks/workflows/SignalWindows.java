@@ -1,10 +1,11 @@
 package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
-import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.Parallelism;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.SignalBacklog;
@@ -14,9 +15,8 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import dev.mesh.protocols.tasks.values.BacklogRows;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
-import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -24,28 +24,27 @@ import java.util.stream.Stream;
 /**
  * Keeps a long queue of signals out of the history, so that a fresh start does not copy it. The
  * history has the oldest signals, the <i>window</i>, and the others are in a {@link SignalBacklog}.
- * For a handler of any release, those arrive later and in their order.
+ * A handler cannot tell: each signal enters the history where it has {@link Arrivals arrived}, and
+ * the leader's {@code WindowCheck} lets no run act on the end of its window. A run relies on the
+ * positions that it has read, so a window changes only between runs.
  *
  * <table>
  *   <caption>The moves of signals</caption>
  *   <tr><th>event</th><th>move</th></tr>
  *   <tr><td>a fresh start, a next task</td><td>the window is {@link #fitted}</td></tr>
- *   <tr><td>a new signal</td><td>to the end of the backlog, if there is one</td></tr>
- *   <tr><td>the window {@link #runsLow}</td><td>it doubles</td></tr>
- *   <tr><td>an outcome that {@link #mayRace} with signals</td><td>all go in front of it</td></tr>
+ *   <tr><td>a new signal</td><td>to the end of the backlog, if that has its name</td></tr>
+ *   <tr><td>a run ends, and the window {@link #runsLow}</td><td>it doubles</td></tr>
+ *   <tr><td>the leader stops a run</td><td>the window is {@link #widened}</td></tr>
  *   <tr><td>a repair, a restore, an end without a next task</td><td>all go into the history</td></tr>
  * </table>
  *
  * <p>So only an open task has a backlog, and its history has a waiting signal of each name in it.
  */
 public final class SignalWindows {
-  private static final int MIN_WINDOW = 32;
+  public static final int MIN_WINDOW = 32;
 
   /** The most names in a backlog, which bounds the work for each change of its task. */
   private static final int MAX_NAMES = 100;
-
-  /** The most entries that are searched between the start of a call and its outcome. */
-  private static final int MAX_SEARCHED = 1_000;
 
   private final CurrentEntry entry;
   private final TaskStore tasks;
@@ -70,6 +69,17 @@ public final class SignalWindows {
     if (!entry.has(Behaviour.SIGNAL_BACKLOGS)) {
       return fresh;
     }
+    History next =
+        Parallelism.of(last) == Parallelism.DURING_SIGNALS
+            ? withAll(task, fresh)
+            : withWindow(task, last, fresh);
+    return last.find(EntryKind.PARALLELISM)
+        .filter(any -> signalsIn(next).length >= MIN_WINDOW)
+        .map(next::plus)
+        .orElse(next);
+  }
+
+  private History withWindow(TaskRow task, History last, History fresh) {
     int[] signals = signalsIn(fresh);
     int window = MIN_WINDOW + 2 * (signalsIn(last).length - signals.length);
     int kept = window;
@@ -89,23 +99,33 @@ public final class SignalWindows {
 
   /** Returns a changed task with the signals that its handler may need next. */
   public TaskRow follow(TaskRow before, TaskRow after) {
-    return SignalBacklog.of(after.record().history()).isEmpty()
+    if (SignalBacklog.of(after.record().history()).isEmpty()) {
+      return after;
+    } else if (!entry.has(Behaviour.SIGNALS_IN_PLACE)) {
+      return after.informed(
+          it -> filled(after, Release06Windows.inOrder(this, before, it)), entry.stamp());
+    }
+    return after.record().acceptsReports()
         ? after
-        : after.informed(it -> filled(after, inOrder(before, it)), entry.stamp());
+        : after.informed(it -> filled(after, it), entry.stamp());
   }
 
   private History filled(TaskRow task, History history) {
     History next = history;
     while (runsLow(next)) {
-      next = rows.moveIn(task, next, Math.max(MIN_WINDOW, signalsIn(next).length));
+      next = doubled(task, next);
     }
     return next;
+  }
+
+  private History doubled(TaskRow task, History history) {
+    return rows.moveIn(task, history, Math.max(MIN_WINDOW, signalsIn(history).length));
   }
 
   /**
    * Returns whether the handler has used most signals of a name, or waits for one of the backlog.
    */
-  private static boolean runsLow(History history) {
+  public static boolean runsLow(History history) {
     Set<String> names = SignalBacklog.of(history).counts().keySet();
     Stream<String> awaited =
         Stream.concat(
@@ -123,47 +143,17 @@ public final class SignalWindows {
                     && names.contains(EntryNames.signalOf(it)));
   }
 
-  /** Puts the backlog in front of the new entries, if one of them must not overtake it. */
-  private History inOrder(TaskRow before, History history) {
-    List<HistoryEntry> all = history.entries();
-    int known = all.size();
-    while (known > 0 && !before.record().history().has(all.get(known - 1).name())) {
-      known--;
+  /** Returns a task's history with a window that has a signal, or without one all signals. */
+  public History widened(TaskRow task, Optional<String> signal) {
+    History history = task.record().history();
+    if (signal.isEmpty()) {
+      return withAll(task, history);
     }
-    List<HistoryEntry> added = all.subList(known, all.size());
-    if (added.stream().noneMatch(it -> mayRace(history, it))) {
-      return history;
+    while (!history.has(signal.get()) && SignalBacklog.of(history).mayHave(signal.get())) {
+      history = doubled(task, history);
     }
-    List<HistoryEntry> next =
-        new ArrayList<>(withAll(before, History.of(all.subList(0, known))).entries());
-    next.addAll(added);
-    return new History(next, history.awaits(), history.until());
-  }
-
-  /**
-   * Returns whether an entry is the outcome of a timer or a child beside which the handler has gone
-   * on. The time-out of one signal is in no further race.
-   */
-  private static boolean mayRace(History history, HistoryEntry outcome) {
-    String call =
-        outcome.kind() == EntryKind.ENDED
-            ? EntryKind.ENDED.subjectOf(outcome.name())
-            : outcome.name();
-    EntryKind kind = EntryKind.of(call);
-    int start = history.positionOf(EntryKind.START.entry(call));
-    String name = kind.subjectOf(call);
-    if (start < 0
-        || kind.isTimerOfStep()
-        || (name.contains(":") && history.has(EntryKind.FIRST.entry(name)))) {
-      return false;
-    }
-    List<HistoryEntry> since = history.entries().subList(start + 1, history.entries().size());
-    return since.size() > MAX_SEARCHED
-        || since.stream()
-            .anyMatch(
-                it ->
-                    it.kind().isActOfHandler()
-                        && !(kind.isChild() && it.kind().kindOfSubject(it.name()).isChild()));
+    entry.charge(history.bytes());
+    return history;
   }
 
   /** Returns a history with all signals. Its task must get it in the same change. */
@@ -172,7 +162,7 @@ public final class SignalWindows {
     return rows.moveIn(task, history, Integer.MAX_VALUE);
   }
 
-  /** Stores a task with all signals in its history, and returns it. */
+  /** Stores a task with all signals in its history, and returns it. Its run must then end. */
   public TaskRow withoutBacklog(TaskRow task) {
     if (SignalBacklog.of(task.record().history()).isEmpty()) {
       return task;

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Headers;
+import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
@@ -190,6 +191,15 @@ public final class Signals {
     boolean mayBeOutside =
         SignalBacklog.of(open.record().history()).plain() > 0
             && attachments.backlogs().find(open.record(), sent).isPresent();
+    if (mayBeOutside && entry.has(Behaviour.SIGNALS_IN_PLACE)) {
+      entry.charge(SignalBacklog.of(open.record().history()).bytes());
+      attachments
+          .backlogs()
+          .letStart(open, sent)
+          .map(it -> StartingSignals.withNextTask(it, next, entry.wall()))
+          .ifPresent(it -> tasks.replace(open, open.with(it)));
+      return;
+    }
     TaskRow task = mayBeOutside ? rules.windows.withoutBacklog(open) : open;
     History history = task.record().history();
     History marked = StartingSignals.withStarting(history, sent, next, entry.wall());
@@ -217,7 +227,10 @@ public final class Signals {
 
   /** Stores a signal behind the others of its name, if there is room. */
   private Verdict add(TaskRow open, Change.Post post) {
-    TaskRow task = post.signalId().isPresent() ? open : rules.windows.withoutBacklog(open);
+    TaskRow task =
+        post.signalId().isPresent() || entry.has(Behaviour.SIGNALS_IN_PLACE)
+            ? open
+            : rules.windows.withoutBacklog(open);
     if (!hasRoom(task.record().history(), post)) {
       return Verdict.TOO_MANY;
     }
@@ -264,11 +277,16 @@ public final class Signals {
         role == Role.STARTS
             ? StartingSignals.withNextTask(history, post.start().orElseThrow(), entry.wall())
             : history;
-    return backlog.isEmpty()
-        ? plus(noted, placed)
-        : attachments
+    boolean staysOutside = !backlog.isEmpty();
+    if (staysOutside && entry.has(Behaviour.SIGNALS_IN_PLACE)) {
+      staysOutside = backlog.mayHave(signal.name()); // a run may be waiting for any other name
+      noted = Arrivals.marked(noted, staysOutside);
+    }
+    return staysOutside
+        ? attachments
             .backlogs()
-            .addLast(task, noted, new SignalBacklog.Pair(placed.get(0), placed.get(1)));
+            .addLast(task, noted, new SignalBacklog.Pair(placed.get(0), placed.get(1)))
+        : plus(noted, placed);
   }
 
   private static List<HistoryEntry> entriesOf(HistoryEntry signal, Change.Post post, Role role) {

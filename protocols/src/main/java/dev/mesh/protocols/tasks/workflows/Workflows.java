@@ -5,6 +5,7 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
@@ -438,7 +439,8 @@ public final class Workflows {
 
   /** Returns a task with a new payload, and with only those entries that are still needed. */
   public TaskRow continued(TaskRow task, Continuation next) {
-    History old = warnedOfRefusals(task).record().history();
+    History last = warnedOfRefusals(task).record().history();
+    History old = Arrivals.hasLaterSignal(last) ? rules.windows.withAll(task, last) : last;
     List<String> lastTaken =
         entry.has(Behaviour.REQUESTS) ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
     List<HistoryEntry> kept = new ArrayList<>(SetAside.continued(old, bounds, entry.wall()));

@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.simulation.LedgerLog;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
 import dev.mesh.protocols.tasks.spec.Stamp;
@@ -27,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
@@ -47,6 +49,7 @@ final class EndingMesh {
     final LedgerId id;
     LedgerState state = new LedgerState(disk, BOUNDS);
     Desk desk;
+    final LedgerLog log;
 
     Ledger(LedgerId id, List<LedgerState> backup) {
       this.id = id;
@@ -54,6 +57,8 @@ final class EndingMesh {
         new Redistribution(backup, state, id, () -> disk.store(state)).run(0);
       }
       restart();
+      log = new LedgerLog(BOUNDS, new TreeMap<>(disk.rows), new ArrayList<>());
+      logs.add(log);
     }
 
     void restart() {
@@ -68,7 +73,8 @@ final class EndingMesh {
       entry.ifPresent(
           it -> {
             LedgerEntry.apply(it, new ChangeCounter());
-            Bytes verdicts = state.apply(it, Build.LEVEL_4, List.of());
+            Bytes verdicts = state.apply(it, level, List.of());
+            log.entries().add(new LedgerLog.Entry(it, level, List.of(), verdicts));
             state.checkInvariants();
             state.mail().forEach(letter -> drawn.accept(letter.getClass()));
             IntStream.range(0, verdicts.length())
@@ -121,6 +127,8 @@ final class EndingMesh {
   private List<Ledger> ledgers = List.of();
   private Optional<Change> lastChange = Optional.empty();
   private long calls;
+  final List<LedgerLog> logs = new ArrayList<>();
+  int level = Build.LATEST_LEVEL;
   long nowMillis = 1_000_000_000;
 
   EndingMesh(int count, Consumer<Object> drawn) {

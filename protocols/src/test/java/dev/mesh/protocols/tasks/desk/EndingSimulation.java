@@ -29,6 +29,7 @@ import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.simulation.LedgerLog;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -83,6 +84,14 @@ public final class EndingSimulation {
   public EndingSimulation(long seed, Consumer<Object> drawn) {
     random = new SeededRandom(seed);
     mesh = new EndingMesh(1 + random.below(3), drawn);
+  }
+
+  /** Runs a seed at a feature level, and returns the log of each ledger. */
+  public static List<LedgerLog> logsOf(long seed, int level) {
+    EndingSimulation simulation = new EndingSimulation(seed, drawn -> {});
+    simulation.mesh.level = level;
+    simulation.run();
+    return simulation.mesh.logs;
   }
 
   /** Runs the seed, and returns a hash of the failed tasks that are left. */

@@ -53,7 +53,7 @@ final class MailDesk {
   }
 
   static MailDesk at(DeskFixture desk, String id) {
-    desk.level = Build.LEVEL_4;
+    desk.level = Build.LATEST_LEVEL;
     return new MailDesk(
         id,
         "work",

@@ -2,11 +2,14 @@ package dev.mesh.protocols.tasks.desk;
 
 import static dev.mesh.protocols.tasks.desk.MailDesk.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.desk.MailDesk.Run;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Posted.Fate;
@@ -22,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SignalBacklogTest {
   private static final int SIGNALS = 200;
   private static final StepCommand TAKEN = store("taken:signal:a", "");
+  private static final StepCommand PARALLEL = store("note:", "start:x start:y y");
 
   private final DeskFixture desk = new DeskFixture(DeskFixture.settings(1 << 30));
   private final MailDesk task = MailDesk.at(desk, "t");
@@ -75,20 +79,90 @@ class SignalBacklogTest {
   void anotherNameWakesTheTaskAndOvertakesNothing() {
     task.suspend(secondRun(false), "signal:close");
     task.post("close", "c", "end", false);
+    task.post("a", "late", "late", false);
+    Run run = task.run();
+    assertTrue(run.history().has("signal:close"));
+    task.suspend(run, "signal:a:" + SIGNALS);
     assertEquals(SIGNALS - 1, task.run().values().indexOf("end"));
   }
 
-  @Test
-  void aTimerBesideOtherWorkOvertakesNothing() {
-    task.suspend(
-        secondRun(false),
-        "timer:end",
-        new StepCommand.StartTimer("timer:end", 5, ""),
-        store("work", "1"));
+  @ParameterizedTest
+  @ValueSource(ints = {Build.LEVEL_4, Build.LEVEL_5})
+  void aTimerStaysBetweenTheSignalsBeforeAndAfterIt(int firstLevel) {
+    desk.level = firstLevel;
+    task.suspend(secondRun(false), "timer:end", new StepCommand.StartTimer("timer:end", 5, ""));
     desk.pass(5);
     Run run = task.run();
+    desk.level = Build.LEVEL_5;
+    task.post("a", "late", "late", false);
+    task.suspend(run, "signal:a:200");
+    History history = task.run().history();
+    assertTrue(history.positionOf("signal:a:199") < history.positionOf("timer:end"));
+    assertTrue(history.positionOf("timer:end") < history.positionOf("signal:a:200"));
+  }
+
+  @Test
+  void aRunAtTheEndOfItsWindowKeepsOnlyItsFinishedWork() {
+    Run run = secondRun(false);
+    assertTrue(goesOn(run, store("note:", "start:close close")));
+    assertFalse(
+        goesOn(
+            run,
+            store("close", "1"),
+            store("taken:signal:a:" + run.values().size(), ""),
+            store("first:next", "close"),
+            store("note:", "start:bill bill"),
+            store("unseen:bill:1", "unknown")));
+    History history = task.run().history();
+    assertTrue(history.positionOf("close") > history.positionOf("signal:a:60"));
+    assertTrue(history.has("signal:a:60"));
+    assertFalse(history.has("first:next") || history.has("unseen:bill:1"));
+    assertEquals("close", history.find("note:").orElseThrow().result().asUtf8());
+  }
+
+  @Test
+  void onlyTheFirstRunWithParallelStepsGetsAllSignals() {
+    takeOne(runWithParallelSteps(store("x", "1"), store("y", "1")), false);
+    Run run = task.run();
+    assertTrue(run.values().size() < 40);
+    assertTrue(goesOn(run, TAKEN, PARALLEL));
+  }
+
+  @Test
+  void aStepThatStartsAtMostOnceNeverWorksBesideAWindow() {
+    takeOne(runWithParallelSteps(store("x", "1"), store("y", "1")), false);
+    assertFalse(goesOn(task.run(), PARALLEL, store("unseen:x:1", "unknown")));
+    assertEquals(SIGNALS - 2, task.run().values().size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aHandlerThatTakesSignalsBesideStepsAlwaysGetsAll(boolean isNextTask) {
+    takeOne(runWithParallelSteps(store("y", "1")), isNextTask);
+    takeOne(task.run(), isNextTask);
+    assertEquals(SIGNALS - 3, task.run().values().size());
+  }
+
+  private Run runWithParallelSteps(StepCommand... results) {
+    assertFalse(goesOn(secondRun(false), PARALLEL));
+    Run run = task.run();
     assertEquals(SIGNALS - 1, run.values().size());
-    assertTrue(run.history().positionOf("signal:a:199") < run.history().positionOf("timer:end"));
+    assertTrue(goesOn(run, PARALLEL) && goesOn(run, results));
+    return run;
+  }
+
+  private boolean goesOn(Run run, StepCommand... commands) {
+    return task.report(run, Outcome.STEP, commands) instanceof Answer.Taken;
+  }
+
+  @Test
+  void aRepeatLetsASignalOutsideStartATaskAndLeavesTheRunAlone() {
+    Run run = secondRun(false);
+    task.post("a", "plain", "last", false);
+    task.post("a", "plain", "last", true);
+    assertEquals(run.values(), task.read(run.award()).values());
+    takeOne(run, true);
+    assertEquals(SIGNALS - 1, task.unread("t").count());
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair.Action;
@@ -23,6 +24,7 @@ import dev.mesh.protocols.tasks.messages.Answer.Posted.Fate;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.simulation.LedgerLog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -62,6 +64,7 @@ public final class SignalSimulation {
 
   private boolean exists;
   private int ids;
+  private int highestLevel = Build.LATEST_LEVEL;
 
   /** Whether the task has had a second signal that may start a task. */
   private boolean knowsNextTask;
@@ -75,9 +78,19 @@ public final class SignalSimulation {
     task = new MailDesk("t", "exact", mesh::call);
   }
 
+  /** Runs a seed at a feature level, and returns the log of each ledger. */
+  public static List<LedgerLog> logsOf(long seed, int level) {
+    SignalSimulation simulation = new SignalSimulation(seed, drawn -> {});
+    simulation.highestLevel = level;
+    simulation.run();
+    return simulation.mesh.logs;
+  }
+
   /** Runs the seed, and returns a hash of its last task. */
   public long run() {
+    int upgrade = random.chance(30) ? random.below(MOVES) : 0;
     for (int move = 0; move < MOVES; move++) {
+      mesh.level = move < upgrade ? Build.LEVEL_4 : highestLevel;
       if (exists) {
         move();
       } else {
@@ -172,29 +185,24 @@ public final class SignalSimulation {
     return Stream.of(marks).anyMatch(it -> history.has(it + signal));
   }
 
-  /** Returns the signals that a run can take, which must be the first of the queue. */
-  private List<String> waiting(History history) {
-    List<String> entries = new ArrayList<>();
-    for (HistoryEntry it : history.entries()) {
-      if (it.isSignal() && !isMarked(history, it.name(), "taken:", "heard:", "aside:")) {
-        Sent next = queue.get(entries.size());
-        HistoryEntry sent = history.entries().get(history.positionOf(it.name()) - 1);
-        assertEquals(MailDesk.user(next.id()), Requests.headersIn(sent));
-        assertEquals(next.value(), it.result().asUtf8());
-        entries.add(it.name());
-      }
-    }
-    assertEquals(
-        queue.stream().map(Sent::name).distinct().toList(),
-        entries.stream().map(EntryNames::signalOf).distinct().toList());
-    return entries;
+  /** Returns the signals that a run can take, oldest first. */
+  private static List<String> waiting(History history) {
+    return history.entries().stream()
+        .filter(it -> it.isSignal() && !isMarked(history, it.name(), "taken:", "heard:", "aside:"))
+        .map(HistoryEntry::name)
+        .toList();
   }
 
   private void work() {
     Run run = task.run();
+    assertEquals(
+        queue.stream().map(Sent::name).distinct().toList(),
+        waiting(run.history()).stream().map(EntryNames::signalOf).distinct().toList());
     for (int reports = random.below(3); reports > 0; reports--) {
-      take(run);
-      run = task.read(run.award());
+      if (random.chance(20)) {
+        send(1 + random.below(3));
+      }
+      run = take(run) ? task.read(run.award()) : task.run();
     }
     int draw = random.below(100);
     if (draw < 40) {
@@ -215,28 +223,43 @@ public final class SignalSimulation {
     }
   }
 
-  private void take(Run run) {
+  /** Takes the oldest signals that a run sees. Returns false if the ledger stops the run. */
+  private boolean take(Run run) {
+    List<String> entries =
+        waiting(run.history()).stream().limit(random.chance(20) ? 40 : 1).toList();
     List<StepCommand> marks = new ArrayList<>(List.of(StepCommand.Store.EXACT));
+    List<Sent> unfit = new ArrayList<>();
     List<Sent> refused = new ArrayList<>();
-    for (String entry :
-        waiting(run.history()).stream().limit(random.chance(10) ? 40 : 1).toList()) {
-      Sent signal = queue.remove(0);
-      boolean fits = random.chance(85) || aside.size() == SetAside.MAX_PARKED;
-      (fits ? taken : aside).add(signal);
-      marks.add(
-          store((fits ? random.pick(List.of("taken:", "heard:")) : "aside:") + entry, signal.id()));
+    for (int i = 0; i < entries.size(); i++) {
+      Sent signal = queue.get(i);
+      boolean fits = random.chance(85) || aside.size() + unfit.size() == SetAside.MAX_PARKED;
+      String mark = fits ? random.pick(List.of("taken:", "heard:")) : "aside:";
+      marks.add(store(mark + entries.get(i), signal.id()));
       if (!fits) {
+        unfit.add(signal);
         refused.add(signal);
       } else if (random.chance(10)) {
-        marks.add(store("rejected:" + entry, signal.id()));
+        marks.add(store("rejected:" + entries.get(i), signal.id()));
         refused.add(signal);
       }
     }
-    assertInstanceOf(Answer.Taken.class, task.report(run, Outcome.STEP, Bytes.EMPTY, marks));
+    if (task.report(run, Outcome.STEP, Bytes.EMPTY, marks) instanceof Answer.Refused) {
+      assertTrue(waiting(run.history()).size() < queue.size(), "the run has seen all signals");
+      return false;
+    }
+    for (String entry : entries) {
+      Sent signal = queue.remove(0);
+      int position = run.history().positionOf(entry);
+      List<HistoryEntry> pair = run.history().entries().subList(position - 1, position + 1);
+      assertEquals(MailDesk.user(signal.id()), Requests.headersIn(pair.get(0)));
+      assertEquals(signal.value(), pair.get(1).result().asUtf8());
+      (unfit.contains(signal) ? aside : taken).add(signal);
+    }
     for (Sent it : refused) {
       Answer answer = task.reply(it.name(), it.id());
       assertEquals(new Answer.Rejected(answer.call(), it.id(), aside.contains(it)), answer);
     }
+    return true;
   }
 
   private void continueAsNew(Run run) {

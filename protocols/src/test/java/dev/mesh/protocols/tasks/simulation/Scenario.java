@@ -131,11 +131,12 @@ record Scenario(
     return level2At == 0 && level3At == 0 && highestLevel >= Build.LEVEL_3;
   }
 
-  /** Returns the level of a mesh that has left level 1. It leaves level 3 early in the faults. */
+  /** Returns the level of a mesh that has left level 1. It leaves 3 and 4 early in the faults. */
   int levelAt(long now) {
     int reached =
         now < level3At ? Build.LEVEL_2 : now < faultMillis / 10 ? Build.LEVEL_3 : Build.LEVEL_4;
-    return Math.min(reached, highestLevel);
+    boolean isLatest = reached == Build.LEVEL_4 && now >= faultMillis / 5;
+    return isLatest ? highestLevel : Math.min(reached, highestLevel);
   }
 
   boolean hasFewLines() {
