@@ -14,6 +14,7 @@ import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.scope.Admission;
 import dev.mesh.http.turns.Cost;
+import dev.mesh.http.turns.ImportTurns;
 import dev.mesh.http.turns.TeamQueue;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.wire.Exchange;
@@ -46,10 +47,10 @@ import java.util.stream.Stream;
  * skipped. With a wait, a task's line comes when the task has ended.
  *
  * <p>Lines are submitted in bounded batches, one batch at a time, which slows down a client that
- * sends faster than the mesh accepts. Each batch of a team takes a turn. Some clients read no
- * answers until they have sent everything, so a bounded buffer keeps the answers for them. When the
- * buffer is full, the server stops reading. Used only on the request's event loop, unless a method
- * says otherwise.
+ * sends faster than the mesh accepts. A team's batches take {@link ImportTurns}. Some clients read
+ * no answers until they have sent everything, so a bounded buffer keeps the answers for them. When
+ * the buffer is full, the server stops reading. Used only on the request's event loop, unless a
+ * method says otherwise.
  */
 final class TaskLines implements Exchange.BodyReader {
   static final String TYPE = "application/x-ndjson";
@@ -80,7 +81,7 @@ final class TaskLines implements Exchange.BodyReader {
   private final Tasks tasks;
   private final Function<byte[], Submission> parser;
   private final Admission admission;
-  private final Optional<TeamQueue> queue;
+  private final Optional<ImportTurns> turns;
   private final HttpSettings settings;
   private final Optional<Duration> wait;
   private final Outlet out;
@@ -115,7 +116,7 @@ final class TaskLines implements Exchange.BodyReader {
     this.tasks = tasks;
     this.parser = parser;
     this.admission = admission;
-    this.queue = queue;
+    this.turns = queue.map(it -> new ImportTurns(it, call.exchange().eventLoop(), this::stepSoon));
     this.settings = settings;
     this.wait = wait;
     this.out = out;
@@ -224,9 +225,9 @@ final class TaskLines implements Exchange.BodyReader {
   private boolean mayRead() {
     if (heldBytes >= 2 * settings.batchBytes() || answers.size() >= MAX_UNANSWERED) {
       return false;
-    } else if (queue.isPresent()
+    } else if (turns.isPresent()
         && !unsubmitted.isEmpty()
-        && !queue.get().fits(unsubmitted.size(), heldBytes)) {
+        && !turns.get().fits(unsubmitted.size(), heldBytes)) {
       return false; // parsing far ahead would keep the event loop from the other teams
     }
     // Only one may wait for the client, and the writer of a value does.
@@ -284,13 +285,17 @@ final class TaskLines implements Exchange.BodyReader {
       bytes += unsubmitted.peek().size();
       batch.add(unsubmitted.remove());
     }
+    double fraction =
+        Math.max(
+            (double) batch.size() / settings.batchTasks(), (double) bytes / settings.batchBytes());
+    turns.ifPresent(it -> it.begin(fraction));
     return batch;
   }
 
   private boolean fits(int count, long bytes) {
     return count <= settings.batchTasks()
         && bytes <= settings.batchBytes()
-        && (queue.isEmpty() || queue.get().fits(count, bytes));
+        && (turns.isEmpty() || turns.get().fits(count, bytes));
   }
 
   /** Submits the lines of a batch that are within the caller's scope, and refuses the others. */
@@ -300,12 +305,16 @@ final class TaskLines implements Exchange.BodyReader {
       return;
     }
     isSubmitting = true;
-    Stages.each(
+    CompletionStage<List<Checked>> checks =
+        Stages.each(
             batch,
             line ->
                 line.sent()
                     .admitted(admission, call.caller())
-                    .handle((sent, failure) -> new Checked(line, sent, failure)))
+                    .handle((sent, failure) -> new Checked(line, sent, failure)));
+    turns
+        .map(it -> it.watch(checks))
+        .orElse(checks)
         .thenAcceptAsync(
             all -> {
               isSubmitting = false;
@@ -369,11 +378,11 @@ final class TaskLines implements Exchange.BodyReader {
 
   private CompletionStage<List<Tasks.Outcome>> enqueue(List<Line> batch) {
     List<Task> all = batch.stream().map(it -> it.sent().task()).toList();
-    if (queue.isEmpty()) {
+    if (turns.isEmpty()) {
       return tasks.enqueueAll(all);
     }
     Cost cost = Cost.ofTasks(all.size(), batch.stream().mapToLong(Line::size).sum());
-    return queue.get().run(cost, exchange.eventLoop(), () -> tasks.enqueueAll(all));
+    return turns.get().run(cost, () -> tasks.enqueueAll(all));
   }
 
   private void answer(Line line, Tasks.Outcome outcome) {

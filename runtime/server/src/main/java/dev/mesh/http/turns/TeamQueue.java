@@ -38,7 +38,7 @@ public final class TeamQueue {
   }
 
   /** Returns whether a batch of several tasks is small enough for one turn. */
-  public boolean fits(int tasks, long bytes) {
+  boolean fits(int tasks, long bytes) {
     int rate = rates.applyAsInt(team);
     return (rate == 0 || tasks <= rate / BATCHES_PER_SECOND)
         && (!isShared.getAsBoolean() || Cost.ofTasks(tasks, bytes).weight() <= Window.SIZE);
@@ -55,9 +55,29 @@ public final class TeamQueue {
     if (waitNanos == 0) {
       return inTurn(cost, loop, work);
     }
-    CompletableFuture<Void> permitted = new CompletableFuture<>();
-    var unused = loop.schedule(() -> permitted.complete(null), waitNanos, NANOSECONDS);
-    return permitted.thenCompose(due -> inTurn(cost, loop, work));
+    return after(waitNanos, loop).thenCompose(due -> inTurn(cost, loop, work));
+  }
+
+  /** Returns whether the rate gives so many permits within the longest wait. */
+  boolean canSaveUp(int permits) {
+    int rate = rates.applyAsInt(team);
+    return rate == 0 || permits <= rate * MAX_WAIT.toSeconds();
+  }
+
+  /** Takes permits a few at a time, so that the team's other requests get some in between. */
+  CompletionStage<Void> saveUp(int permits, ScheduledExecutorService loop) {
+    int rate = rates.applyAsInt(team);
+    if (rate == 0 || permits == 0) {
+      return CompletableFuture.completedStage(null);
+    }
+    int few = Math.min(permits, Math.max(1, rate / BATCHES_PER_SECOND));
+    return after(takePermits(few), loop).thenCompose(due -> saveUp(permits - few, loop));
+  }
+
+  private static CompletionStage<Void> after(long nanos, ScheduledExecutorService loop) {
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    var unused = loop.schedule(() -> due.complete(null), nanos, NANOSECONDS);
+    return due;
   }
 
   private long takePermits(int permits) {

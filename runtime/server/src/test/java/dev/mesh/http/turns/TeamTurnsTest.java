@@ -152,6 +152,56 @@ class TeamTurnsTest {
     assertTrue(delayed.hasStarted);
   }
 
+  @Test
+  void onlyABatchThatStallsIsFollowedByAFullOne() {
+    ImportTurns batches = new ImportTurns(shop, loop.eventLoop(), () -> {});
+    assertFalse(allowsFullBatchAfter(batches, 32, 499));
+    assertTrue(allowsFullBatchAfter(batches, 32, 500));
+    assertTrue(allowsFullBatchAfter(batches, 500, 10_000));
+    assertFalse(allowsFullBatchAfter(batches, 500, 4_999));
+  }
+
+  private boolean allowsFullBatchAfter(ImportTurns batches, int tasks, long millis) {
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    batches.begin(tasks / 500.0);
+    batches.run(Cost.ofTasks(tasks, 0), () -> end);
+    pass(millis);
+    end.complete(null);
+    pass(10_000);
+    return batches.fits(500, 1 << 20);
+  }
+
+  @Test
+  void theWaitForATurnIsNoStall() {
+    List<Work> all = Collections.nCopies(9, HEAVY).stream().map(it -> new Work(shop, it)).toList();
+    assertFalse(allowsFullBatchAfter(new ImportTurns(shop, loop.eventLoop(), () -> {}), 32, 1_000));
+    assertTrue(all.stream().allMatch(it -> it.hasStarted));
+  }
+
+  @Test
+  void theBatchAfterAStallKeepsTheRateAndLetsOtherRequestsPass() {
+    TeamQueue slow = turns.named("slow");
+    ImportTurns batches = new ImportTurns(slow, loop.eventLoop(), () -> {});
+    batches.begin(0);
+    batches.watch(new CompletableFuture<Void>());
+    pass(500);
+    assertTrue(batches.fits(4, 0));
+    assertFalse(batches.fits(5, 0));
+    batches.begin(0);
+    CompletableFuture<String> batch =
+        batches
+            .run(Cost.ofTasks(4, 0), () -> CompletableFuture.completedStage("sent"))
+            .toCompletableFuture();
+    Work other = new Work(slow, ONE);
+    pass(1_000);
+    assertTrue(other.hasStarted);
+    assertFalse(batch.isDone());
+    for (int permit = 1; permit < 4; permit++) {
+      pass(4_000);
+    }
+    assertEquals("sent", batch.getNow("waits"));
+  }
+
   /** The oracle counts thousandths of permits, which it refills for each millisecond. */
   @Test
   void aBucketGivesItsRateAndOneSecondMore() {
