@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, overload
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, cast, overload
 from uuid import UUID
 
 from ..._codec._classes import _UNSET
@@ -17,12 +17,12 @@ from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
-from ..flow._pending import Pending, Step
+from ..flow._pending import Pending, Step, _published
 from ..flow._signals import _Signal
 from ._awaiting import AsyncPending, _AsyncDriver
 from ._base_task import _BaseTask
 from ._checkpoints import _Checkpoints
-from ._child_handles import Child
+from ._child_handles import Child, _ChildHandle
 from ._children import _child_id
 from ._chunks import _sparing
 from ._continuation import _continue_as_new
@@ -67,7 +67,7 @@ class AsyncRequest(Generic[T]):
         return self._task._later(f"the rejection of '{self._request._signal}'", lambda: self._request._reject(reason))
 
 
-class AsyncStep(AsyncPending[T]):
+class _AsyncStep(AsyncPending[T]):
     """A step of an async handler. Await it for its result."""
 
     __module__ = _flat_name(__name__)
@@ -82,7 +82,7 @@ class AsyncStep(AsyncPending[T]):
         return self._task._later(f"the cancel of {self._what}", lambda: self._step._flow.cancel_step(self._step))
 
 
-class AsyncChild(AsyncPending[T]):
+class _AsyncChild(AsyncPending[T]):
     """A child as its async parent sees it. Await it for its result. See Child."""
 
     __module__ = _flat_name(__name__)
@@ -90,7 +90,7 @@ class AsyncChild(AsyncPending[T]):
     def __init__(self, task: AsyncTask, child: Child[T]) -> None:
         super().__init__(task._driver, f"'{child._entry()}'", None)
         self._task = task
-        self._pending = self._child = child
+        self._pending = self._child = cast("_ChildHandle[T]", child)
 
     def id(self) -> AsyncPending[str]:
         """Returns the id of the child's task."""
@@ -103,6 +103,14 @@ class AsyncChild(AsyncPending[T]):
     def cancel(self) -> AsyncPending[None]:
         """Cancels the child. Await this call, which does not wait for the end of the child."""
         return self._task._later(f"the cancel of {self._what}", self._child._cancel)
+
+
+if TYPE_CHECKING:
+    AsyncStep = AsyncPending
+    AsyncChild = AsyncPending
+else:
+    AsyncStep = _published(_AsyncStep, "AsyncStep")
+    AsyncChild = _published(_AsyncChild, "AsyncChild")
 
 
 class _Rest:
@@ -222,7 +230,7 @@ class AsyncTask(_BaseTask):
 
         Async work runs on the event loop, and is cancelled when the run is lost. Plain work runs on a thread.
         """
-        return AsyncStep(self, self._plain.start(name, work, *args, **options))
+        return _AsyncStep(self, self._plain.start(name, work, *args, **options))
 
     start = step
 
@@ -246,7 +254,7 @@ class AsyncTask(_BaseTask):
 
     def child(self, name: str, kind: Any, payload: Any = None, **fields: Any) -> AsyncChild[Any]:
         """Starts the task ID:name, whether it is awaited or not. See Task.child()."""
-        return AsyncChild(self, self._plain.child(name, kind, payload, **fields))
+        return _AsyncChild(self, self._plain.child(name, kind, payload, **fields))
 
     @overload
     def winner(self, kind: Kind[Any, R], task_id: str) -> AsyncPending[R]: ...
@@ -261,7 +269,7 @@ class AsyncTask(_BaseTask):
     def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
              within: Seconds, id: _CallId = _UNSET) -> AsyncChild[Verdict]:
         """Starts a vote, which ends when `needed` voters approve, too many reject, or the time is over."""
-        return AsyncChild(self, self._plain.start_vote(name, question, voters, needed=needed, within=within, id=id))
+        return _AsyncChild(self, self._plain.start_vote(name, question, voters, needed=needed, within=within, id=id))
 
     start_vote = vote
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Awaitable, Callable, Coroutine, Generator, NoReturn, Protocol
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Coroutine, Generator, NoReturn, Protocol
 
+from ..._codec._kinds import Signal
 from ..._core._errors import _flat_name, _Left
 from ..._core._values import T
 from ..._core._waiting import _Outcome
@@ -55,6 +56,16 @@ class AsyncPending(Coroutine[Any, Any, T]):
         self._pending: Pending[T] | None = None
         self._outcome: _Outcome | None = None  # of a call that has no Pending
         self._wrapped: dict[object, Coroutine[Any, Any, T]] = {}  # by the asyncio task around the call
+
+    if TYPE_CHECKING:  # see _published
+        def cancel(self) -> AsyncPending[None]:
+            """Stops an AsyncStep, or cancels an AsyncChild."""
+
+        def id(self) -> AsyncPending[str]:
+            """Returns the id of an AsyncChild's task."""
+
+        def signal(self, name: Signal[Any] | str, value: Any = None) -> AsyncPending[None]:
+            """Queues a signal for an AsyncChild."""
 
     def __hash__(self) -> int:
         """Gives a set of calls, such as that of asyncio.as_completed(), the same order in each exact run."""

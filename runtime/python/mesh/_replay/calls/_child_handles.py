@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..._codec._kinds import Signal
 from ..._codec._packing import _Place
@@ -10,10 +10,10 @@ from ..._core._errors import _flat_name
 from ..._core._values import T
 from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
-from ..flow._pending import _Effect
+from ..flow._pending import Pending, _Effect, _published
 
 
-class Child(_Effect[T]):
+class _ChildHandle(_Effect[T]):
     """A child as its parent sees it. Only an exact kind may signal or cancel it."""
 
     __module__ = _flat_name(__name__)
@@ -54,3 +54,9 @@ class Child(_Effect[T]):
 
     def _require_exact_run(self, call: str) -> None:
         self._flow.require_exact_run(f"the {call} of '{self._name}'", f"let such tasks use task.{call}_task()")
+
+
+if TYPE_CHECKING:
+    Child = Pending
+else:
+    Child = _published(_ChildHandle, "Child")

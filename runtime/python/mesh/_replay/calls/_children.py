@@ -19,7 +19,7 @@ from ..flow._names import _CallId
 from ..flow._variables import _context_without_steps
 from ..history._history import _OLD_WAY
 from ..host._run import _Run
-from ._child_handles import Child
+from ._child_handles import _ChildHandle
 from ._undos import _check_undo, _id_or_inherited, _Undo
 from ._votes import _VOTE_KIND
 
@@ -32,8 +32,9 @@ class _ChildStart(NamedTuple):
 
 
 def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: Any, is_detached: bool,
-                 fields: Json, call_id: _CallId, undo: _Undo | None = None, handle: type[Child[Any]] = Child,
-                 hint: Any = Any, task_id: str | None = None) -> Child[Any]:
+                 fields: Json, call_id: _CallId, undo: _Undo | None = None,
+                 handle: type[_ChildHandle[Any]] = _ChildHandle, hint: Any = Any,
+                 task_id: str | None = None) -> _ChildHandle[Any]:
     """hint: the type of the result, unless the kind has one"""
     entry = flow.names.of_child(name, getattr(kind, "name", kind), payload, call_id)
     _check_undo(flow, entry, undo)

@@ -23,7 +23,7 @@ from ..flow._signals import _Signal
 from ..flow._tries import _Step
 from ..flow._turns import _MAX_AWAITED
 from ._base_task import _BaseTask
-from ._child_handles import Child
+from ._child_handles import Child, _ChildHandle
 from ._children import _child_id, _start_child
 from ._chunks import _emit_chunk, _sparing
 from ._continuation import _continue_as_new
@@ -367,7 +367,7 @@ class Task(_BaseTask):
         A try that works now goes on. Only an exact task waits for it. In an exact kind, this also cancels a child.
         """
         with self._flow.call([pending]) as flow:
-            if isinstance(pending, Child) and flow.rules.has_exact_kind:
+            if isinstance(pending, _ChildHandle) and flow.rules.has_exact_kind:
                 return pending._stop()
             if not isinstance(pending, _Step):
                 raise flow.run.refuse(f"the handler gives up '{pending._entry()}', which is no step;"

@@ -6,7 +6,7 @@ from typing import Iterable, Literal
 
 from ..._core._errors import _flat_name
 from ..._core._values import Json, Seconds, _millis
-from ._child_handles import Child
+from ._child_handles import _ChildHandle
 
 _VOTE_KIND = "mesh.vote"
 
@@ -28,7 +28,7 @@ class Verdict:
         return f"Verdict({vars(self)})"
 
 
-class _PendingVote(Child[Verdict]):
+class _PendingVote(_ChildHandle[Verdict]):
     def _read(self, stored: bytes) -> Verdict:
         return Verdict(super()._read(stored))
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable, Coroutine, Generic, Protocol
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Generic, Protocol
 
 from ..._codec._classes import _UNSET
+from ..._codec._kinds import Signal
 from ..._core._errors import WrongVersion, _flat_name
 from ..._core._values import T
 from ..._core._waiting import _Outcome
@@ -42,6 +43,16 @@ class Pending(Generic[T]):
         result: T = self._flow.block(self._flow.get, self).get()
         return result
 
+    if TYPE_CHECKING:  # see _published
+        def cancel(self) -> None:
+            """Stops a Step, or cancels a Child."""
+
+        def id(self) -> str:
+            """Returns the id of a Child's task."""
+
+        def signal(self, name: Signal[Any] | str, value: Any = None) -> None:
+            """Queues a signal for a Child."""
+
     def _entry(self) -> str:
         return self._name
 
@@ -64,7 +75,17 @@ class Pending(Generic[T]):
         return self._flow.values.read(f"'{self._entry()}'", data, self._hint)
 
 
-class Step(Pending[T]):
+def _published(handle: type, name: str) -> type:
+    """Gives the class of a handle its public name.
+
+    For a type checker, that name means Pending or AsyncPending. Lists are invariant, so with a type of their own,
+    a list of children would refuse a timer, and would be no list[Pending].
+    """
+    handle.__name__ = handle.__qualname__ = name
+    return handle
+
+
+class _StepHandle(Pending[T]):
     """A step that start() has returned."""
 
     __module__ = _flat_name(__name__)
@@ -75,6 +96,12 @@ class Step(Pending[T]):
         get() then waits for the end of that try, and raises StepStopped unless the work has returned all the same.
         """
         self._flow.block(self._flow.cancel_step, self)
+
+
+if TYPE_CHECKING:
+    Step = Pending
+else:
+    Step = _published(_StepHandle, "Step")
 
 
 class _Effect(Pending[T]):

@@ -26,7 +26,7 @@ from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _LooseAnnotation
 from ..host._run import _Run
 from ._deadlines import _Deadline
-from ._pending import Step, _Effect, _Waits
+from ._pending import _Effect, _StepHandle, _Waits
 from ._variables import _StepVariables
 
 _BUILT_IN_VALUES = frozenset((str, int, float, bool, bytes, list, dict, type(None)))  # spares the search for an await
@@ -47,7 +47,7 @@ class _GivenUp(asyncio.CancelledError):
     __module__ = _flat_name(__name__)
 
 
-class _Step(_Effect[Any], Step[Any]):
+class _Step(_Effect[Any], _StepHandle[Any]):
     """A call of step() or start(). The class has the defaults, because most steps keep them."""
 
     context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
