@@ -10,7 +10,7 @@ import inspect
 from typing import Any, Awaitable, Callable, TypedDict, Union
 
 from ..._codec._classes import _UNSET
-from ..._codec._hints import _signature_of
+from ..._codec._hints import _function_in, _signature_of
 from ..._codec._kinds import Kind, _error_classes, _ErrorClasses
 from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
@@ -37,22 +37,55 @@ class _StepOptions(TypedDict, total=False):
     undo: _Undo | None
 
 
-def _is_option(flow: _Flow, keyword: str, work: Callable[..., Any], args: tuple[Any, ...]) -> bool:
-    """Returns False if a keyword like `id` goes to the work. It does outside exact kinds, if the work takes it."""
-    if flow.rules.has_exact_kind:
-        return True
+def _takes_keyword(work: Callable[..., Any], args: tuple[Any, ...], keyword: str) -> bool:
     try:
         _signature_of(work, False).bind_partial(*args, **{keyword: None})
     except (TypeError, ValueError) as error:  # the second: a built-in function has no signature
-        return isinstance(error, TypeError)
-    return False
+        return isinstance(error, ValueError)
+    return True
 
 
-def _take_limits(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...],
-                 keywords: Json) -> tuple[float | None, tuple[type[Exception], ...]]:
-    """Removes the options heartbeat_timeout and do_not_retry from some keywords, and returns their values."""
-    span, classes = (keywords.pop(it) if it in keywords and _is_option(flow, it, work, args) else None
-                     for it in ("heartbeat_timeout", "do_not_retry"))
+def _may_have_parameter(function: Any, name: str) -> bool:
+    """Rules most functions out, at far less cost than that of their signatures."""
+    if inspect.isbuiltin(function):
+        return name in (getattr(function, "__text_signature__", None) or "")
+    code = getattr(function, "__code__", None)
+    return not inspect.iscode(code) or name in code.co_varnames or bool(code.co_flags & inspect.CO_VARKEYWORDS)
+
+
+def _misses_argument(work: Callable[..., Any], args: tuple[Any, ...], keyword: str, value: object) -> bool:
+    """Returns whether the work has a parameter for this keyword, which neither a position nor a partial fills."""
+    if not _may_have_parameter(_function_in(work), keyword):
+        return False
+    while isinstance(work, functools.partial):
+        if keyword in work.keywords:
+            return False
+        args, work = (*work.args, *args), work.func
+    if hasattr(_function_in(work), "__wrapped__") and any(it is value for it in args):
+        return False  # a decorator may add arguments, which moves the positions
+    try:
+        given = _signature_of(work, True).bind_partial(*args, **{keyword: _UNSET})
+    except (TypeError, ValueError):
+        return False
+    return given.arguments.get(keyword) is _UNSET
+
+
+def _take_options(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json) -> Json:
+    """Moves the step's options out of some keywords. Outside exact kinds, the work keeps those that it takes."""
+    taken: Json = {}
+    is_exact = flow.rules.has_exact_kind
+    for keyword in ("id", "undo", "repeatable", "heartbeat_timeout", "do_not_retry"):
+        if keyword in keywords and (is_exact or not _takes_keyword(work, args, keyword)):
+            taken[keyword] = keywords.pop(keyword)
+            if is_exact and _misses_argument(work, args, keyword, taken[keyword]):
+                flow.values.warn(f"step '{name}' takes {keyword}= as its own option, so its work gets no argument for"
+                                 f" the parameter '{keyword}'; pass one by position or with functools.partial")
+    return taken
+
+
+def _checked_limits(flow: _Flow, name: str, options: Json) -> tuple[float | None, tuple[type[Exception], ...]]:
+    """Returns the values of the options heartbeat_timeout and do_not_retry."""
+    span, classes = options.get("heartbeat_timeout"), options.get("do_not_retry")
     try:
         if span is not None and not _seconds(span) > 0:
             raise ValueError(f"step '{name}' has the heartbeat time-out {span}; choose more than 0, or None")
@@ -94,11 +127,10 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
         raise flow.run.refuse(f"step '{name}' starts at most once, and has {retries} retries; choose one of the two")
     if timeout is not None and not _seconds(timeout) > 0:
         raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
-    call_id = keywords.pop("id") if "id" in keywords and _is_option(flow, "id", work, args) else _UNSET
+    taken = _take_options(flow, name, work, args, keywords) if keywords else {}
+    call_id, undo, repeatable = taken.pop("id", _UNSET), taken.pop("undo", None), taken.pop("repeatable", False)
     call_id = call_id if is_own else _id_or_inherited(call_id)
-    undo = keywords.pop("undo") if "undo" in keywords and _is_option(flow, "undo", work, args) else None
-    repeatable = "repeatable" in keywords and _is_option(flow, "repeatable", work, args) and keywords.pop("repeatable")
-    heartbeat_timeout, do_not_retry = _take_limits(flow, name, work, args, keywords) if keywords else (None, ())
+    heartbeat_timeout, do_not_retry = _checked_limits(flow, name, taken) if taken else (None, ())
     if keywords:
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
             _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
