@@ -102,7 +102,7 @@ export class Door implements Transport {
     await this.#wait(asked, found);
     // An exact task stands for its clean-up only until it has ended.
     const task = found.id === asked.id ? found : this.ledger.find(asked.id);
-    return { ...view(task), ...unreadView(task), ...task.context(), ...field("payload", task.payload), ...(task.end === "completed" && field("result", task.result)) };
+    return { ...view(task), id: asked.id, ...unreadView(task), ...task.context(), ...field("payload", task.payload), ...(task.end === "completed" && field("result", task.result)) };
   }
 
   #list({ query }: Asked): object[] {
