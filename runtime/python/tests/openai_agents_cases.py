@@ -24,8 +24,8 @@ from agents import Agent, Runner, function_tool
 import mesh
 from mesh.openai_agents import ModelFailure, current_call, durable, in_handler
 from openai_agents_program import KEY
-from scripted_openai import PATIENCE, Answer, Provider
-from test_processes import until
+from scripted_openai import Answer, Provider
+from timing import PATIENCE, until
 
 
 @dataclasses.dataclass
@@ -106,10 +106,16 @@ class Case(unittest.TestCase):
         return self.client.submit(kind)
 
     def start_worker(self) -> None:
-        self.worker = mesh.Worker(lease=10, grace=0)
+        self.worker = mesh.Worker(grace=0, lease_process=False)
         self.worker.handle(self.kind)(self.handle)
         self.worker.start()
         self.addCleanup(self.worker.stop)
+
+    def cancel(self, task: str) -> None:
+        """Cancels a task, and brings forward the renewal by which the worker learns of that."""
+        self.client.cancel(task)
+        for run in self.worker._runs():
+            run.renew()
 
     def restart(self) -> None:
         self.worker.stop()
@@ -181,7 +187,7 @@ class Models(Case):
             agent = self.agent("ann", hang, is_chat=is_chat)
             task = self.start(lambda _, it=agent: streamed(it))
             self.assertEqual("a te", next(self.client.stream(task, timeout=PATIENCE)).text)
-            self.client.cancel(task)
+            self.cancel(task)
             self.assertTrue(closed.wait(PATIENCE))
 
     def test_a_model_of_the_run_config_makes_steps(self) -> None:
@@ -233,7 +239,7 @@ class Tools(Case):
             until(lambda tools=tools: set(tools) <= set(self.ran))
             if "hang" not in tools:  # a tool in the handler may begin before the mesh knows of any step
                 until(lambda task=task: self.client.get(task)["status"] == "queued")
-            self.client.cancel(task)
+            self.cancel(task)
             until(lambda: "cleaned" in self.ran)
             if not self.is_exact:  # there, the function is called, and its text is dropped
                 self.assertEqual([], told)

@@ -27,7 +27,7 @@ from mesh.openai_agents import durable
 from mesh.openai_agents._release05 import _changes, _data
 from openai_agents_cases import Case, Number, calling, plain, streamed
 from scripted_openai import Answer
-from test_processes import until
+from timing import until
 
 CACHE: dict[str, Any] = {}
 STOCK = {"books": 10}
@@ -175,7 +175,7 @@ class SharedCaches(Case):
         return [cart, list(cache)]
 
     def check(self, handler: Any) -> None:
-        kind, worker = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=0), mesh.Worker(grace=0)
+        kind, worker = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=0), mesh.Worker(grace=0, lease_process=False)
         worker.handle(kind)(handler)
         with worker:
             self.assertEqual([[{"cents": 300}] * 3, []], self.result(self.client.submit(kind)))

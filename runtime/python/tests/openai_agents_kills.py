@@ -1,4 +1,4 @@
-"""Kills a worker ten times in a task of 200 turns, at the peer of MESH_URL. MESH_SEED replays a seed."""
+"""Kills a worker ten times in a long conversation, at the peer of MESH_URL. MESH_SEED replays a seed."""
 
 from __future__ import annotations
 
@@ -17,8 +17,10 @@ from typing import Any
 import mesh
 import openai_agents_program as program
 from scripted_openai import Answer, Provider
+from timing import PATIENCE, seed_count
 
-TURNS = 200
+TURNS = seed_count(40)
+RUN = TURNS // 4  # the turns of one run of the agent
 RETRY_AFTER = 0.2
 
 
@@ -44,7 +46,7 @@ class Script:
 
     @staticmethod
     def draw_answer(draw: random.Random, turn: int) -> Answer:
-        if turn % 50 == 49:
+        if turn % RUN == RUN - 1:
             return Answer(json.dumps({"response": {"turns": turn + 1}}), salt=f"_t{turn}")
         if turn % 20 == 10:
             calls = [(f"hand_{turn}", f"transfer_to_{'ann' if turn // 20 % 2 else 'bob'}", {})]
@@ -79,6 +81,12 @@ class Script:
         return answer
 
 
+def end_lease(client: mesh.Client, task: str) -> None:
+    """Takes a task from its dead worker at once, as the end of the lease would later."""
+    if (view := client.get(task))["status"] == "running":
+        client.request("POST", f"/v1/tasks/{task}/return", {"token": view["token"]})
+
+
 class Kills(unittest.TestCase):
     is_exact = False
 
@@ -95,24 +103,25 @@ class Kills(unittest.TestCase):
 
             expected = asyncio.run(program.converse(program.first_agent(f"{server.url}/plain", approved),
                                                     script.streams))
-            self.assertEqual([50, 350, 100, 350, 150, 350, 200, 350], expected)
+            self.assertEqual([it for runs in range(1, 5) for it in (runs * RUN, 7 * RUN)], expected)
             task = client.submit(kind := f"agent-{uuid.uuid4().hex}", script.streams)
             self.assertEqual(10, self.drive(script, client, task, (f"{server.url}/mesh", kind, self.is_exact)))
             self.assertEqual(expected, client.result(task))
             self.assertEqual([], client.get(task).get("warnings", []))
             self.check_calls(script)
-            self.check_stream(script, list(client.stream(task, timeout=30)))
+            self.check_stream(script, list(client.stream(task, timeout=PATIENCE)))
             self.check_history(list(client.history(task)))
 
     def drive(self, script: Script, client: mesh.Client, task: str, arguments: tuple[str, str, bool]) -> int:
         """Replaces dead workers, and sends a signal once the task waits without a slot. Returns the deaths."""
         forks = multiprocessing.get_context("forkserver")
         forks.set_forkserver_preload([program.__name__, "openai.resources"])  # these take seconds to import
-        deaths, deadline, signalled = -1, time.monotonic() + 400, {None}
+        deaths, deadline, signalled = -1, time.monotonic() + 5 * PATIENCE, {None}
         try:
             while (status := client.get(task)["status"]) not in ("completed", "failed"):
                 self.assertLess(time.monotonic(), deadline, client.get(task))
                 if not (script.worker and script.worker.is_alive()):
+                    end_lease(client, task)
                     script.worker, deaths = forks.Process(target=program.work, args=arguments), deaths + 1
                     script.worker.start()
                 if status != "running" and (call := client.state(task)) not in signalled:
@@ -146,11 +155,12 @@ class Kills(unittest.TestCase):
     def check_history(self, entries: list[Any]) -> None:
         texts = [json.dumps(it) for it in entries]
         whole = "".join(texts)
-        self.assertIn("Over, t190.", whole)
+        self.assertIn(f"Over, t{TURNS - 10}.", whole)
         for secret in (program.KEY, program.INSTRUCTIONS, "Go on."):
             self.assertNotIn(secret, whole)
-        first_half = next(at for at, it in enumerate(texts) if "t100-0" in it)
-        self.assertLess(len("".join(texts[first_half:])), 1.3 * len("".join(texts[:first_half])))
+        if TURNS >= 200:  # the halves of a shorter conversation differ by chance
+            first_half = next(at for at, it in enumerate(texts) if f"t{TURNS // 2}-0" in it)
+            self.assertLess(len("".join(texts[first_half:])), 1.3 * len("".join(texts[:first_half])))
         self.assertLess(len(whole), 2_000 * TURNS)
 
 

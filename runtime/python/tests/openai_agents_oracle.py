@@ -20,7 +20,8 @@ from mesh.openai_agents import durable
 from mesh.testing import WorkflowKit
 from openai_agents_cases import KEY, Case
 from openai_agents_situations import NAMES, Situations, follow_plan
-from scripted_openai import PATIENCE, Answer
+from scripted_openai import Answer
+from timing import PATIENCE
 
 
 class Crashes(mesh.Interceptor):

@@ -90,7 +90,7 @@ async def signalled(call: str) -> str:
 
 def work(url: str, kind: str, is_exact: bool) -> None:
     logging.disable()
-    worker, agent = mesh.Worker(lease=2), first_agent(url, signalled)
+    worker, agent = mesh.Worker(), first_agent(url, signalled)
 
     @worker.handle(mesh.Kind(kind, list[bool], list[int], retries=20, backoff=(0.01, 0.01), strict=True,
                              exact=is_exact))

@@ -9,8 +9,6 @@ import threading
 import time
 from typing import Any, Callable, Iterator
 
-PATIENCE = 60
-
 
 @dataclasses.dataclass
 class Answer:

@@ -9,6 +9,7 @@ import uuid
 from datetime import datetime, timedelta, timezone
 
 import mesh
+from timing import PATIENCE
 
 LARGE = "x" * 300_000
 ORDER = mesh.Kind("billing.order", str, str, retries=0, retention=3600, keep_alive=4)
@@ -50,16 +51,17 @@ class Teams(unittest.TestCase):
                 for owner in (token, "shop", "unscoped"):
                     placed = self.client(owner).start(ORDER, LARGE)
                     placed.signal(APPROVED, "Ada")
-                    self.assertRegex(placed.result(30), f"^{placed.id} 300000 Ada: .*not start the kind 'shop.secret'")
+                    self.assertRegex(placed.result(PATIENCE),
+                                 f"^{placed.id} 300000 Ada: .*not start the kind 'shop.secret'")
                     self.assertEqual(token, placed.get()["peer"])
                 client, key = self.client("billing"), f"billing.{uuid.uuid4()}"
-                self.assertEqual(3, [client.start(COUNT, 1, key=key) for _ in range(3)][-1].result(30))
+                self.assertEqual(3, [client.start(COUNT, 1, key=key) for _ in range(3)][-1].result(PATIENCE))
 
     def test_a_random_id_gets_the_team_and_still_finds_its_task(self) -> None:
         client, first, other = self.client("billing"), str(uuid.uuid4()), str(uuid.uuid4())
         self.assertEqual("billing." + first, client.submit("echo", LARGE, id=first))
-        self.assertEqual(LARGE, client.result(first, 30))
-        self.assertEqual("b", client.run("echo", "b", after=[first], wait=30))
+        self.assertEqual(LARGE, client.result(first, PATIENCE))
+        self.assertEqual("b", client.run("echo", "b", after=[first], wait=PATIENCE))
         self.assertEqual("billing." + other, client.signal_or_start(other, "go", LARGE, kind="billing.unhandled"))
         self.assertTrue(asyncio.run(submit_async()).startswith("billing."))
         client.memory().put("language", "python")
@@ -75,8 +77,8 @@ class Teams(unittest.TestCase):
         worker.handle("billing.part")(lambda task: client.submit(task.payload))
         with worker:
             with self.assertRaisesRegex(mesh.NotCompleted, "may not start"):
-                client.run("billing.part", "shop.secret", wait=30)
-            client.cancel(client.run("billing.part", "billing.order", wait=30))
+                client.run("billing.part", "shop.secret", wait=PATIENCE)
+            client.cancel(client.run("billing.part", "billing.order", wait=PATIENCE))
 
     def test_passes_send_a_signal_and_read_the_stream(self) -> None:
         client = self.client("billing")
@@ -87,8 +89,8 @@ class Teams(unittest.TestCase):
             self.assertNotIn(link.path, repr(link))
             client.request("POST", link.path)
             client.request("POST", open_.signal_pass(APPROVED).path, b'"Bob"')
-            self.assertIn(" 1 Ada: ", linked.result(30))
-            self.assertIn(" 1 Bob: ", open_.result(30))
+            self.assertIn(" 1 Ada: ", linked.result(PATIENCE))
+            self.assertIn(" 1 Bob: ", open_.result(PATIENCE))
         self.assertIn("end", client.request("GET", linked.stream_pass().path + "?wait=1s"))
         with self.assertRaisesRegex(mesh.MeshError, "no origin"):
             linked.stream_pass(origin="nowhere")

@@ -11,7 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Iterable
 
 import mesh
-from test_mesh import PATIENCE, Case, client, until
+from test_mesh import Case, client
+from timing import PATIENCE, until
 
 KIB = 1024
 MIB = 1024 * KIB
@@ -147,7 +148,8 @@ class Replies(Case):
         self.start(handler)
         task_id = self.submit()
         with ThreadPoolExecutor(len(values)) as pool:
-            self.assertTrue(values == list(pool.map(lambda it: client.ask(task_id, "echo", it, timeout=30), values)))
+            replies = pool.map(lambda it: client.ask(task_id, "echo", it, timeout=PATIENCE), values)
+            self.assertTrue(values == list(replies))
         answered.set()
         self.assertTrue(client.result(task_id, PATIENCE))
 

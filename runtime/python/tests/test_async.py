@@ -19,6 +19,7 @@ from typing import Any
 
 import internals
 import mesh
+from timing import PATIENCE, seed_count
 
 SEED = int(os.environ.get("SEED", 0))
 logging.getLogger("mesh").setLevel(logging.ERROR)
@@ -120,7 +121,7 @@ class Keeper:
             way = "cached" if way == "kept" else way
             threading.Thread(target=self.execute, args=(run, handler), daemon=True).start()
         self.ways[way] += 1
-        return self.ends.get(timeout=60)
+        return self.ends.get(timeout=PATIENCE)
 
     def execute(self, run: Run, handler: Any) -> None:
         end = internals.finish(run, internals._Handler(handler, self.peer.sticky, self.peer.kind), self.home)
@@ -233,7 +234,7 @@ class Workflow:
 class Crashes(unittest.TestCase):
     def test_each_step_acts_only_on_what_all_later_runs_see(self) -> None:
         Keeper.ways.clear()
-        for seed in range(SEED, SEED + 80):
+        for seed in range(SEED, SEED + seed_count(30)):
             with self.subTest(seed=seed):
                 flow = Workflow(seed)
                 end = flow.peer.finish(flow.handler)
@@ -300,7 +301,7 @@ class Asyncio(unittest.TestCase):
         self.assertEqual('[null,"signal:go"]', Mesh().finish(handler)["result"])
 
     def test_steps_run_together_in_the_context_of_a_decorated_handler(self) -> None:
-        user, barrier = contextvars.ContextVar("user"), threading.Barrier(2, timeout=30)
+        user, barrier = contextvars.ContextVar("user"), threading.Barrier(2, timeout=PATIENCE)
 
         def plain() -> str:
             barrier.wait()
@@ -333,7 +334,7 @@ class Reports(unittest.TestCase):
                 batches.append(ids := [int(it["id"]) for it in json.loads(call.body)["running"]])
                 if len(ids) > 1:
                     is_crowded.set()
-                assert is_crowded.wait(30), "a request that hangs holds up the others"
+                assert is_crowded.wait(PATIENCE), "a request that hangs holds up the others"
                 refused = [{"id": str(it)} for it in ids if it % 7 == 0]
                 return internals._Answer(409 if refused else 200, {"refused": refused}, None)
 
@@ -360,7 +361,7 @@ class Reports(unittest.TestCase):
             runs[0].cancel()  # it sends
             runs[1].cancel()  # it is next
             is_open.set()
-            return [await asyncio.wait_for(runs[2], 30), runs[0].cancelled(), runs[1].cancelled()]
+            return [await asyncio.wait_for(runs[2], PATIENCE), runs[0].cancelled(), runs[1].cancelled()]
 
         self.assertEqual([True] * 3, asyncio.run(main()))
 

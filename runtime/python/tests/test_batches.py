@@ -15,9 +15,9 @@ from unittest import mock
 import internals
 import mesh
 from test_async import Mesh, Run
+from timing import PATIENCE
 
 ADD = mesh.Kind("k", int, Any, only_state=True, timeout=60)
-PATIENCE = 60
 
 
 def add(task: Any, amount: int) -> int:

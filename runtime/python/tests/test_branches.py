@@ -18,6 +18,7 @@ import internals
 import mesh
 from test_async import Mesh
 from test_handlers import Case
+from timing import PATIENCE
 
 needs_3_11 = unittest.skipIf(sys.version_info < (3, 11), "asyncio has no timeout() and no TaskGroup")
 
@@ -374,13 +375,13 @@ class Branches(Case):
 
         async def branch(task: mesh.AsyncTask) -> None:
             try:
-                await asyncio.to_thread(may_call.wait, 20)
+                await asyncio.to_thread(may_call.wait, PATIENCE)
                 await task.step("pay", self.pay)
             finally:
                 has_called.set()
 
         async def handler(task: mesh.AsyncTask) -> None:
-            task.step("last", lambda: may_call.set() or has_called.wait(20))
+            task.step("last", lambda: may_call.set() or has_called.wait(PATIENCE))
             branches.append(asyncio.ensure_future(branch(task)))
 
         branches: list[Any] = []

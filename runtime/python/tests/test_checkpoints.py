@@ -17,6 +17,7 @@ from mesh.testing import WorkflowKit
 from test_async import Mesh
 from test_drawn_values import COUNT, FIRST
 from test_handlers import Case, fail
+from timing import PATIENCE, held_timeouts
 
 
 @dataclasses.dataclass
@@ -66,17 +67,19 @@ class Checkpoints(Case):
         is_over, has_tried = threading.Event(), threading.Event()
 
         def work(task: mesh.Task) -> None:
-            is_over.wait(30)
+            fire()
+            is_over.wait(PATIENCE)
             with self.assertRaisesRegex(RuntimeError, "has ended"):
                 task.save_checkpoint(1)
             has_tried.set()
 
         def handler(task: mesh.Task) -> bool:
-            self.assertRaises(TimeoutError, task.step, "load", work, task, timeout=1)  # time for the work to begin
+            self.assertRaises(TimeoutError, task.step, "load", work, task, timeout=0.01)
             is_over.set()
-            return has_tried.wait(30)
+            return has_tried.wait(PATIENCE)
 
-        self.assertEqual("true", Mesh().run(handler)["result"])
+        with held_timeouts() as fire:
+            self.assertEqual("true", Mesh().run(handler)["result"])
 
     def test_additions_keep_older_workers_away_and_peers_of_0_3_get_no_note(self) -> None:
         def handler(task: mesh.Task) -> None:

@@ -24,8 +24,9 @@ from unittest import mock
 import internals
 import mesh
 from mesh.testing import WorkflowKit, both_ways
+from timing import PATIENCE, seed_count
 
-FIRST, COUNT = map(int, os.environ.get("MESH_SEEDS", "0,30").split(","))
+FIRST, COUNT = map(int, os.environ.get("MESH_SEEDS", f"0,{seed_count(10)}").split(","))
 NAMES = list("abcdefghijklmnop")
 ECHO: Any = mesh.Kind("again", exact=True)
 world: list[Any] = []
@@ -221,7 +222,7 @@ class Mistakes(unittest.TestCase):
             Path(folder, "test_it.py").write_text(source)
             done = subprocess.run([sys.executable, "-m", "pytest", "-p", "mesh.testing.pytest_plugin", folder],
                                   cwd=internals.FOLDER, env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
-                                  capture_output=True, text=True, timeout=60)
+                                  capture_output=True, text=True, timeout=PATIENCE)
         self.assertIn(" 3 passed", done.stdout)
 
     @unittest.skipUnless(os.environ.get("MESH_URL"), "needs a peer")

@@ -18,10 +18,10 @@ from typing import Any, AsyncIterator
 
 import mesh
 from lossy_proxy import LossyProxy
+from timing import PATIENCE, scaled
 
 URL = os.environ.get("MESH_URL", "").split(",")[0]
 SEED = int(os.environ.get("SEED", random.randrange(10 ** 9)))
-PATIENCE = 30
 KEYS = ["a", "a/b", "a//b/", "..", ".", "*", "a b+c&d=e?#%2F", "ä€😀", "a\n\nb;\\", "k" * 1024]
 VALUES = [0, "", "1", "two\n\nlines\u2028", None, b"\xff\x00", {"a": [1.5, 2 ** 70]}, {"warning": "x"}, "x" * 70_000]
 
@@ -212,7 +212,7 @@ class Plain(unittest.IsolatedAsyncioTestCase):
         self.assertEqual([("restart", None), ("put", Point(1)), ("ready", None)], [(i.type, i.value) for i in events])
         self.assertEqual(events[1].expires.isoformat(), (await done(memory.get("a"))).expires.isoformat())
         with self.assertRaisesRegex(TimeoutError, f"since={events[2].revision}"):
-            await following(memory.watch(since=events[2].revision, timeout=0.1))
+            await following(memory.watch(since=events[2].revision, timeout=scaled(0.1)))
         with self.assertRaisesRegex(mesh.MeshError, "keeps failing"):
             await following(self.connect(dead.url, patience=0.1).memory().watch())
 
@@ -230,9 +230,9 @@ class Plain(unittest.IsolatedAsyncioTestCase):
 
     async def test_a_lock_is_renewed_and_says_when_it_is_lost(self) -> None:
         proxy, lost = self.proxy(), threading.Event()
-        async with locked(self.client, self.name + "-kept", lease=2) as kept:
+        async with locked(self.client, self.name + "-kept", lease=scaled(2)) as kept:
             with self.assertRaises(mesh.LockLost), self.assertLogs("mesh", "WARNING"):
-                async with locked(self.connect(proxy.url), self.name, lease=2, on_lost=lost.set) as cut_off:
+                async with locked(self.connect(proxy.url), self.name, lease=scaled(2), on_lost=lost.set) as cut_off:
                     proxy.is_frozen = True
                     async with locked(self.client, self.name, timeout=PATIENCE):
                         self.assertEqual((False, True), (cut_off.is_held, kept.is_held))
@@ -295,7 +295,8 @@ class Async(Plain):
     async def test_a_silent_peer_is_left_and_a_client_serves_several_loops(self) -> None:
         proxy = self.proxy()
         proxy.is_frozen, client = True, self.connect(proxy.url, URL)
-        self.assertIn("version", await asyncio.to_thread(asyncio.run, client.request("GET", "/v1/health", timeout=0.2)))
+        health = client.request("GET", "/v1/health", timeout=scaled(0.2))
+        self.assertIn("version", await asyncio.to_thread(asyncio.run, health))
         self.assertIn("keys", await client.blocked_keys())
 
 

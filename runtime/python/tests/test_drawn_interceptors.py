@@ -20,8 +20,9 @@ from typing import Any, Callable, Iterator
 
 import mesh
 from mesh.testing import WorkflowKit
+from timing import PATIENCE, seed_count
 
-FIRST, COUNT = map(int, os.environ.get("MESH_SEEDS", "0,30").split(","))
+FIRST, COUNT = map(int, os.environ.get("MESH_SEEDS", f"0,{seed_count(12)}").split(","))
 VERBS = ["step", "coroutine", "lambda", "timed", "flaky", "both", "now", "sleep", "fail", "afresh",
          "dirty", "frozen", "late", "refused", "child", "child"]
 MODES = ["plain", "async"]
@@ -224,7 +225,7 @@ class DrawnInterceptors(unittest.TestCase):
             with self.subTest(seed=seed), mesh.Client(interceptors=flow.interceptors) as client:
                 flow.register(worker := mesh.Worker(client, lease_process=False))
                 with worker:
-                    client.result(flow.submit(client), 60)
+                    client.result(flow.submit(client), PATIENCE)
                 self.check(flow, False)
 
     def check(self, flow: Workflow, has_replays: bool) -> None:

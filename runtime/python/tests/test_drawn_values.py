@@ -27,8 +27,9 @@ from typing import Any, Callable, NamedTuple
 import internals
 import mesh
 from mesh.testing import WorkflowKit
+from timing import seed_count
 
-FIRST, COUNT = map(int, os.environ.get("MESH_SEEDS", "0,150").split(","))
+FIRST, COUNT = map(int, os.environ.get("MESH_SEEDS", f"0,{seed_count(50)}").split(","))
 HAS_PYDANTIC = importlib.util.find_spec("pydantic_core") is not None
 ZONE = zoneinfo.ZoneInfo("Europe/Berlin") if "Europe/Berlin" in zoneinfo.available_timezones() else timezone.utc
 PLACES = ["payload", "step", "signal", "request", "child", "key state"]

@@ -16,21 +16,14 @@ import internals
 import mesh
 from test_exact import Case
 from test_handlers import fail
+from timing import PATIENCE, held_timeouts, scaled, until
 
-PATIENCE = 60
 DECLINED = mesh.PermanentFailure("declined")
 
 
 def charge(task: Any, effects: list[Any], work: Any = None, **options: Any) -> Any:
     return task.step("charge", work or (lambda: effects.append("charge")), **options,
                      undo=lambda was: task.step("refund", effects.append, "refund"))
-
-
-def until(condition: Any) -> None:
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < end, "the condition has not come true"
-        time.sleep(0.01)
 
 
 class InKit(Case):
@@ -259,12 +252,12 @@ class AtPeer(unittest.TestCase):
 
     def test_an_undo_waits_for_a_try_that_has_timed_out(self) -> None:
         def slow() -> None:
-            clock.return_value = 1
+            fire()
             until(lambda: internals._current_try.get().has_timed_out)
             time.sleep(0.5)  # an undo that did not wait would come first
             self.effects.append("charge")
 
-        with mock.patch.object(internals._Run, "clock", return_value=0) as clock:  # stands still until the work begins
+        with held_timeouts() as fire:
             self.check(lambda task: charge(task, self.effects, slow, timeout=0.1), "TimeoutError", ["charge", "refund"])
 
     @mock.patch.multiple(internals._LostTries, GRACE=100 * internals._LostTries.GRACE,
@@ -272,6 +265,7 @@ class AtPeer(unittest.TestCase):
     def test_a_try_that_obeys_its_time_out_is_not_lost(self) -> None:
         async def slow() -> None:
             try:
+                fire()
                 await asyncio.sleep(PATIENCE)
             finally:
                 await asyncio.sleep(0.03)
@@ -281,14 +275,15 @@ class AtPeer(unittest.TestCase):
                 await charge(task, self.effects, slow, timeout=0.1)
             await task.sleep(0.01)
 
-        task = self.start(handler)
-        task.result(PATIENCE)
+        with held_timeouts() as fire:
+            task = self.start(handler)
+            task.result(PATIENCE)
         self.assertEqual((["refund"], None), (self.effects, task.get().get("warnings")))
 
     def test_a_task_with_its_own_time_out_has_the_retries_of_its_kind(self) -> None:
         self.kind = mesh.Kind(f"ending-{uuid.uuid4().hex[:12]}", exact=True)
         self.work(lambda task: task.step("slow", until, lambda: self.client.task(task.id).get()["attempt"] > 1))
-        self.client.start(self.kind, timeout=1).result(PATIENCE)
+        self.client.start(self.kind, timeout=scaled(1)).result(PATIENCE)
 
     def test_a_stopping_worker_hands_its_task_over_between_two_steps(self) -> None:
         def pay(person: int) -> None:

@@ -14,9 +14,9 @@ from typing import Any
 from unittest import mock
 
 import mesh
-from test_endings import PATIENCE, until
 from test_exact import Case
 from test_handlers import fail
+from timing import PATIENCE, until
 
 
 class InKit(Case):

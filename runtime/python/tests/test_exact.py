@@ -24,6 +24,7 @@ import mesh
 from mesh.testing import WorkflowKit, both_ways
 from test_async import Mesh, Run
 from test_handlers import fail
+from timing import PATIENCE
 
 
 class Case(unittest.TestCase):
@@ -282,7 +283,7 @@ class Times(Case):
         scheduler, looked = self.kit._scheduler, threading.Event()
         give_up, execute = scheduler._give_up, scheduler._execute
         with mock.patch.multiple(scheduler, _give_up=lambda: (give_up(), looked.set()),
-                                 _execute=lambda claim: looked.wait(60) and execute(claim)):
+                                 _execute=lambda claim: looked.wait(PATIENCE) and execute(claim)):
             self.test_the_time_out_of_a_result_ends_an_endless_step()
 
     def test_a_timer_beats_a_step_that_moves_the_clock(self) -> None:

@@ -18,6 +18,7 @@ import internals
 import mesh
 from mesh.testing import WorkflowKit
 from test_async import Mesh
+from timing import PATIENCE
 
 
 def fail(error: BaseException) -> Any:
@@ -436,7 +437,7 @@ class OrdinaryCode(Case):
                 is_cancelled.set()
 
         Mesh().finish(lambda task: task.first("race", [task.start("a", hang), task.start("b", has_begun.wait)]).get())
-        self.assertTrue(is_cancelled.wait(20))
+        self.assertTrue(is_cancelled.wait(PATIENCE))
 
     def test_a_type_in_place_of_the_default_and_options_in_snake_case(self) -> None:
         began = self.kit.now()

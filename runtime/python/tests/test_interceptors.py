@@ -19,6 +19,7 @@ import internals
 import mesh
 from mesh.testing import WorkflowKit
 from test_async import Mesh, Run
+from timing import PATIENCE, held_timeouts
 
 tenant: contextvars.ContextVar[str] = contextvars.ContextVar("tenant", default="")
 ONCE = mesh.Kind("once", retries=0)
@@ -384,7 +385,7 @@ class ParallelSteps(InKit):
 
         async def handler(task: mesh.AsyncTask) -> Any:
             return await asyncio.gather(task.step("loop", work), task.step("both", lambda: work()),
-                                        task.step("timed", lambda: work(), timeout=60),
+                                        task.step("timed", lambda: work(), timeout=PATIENCE),
                                         task.step("thread", lambda: (tenant.get(), False)))
 
         ended: list[str] = []
@@ -394,15 +395,17 @@ class ParallelSteps(InKit):
 
     def test_a_part_sees_the_time_out_of_its_step(self) -> None:
         async def hang() -> None:
+            fire()
             await asyncio.Event().wait()
 
         async def handler(task: mesh.AsyncTask) -> None:
             with contextlib.suppress(TimeoutError):
-                await task.step("s", hang, timeout=1)
+                await task.step("s", hang, timeout=0.01)
             while not self.watcher.steps:
                 await asyncio.sleep(0)
 
-        self.assertIn("result", self.end_of(handler))
+        with held_timeouts() as fire:
+            self.assertIn("result", self.end_of(handler))
         self.assertEqual([("s", "TimeoutError")], self.watcher.steps)
 
     def test_work_does_not_begin_in_a_run_that_the_mesh_has_stopped_meanwhile(self) -> None:
@@ -418,7 +421,7 @@ class ParallelSteps(InKit):
     def test_work_does_not_begin_after_asyncio_has_cancelled_its_wait(self) -> None:
         def step(task: mesh.TaskRun, name: str) -> Iterator[None]:
             if name == "pay":
-                is_cancelled.wait(10)
+                is_cancelled.wait(PATIENCE)
             yield
 
         async def look() -> None:
@@ -439,7 +442,7 @@ class ParallelSteps(InKit):
 
     def test_each_failure_of_a_call_waits_for_the_steps_that_work(self) -> None:
         def handler(task: mesh.Task, call: Callable[[mesh.Task], object]) -> None:
-            task.start("pay", lambda: is_left.wait(10) and time.sleep(0.02))
+            task.start("pay", lambda: is_left.wait(PATIENCE) and time.sleep(0.02))
             try:
                 task.step("quick", int)
                 call(task)

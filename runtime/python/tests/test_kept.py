@@ -14,22 +14,15 @@ import time
 import unittest
 import uuid
 from collections import Counter
-from typing import Any, Callable, Iterator
+from typing import Any, Iterator
 from unittest import mock
 
 import internals
 import mesh
 from mesh.testing import WorkflowKit
+from timing import PATIENCE, scaled, until
 
-PATIENCE = 60
 logging.getLogger("mesh").setLevel(logging.ERROR)
-
-
-def until(condition: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < end, "the condition has not come true"
-        time.sleep(0.005)
 
 
 class Options(unittest.TestCase):
@@ -332,7 +325,7 @@ class Plain(unittest.TestCase):
             yield lambda: task.sleep(0.02)
             yield lambda: task.step("work", lambda: working.set() or until(lambda: task.is_lost))
 
-        self.start(program, lease=2)
+        self.start(program, lease=scaled(2))
         task = self.client.start(self.kind)
         self.assertTrue(working.wait(PATIENCE))
         task.cancel()

@@ -18,6 +18,7 @@ from unittest import mock
 import internals
 import mesh
 from test_async import Mesh
+from timing import PATIENCE
 
 try:
     from mesh.testing import WorkflowKit
@@ -80,7 +81,7 @@ class Stories:
         return kind
 
     def until(self, condition: Callable[[], Any]) -> Any:
-        end = time.monotonic() + 30
+        end = time.monotonic() + PATIENCE
         while not (found := condition()):
             self.assertLess(time.monotonic(), end)
             self.pass_time()
@@ -99,7 +100,7 @@ class Stories:
         self.parked(task_id)
         self.client.cancel(task_id)
         self.client.signal(task_id, "go")
-        self.client.result(task_id + ":cleanup", 30)
+        self.client.result(task_id + ":cleanup", PATIENCE)
         return self.state(), "".join(self.client.get(task_id + ":cleanup").get("warnings", []))
 
     def test_the_state_of_a_clean_up_matches_its_effects(self) -> None:
@@ -182,7 +183,7 @@ class Stories:
         kind = self.handle(handler)
         for error in ("unknown", "wrapped", "declined"):
             task_id = self.client.submit(kind, error, key=self.key + error, retries=3)
-            self.assertRaises(mesh.NotCompleted, self.client.result, task_id, 30)
+            self.assertRaises(mesh.NotCompleted, self.client.result, task_id, PATIENCE)
             self.assertEqual((error != "declined", 1),
                              (self.client.key(self.key + error)["blocked"], self.client.get(task_id)["attempt"]))
 
@@ -197,7 +198,7 @@ class Stories:
         self.parked(task_id := self.client.submit(self.handle(handler), key=self.key))
         self.client.cancel(task_id)
         self.client.signal(task_id, "go")
-        self.client.result(task_id + ":cleanup", 30)
+        self.client.result(task_id + ":cleanup", PATIENCE)
         self.assertEqual("paid", self.state())
 
     def test_a_parent_gets_the_result_of_a_keyed_child_that_has_outrun_its_cancel(self) -> None:
@@ -207,7 +208,7 @@ class Stories:
         self.client.cancel(parent)
         self.until(lambda: self.client.key(self.key).get("head") == head + ":cleanup")
         self.client.signal(head, "go")
-        self.assertEqual(("receipt", "paid"), (self.client.result(parent + ":cleanup", 30), self.state()))
+        self.assertEqual(("receipt", "paid"), (self.client.result(parent + ":cleanup", PATIENCE), self.state()))
 
     def test_a_parent_gets_the_result_of_a_plain_child_that_has_outrun_its_cancel(self) -> None:
         def send(task: mesh.Task, _: Any) -> str:
@@ -226,7 +227,7 @@ class Stories:
         self.client.cancel(parent)
         self.until(lambda: self.client.get(parent + ":c")["status"] == "cancelled")
         self.client.signal(parent + ":c", "go")
-        self.assertEqual("receipt", self.client.result(parent + ":cleanup", 30))
+        self.assertEqual("receipt", self.client.result(parent + ":cleanup", PATIENCE))
 
     def test_a_refused_continuation_is_no_empty_result(self) -> None:
         def send(task: mesh.Task, continues: Any) -> bytes:
@@ -250,9 +251,9 @@ class Stories:
             self.parked(parent := self.client.submit(self.handle(handler), continues))
             self.parked(parent + ":c")
             self.client.cancel(parent)
-            self.assertRaises(mesh.NotCompleted, self.client.result, parent + ":c", 30)
+            self.assertRaises(mesh.NotCompleted, self.client.result, parent + ":c", PATIENCE)
             self.client.signal(parent + ":c", "go")
-            self.assertEqual(expected, self.client.result(parent + ":cleanup", 30))
+            self.assertEqual(expected, self.client.result(parent + ":cleanup", PATIENCE))
 
     def test_a_failure_for_good_runs_only_uncancellable_steps_and_warns_of_their_state(self) -> None:
         effects: list[str] = []
@@ -278,7 +279,7 @@ class Stories:
         for handler in (plain, awaiting):
             effects.clear()
             task_id = self.client.submit(self.handle(handler), key=self.key)
-            self.assertRaisesRegex(mesh.NotCompleted, "sold out", self.client.result, task_id, 30)
+            self.assertRaisesRegex(mesh.NotCompleted, "sold out", self.client.result, task_id, PATIENCE)
             self.assertEqual(["refund", "refund"], effects)
             self.assertRegex(str(self.client.get(task_id)["warnings"]), "is not stored.* exact")
 
@@ -304,8 +305,8 @@ class Stories:
             self.parked(it)
         for it in both:
             self.client.signal(it, "go")
-        self.assertRegex(self.client.result(both[0], 30), "wait for each other, which is a deadlock")
-        self.assertEqual("done", self.client.result(both[1], 30))
+        self.assertRegex(self.client.result(both[0], PATIENCE), "wait for each other, which is a deadlock")
+        self.assertEqual("done", self.client.result(both[1], PATIENCE))
 
     def test_a_bound_for_the_wait_for_a_key_holds_only_while_the_parent_is_open(self) -> None:
         holder = self.client.submit(self.handle(lambda task, _: park(task)), key=self.key)
@@ -336,7 +337,7 @@ class Stories:
         winner = self.client.submit(sync, key=self.key, singleton=True)
         self.parked(parent := self.client.submit(self.awaiting_winner(sync, singleton=True), key=key))
         self.client.signal(winner, "go")
-        return str(self.client.result(parent, 30))
+        return str(self.client.result(parent, PATIENCE))
 
     def test_the_parent_of_a_singleton_gets_the_typed_result_or_the_exception_of_the_winner(self) -> None:
         def fail(_: mesh.Task) -> None:
@@ -364,7 +365,7 @@ class Stories:
             first, parent = self.client.submit(sync, 0, **later), self.client.submit(self.handle(handler))
             self.until(lambda it=first: self.client.get(it).get("supersededBy"))
             with self.assertRaises(mesh.NotCompleted) as caught:
-                self.client.result(first, 30)
+                self.client.result(first, PATIENCE)
             self.assertTrue(caught.exception.superseded_by)
             self.client.submit(sync, 2, **later)
             self.parked(parent)
@@ -375,7 +376,7 @@ class Stories:
                                        parent, 30)
             else:
                 self.client.submit(sync, 5, key=self.key, debounce=True)
-                self.assertEqual(5, self.client.result(parent, 30))
+                self.assertEqual(5, self.client.result(parent, PATIENCE))
 
     def test_the_wait_for_an_unknown_winner_fails(self) -> None:
         parent = self.handle(lambda task, task_id: outcome(lambda: task.winner("sync", task_id)))
@@ -414,7 +415,7 @@ class AtPeer(Stories, unittest.TestCase):
         self.addCleanup(self.client.close)
 
     def handle(self, handler: Any, payload: Any = Any, result: Any = Any) -> mesh.Kind[Any, Any]:
-        self.worker = mesh.Worker(self.client)
+        self.worker = mesh.Worker(self.client, lease_process=False)
         kind = super().handle(handler, payload, result)
         self.addCleanup(self.worker.start().stop)
         return kind

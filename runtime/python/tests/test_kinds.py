@@ -12,7 +12,8 @@ from decimal import Decimal
 from typing import Any
 
 import mesh
-from test_mesh import PATIENCE, Case, Declined, client, until
+from test_mesh import Case, Declined, client
+from timing import PATIENCE, scaled, until
 
 
 @dataclasses.dataclass
@@ -23,7 +24,7 @@ class Account:
 class Kinds(Case):
     def setUp(self) -> None:
         super().setUp()
-        self.worker = mesh.Worker(client, lease=1)
+        self.worker = mesh.Worker(client, lease=scaled(1))
 
     def result(self, payload: Any = None, **fields: Any) -> Any:
         with self.worker:
@@ -116,16 +117,18 @@ class Kinds(Case):
     def test_the_time_out_of_a_kind_cancels_async_work(self) -> None:
         async def hang() -> None:
             try:
+                self.count("begun")
                 await asyncio.sleep(2 * PATIENCE)
             finally:
                 self.count("cancelled")
 
-        @self.worker.handle(mesh.Kind(self.kind, retries=0, timeout=0.2))
+        @self.worker.handle(mesh.Kind(self.kind, retries=0, timeout=scaled(0.2)))
         async def handler(task: mesh.AsyncTask) -> None:
             await task.step("hang", hang)
 
         with self.worker:
-            self.assert_fails("time", client.submit(self.kind))
+            # The peer has this timer, so it may end a task before the work begins.
+            until(lambda: self.assert_fails("time", client.submit(self.kind)) or self.calls["begun"])
             until(lambda: self.calls["cancelled"])
 
     def test_an_async_handler_has_many_children_large_values_and_a_long_stream(self) -> None:
@@ -170,11 +173,16 @@ class Kinds(Case):
                     sessions.add(session)
                 return answer
 
+        def hasten_search(seconds: float) -> bool:
+            is_search = threading.current_thread().name == "mesh-strays"
+            return threading.Event.wait(worker._stopping, 0.05 if is_search else seconds)
+
+        self.addCleanup((lossy := Lossy()).close)
+        worker = self.start(lambda task: self.count(task.id, task.id in lost) or release.wait(), lossy, concurrency=24)
+        worker._stopping.wait = hasten_search
+        self.addCleanup(release.set)
         for _ in range(10):
             self.submit()
-        self.addCleanup((lossy := Lossy()).close)
-        self.start(lambda task: self.count(task.id, task.id in lost) or release.wait(), lossy, concurrency=24, lease=10)
-        self.addCleanup(release.set)
         until(lambda: lost)
         self.assertTrue(client.result(lost[0], PATIENCE))
         self.assertEqual({1}, set(self.calls.values()))

@@ -22,6 +22,7 @@ from unittest import mock
 import internals
 import mesh
 from mesh.testing import WorkflowKit
+from timing import PATIENCE
 
 
 @dataclasses.dataclass
@@ -210,7 +211,7 @@ class Kit(unittest.TestCase):
             Path(folder, "test_trial.py").write_text(re.findall(r"(?s)```python\n(.*?)```", manual)[0])
             done = subprocess.run([sys.executable, "-m", "pytest", "-p", "mesh.testing.pytest_plugin", folder],
                                   cwd=internals.FOLDER, env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
-                                  capture_output=True, text=True, timeout=60)
+                                  capture_output=True, text=True, timeout=PATIENCE)
         self.assertIn("2 passed", done.stdout)
 
 

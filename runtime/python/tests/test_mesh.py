@@ -19,9 +19,9 @@ from pathlib import Path
 
 import internals
 import mesh
+from timing import PATIENCE, scaled, until
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
-PATIENCE = 60
 if not (URL := os.environ.get("MESH_URL")):
     raise unittest.SkipTest("MESH_URL names no peer")
 client = mesh.Client(URL)
@@ -39,19 +39,13 @@ def fail(error):
     raise error
 
 
-def until(condition):
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < end, "the condition has not come true"
-        time.sleep(0.02)
-
-
 class Case(unittest.TestCase):
     def setUp(self):
         self.kind = f"python-{uuid.uuid4().hex[:12]}"
         self.calls = Counter()
 
     def start(self, handler, own_client=client, **options):
+        options.setdefault("lease_process", "lease" in options)  # its start costs more than most tests
         worker = mesh.Worker(own_client, **{"concurrency": 2, "name": uuid.uuid4().hex, **options})
         worker.handle(self.kind)(handler)
         self.addCleanup(worker.start().stop)
@@ -396,7 +390,7 @@ class Waits(Case):
                 with task.uncancellable():
                     task.step("refund", self.count, ("refund", release.is_set()))
 
-        self.start(handler, lease=1, sticky_cancel=True)
+        self.start(handler, lease=scaled(1), sticky_cancel=True)
         self.addCleanup(release.set)
         order = self.submit()
         until(lambda: self.calls["charge"])
@@ -480,7 +474,7 @@ class Workers(Case):
     def in_second_step(self, seconds):
         process = self.python("-c", f"""if True:
             import mesh, time
-            worker = mesh.Worker(lease=2, concurrency=2)
+            worker = mesh.Worker(lease={scaled(2)}, concurrency=2)
             slow = lambda: print("slow", flush=True) or time.sleep({seconds})
             worker.handle("{self.kind}")(lambda it: [it.step("a", str, "first"), it.step("b", slow)])
             worker.run()""")
@@ -495,16 +489,16 @@ class Workers(Case):
         self.assertEqual(["first", "second"], client.result(order, PATIENCE))
 
     def test_keeps_its_lease_and_finishes_its_task_after_sigterm(self):
-        process, order = self.in_second_step(3)
+        process, order = self.in_second_step(scaled(3))
         process.terminate()
-        self.assertEqual(0, process.wait(15))  # sooner than its idle claim would end
+        self.assertEqual(0, process.wait(12 + scaled(3)))  # sooner than its idle claim would end
         self.assertEqual(("completed", 1), (client.get(order)["status"], client.get(order)["attempt"]))
 
     def test_a_stop_gives_back_what_outlasts_the_grace(self) -> None:
         release = threading.Event()
         self.addCleanup(release.set)
         worker = self.start(lambda it: it.step("a", lambda: [self.count("a"), release.wait(PATIENCE)]),
-                            grace=0, lease=10 * PATIENCE)
+                            grace=0, lease=600)
         order = self.submit(retries=0)
         until(lambda: self.calls["a"])
         worker.stop()
@@ -513,17 +507,18 @@ class Workers(Case):
 
     def test_steps_alone_keep_a_lease(self):
         order = self.submit()
-        claim = {"worker": "raw", "kinds": [self.kind], "lease": "1500ms", "wait": "10s"}
+        claim = {"worker": "raw", "kinds": [self.kind], "lease": f"{scaled(1500):.0f}ms", "wait": "10s"}
         token = client.request("POST", "/v1/work", claim)[0]["token"]
         store = {"token": token, "steps": [{"name": "a"}]}
-        end = time.monotonic() + 3
+        end = time.monotonic() + scaled(3)
         until(lambda: client.request("POST", f"/v1/tasks/{order}/steps", store) == {} and time.monotonic() > end)
 
     def test_a_handler_that_hangs_gives_up_its_slot(self):
         release = threading.Event()
-        self.start(lambda task: release.wait(PATIENCE) if task.attempt == 1 else "second", concurrency=1, lease=1)
+        self.start(lambda task: release.wait(PATIENCE) if task.attempt == 1 else "second", concurrency=1,
+                   lease=scaled(1))
         self.addCleanup(release.set)
-        self.assertEqual("second", client.result(self.submit(timeout="500ms", retries=9), PATIENCE / 2))
+        self.assertEqual("second", client.result(self.submit(timeout=scaled(0.5), retries=9), PATIENCE / 2))
 
     def test_moves_on_to_the_next_address_and_repeats_requests_whose_answers_are_lost(self):
         test = self

@@ -12,6 +12,7 @@ from typing import Any
 
 import mesh
 from mesh.testing import WorkflowKit
+from timing import PATIENCE
 
 if HAS_SDK := importlib.util.find_spec("opentelemetry") and importlib.util.find_spec("opentelemetry.sdk"):
     from opentelemetry import trace
@@ -86,7 +87,7 @@ class Spans(unittest.TestCase):
         with mesh.Client(interceptors=[self.tracing]) as client:
             self.register(worker := mesh.Worker(client, concurrency=1, lease_process=False))
             with worker:
-                client.result(task_id := self.submit_in_span(client, [("vendor", "1")]), 60)
+                client.result(task_id := self.submit_in_span(client, [("vendor", "1")]), PATIENCE)
         self.check_tree(task_id)
 
     def test_an_exact_run_has_its_own_exception_after_its_undos(self) -> None:

@@ -12,7 +12,6 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 import unittest
 from collections.abc import Callable
 from typing import Any, NamedTuple
@@ -20,16 +19,9 @@ from unittest import mock
 
 import internals
 import mesh
+from timing import PATIENCE, scaled, until
 
-PATIENCE = 30
-LEASE = 0.4
-
-
-def until(condition: Callable[[], Any]) -> None:
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < end, "the condition has not come true"
-        time.sleep(0.01)
+LEASE = scaled(0.4)
 
 
 def answer(body: Any, status: int = 200) -> bytes:
@@ -153,7 +145,7 @@ class Connections(Case):
             self.peer.requests.clear()
             self.peer.scripted.append(trouble)
             with contextlib.suppress(KeyboardInterrupt):
-                self.client.request("GET", "/first", timeout=0.3)
+                self.client.request("GET", "/first", timeout=scaled(0.3))
             self.assertEqual("second", self.client.request("GET", "/second")["id"])
             self.assertNotEqual(self.peer.requests[0].port, self.peer.requests[-1].port)
 

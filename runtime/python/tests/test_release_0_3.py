@@ -16,6 +16,7 @@ import internals
 import mesh
 from mesh.testing import WorkflowKit
 from test_async import Mesh, Run
+from timing import PATIENCE
 
 
 @dataclasses.dataclass
@@ -166,7 +167,7 @@ class Options(unittest.TestCase):
             task.signal("shipped")
 
         handle = kit.client.start("order")
-        self.assertRaises(mesh.NotCompleted, handle.result, 60)
+        self.assertRaises(mesh.NotCompleted, handle.result, PATIENCE)
         handle.cancel(if_open=True)
         self.assertEqual("failed", handle.get()["status"])
         kit.client.retry(handle.id)
@@ -212,7 +213,7 @@ class Options(unittest.TestCase):
         has_lost = threading.Event()
 
         def fail() -> None:
-            has_lost.wait(60)
+            has_lost.wait(PATIENCE)
             raise OSError("down")
 
         def race(task: mesh.Task) -> None:

@@ -13,6 +13,7 @@ import mesh
 from mesh.testing import WorkflowKit, both_ways
 from test_async import Mesh, Run
 from test_drawn_exact import ExactMesh
+from timing import PATIENCE
 
 EXACT = mesh.Kind("k", retries=0, exact=True)
 
@@ -98,11 +99,11 @@ class Commits(unittest.TestCase):
 
     def test_a_step_that_begins_during_a_report_is_noted_with_the_results_before_it(self) -> None:
         run, has_left, may_answer = HeldRun(), threading.Semaphore(0), threading.Event()
-        run.on_report = lambda: has_left.release() or may_answer.wait(60)
+        run.on_report = lambda: has_left.release() or may_answer.wait(PATIENCE)
 
         def linger() -> bool:
             run.lingers[-1]()
-            return has_left.acquire(timeout=60)
+            return has_left.acquire(timeout=PATIENCE)
 
         def handler(task: mesh.Task) -> None:
             task.step("a", str, repeatable=True)

@@ -11,6 +11,7 @@ from typing import Any, Iterator
 
 import mesh
 from mesh.testing import WorkflowKit
+from timing import PATIENCE
 
 ADD = mesh.Signal("add", int, reply=Any)
 
@@ -50,7 +51,8 @@ class InKit(unittest.TestCase):
     def test_a_request_starts_its_task_and_carries_its_own_headers(self) -> None:
         self.serve(cart)
         for user in ("ada", "bob"):
-            reply = self.client.ask_or_start(self.id, ADD, 1, kind=self.kind, task_headers={"user": user}, wait=60)
+            reply = self.client.ask_or_start(self.id, ADD, 1, kind=self.kind, task_headers={"user": user},
+                                             wait=PATIENCE)
             self.assertEqual([1, {"user": user, "region": "Köln\n"}], reply)
         self.assertEqual("eve", self.client.ask(self.id, ADD, 0, headers={"user": "eve"})[1]["user"])
 
@@ -69,7 +71,7 @@ class InKit(unittest.TestCase):
         self.assertTrue(caught.exception.is_set_aside)
         [unread] = handle.get()["unread"]
         self.assertEqual(("bad", caught.exception.reason), (unread["id"], unread["reason"]))
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + PATIENCE
         while True:  # the task has continued as new, so a repair is a conflict while a worker claims or runs it
             try:
                 handle.repair("redeliver", entry=unread["entry"])
@@ -79,7 +81,7 @@ class InKit(unittest.TestCase):
                     raise
             time.sleep(0.02)
         handle.ask(ADD, 0)
-        handle.result(60)
+        handle.result(PATIENCE)
         self.assertEqual((1, 1), (handle.get()["unreadCount"], len(handle.get()["warnings"])))
 
     def test_two_signals_without_ids_are_two_for_an_exact_kind(self) -> None:
@@ -90,7 +92,7 @@ class InKit(unittest.TestCase):
         self.serve(loan)
         handle = self.client.start(self.kind.name)
         handle.ask(ADD, 0)
-        self.assertEqual([True, True, 100], [handle.send("paid", 50), handle.send("paid", 50), handle.result(60)])
+        self.assertEqual([True, True, 100], [handle.send("paid", 50), handle.send("paid", 50), handle.result(PATIENCE)])
 
     def test_a_sender_learns_of_a_repeat(self) -> None:
         handle = self.client.start(self.id)
@@ -104,7 +106,7 @@ class InKit(unittest.TestCase):
         for user in ("ada", "bob", "eve"):
             self.client.signal_or_start(self.id, ADD, 1, kind=self.kind, id=user, task_headers={"user": user})
         self.serve(lambda task: task.request(ADD).reply(task.headers["user"]))
-        self.assertEqual("bob", self.client.ask(self.id, ADD, 1, id="bob", timeout=60))
+        self.assertEqual("bob", self.client.ask(self.id, ADD, 1, id="bob", timeout=PATIENCE))
 
     def test_a_caller_finds_a_child_by_its_own_id_and_no_removed_tag(self) -> None:
         def family(task: mesh.Task, is_child: Any) -> str:
@@ -115,7 +117,7 @@ class InKit(unittest.TestCase):
 
         self.serve(family)
         parent = self.client.start(self.kind, False, tags={"new": "yes"})
-        self.assertRaisesRegex(mesh.NotCompleted, "another task already has the id", parent.result, 60)
+        self.assertRaisesRegex(mesh.NotCompleted, "another task already has the id", parent.result, PATIENCE)
         self.assertEqual((self.id, None), (self.client.result(self.id), parent.get().get("tags")))
 
     def test_a_caller_gets_the_class_and_the_fields_of_an_error(self) -> None:
@@ -126,7 +128,7 @@ class InKit(unittest.TestCase):
 
         self.serve(pay)
         with self.assertRaises(mesh.NotCompleted) as caught:
-            self.client.run(self.kind, wait=60)
+            self.client.run(self.kind, wait=PATIENCE)
         self.assertEqual(("Declined", {"code": 51}), (caught.exception.error_type, caught.exception.error_fields))
 
 

@@ -9,7 +9,8 @@ import unittest
 from typing import Any
 
 import mesh
-from test_mesh import PATIENCE, Case, client, until
+from test_mesh import Case, client
+from timing import PATIENCE, scaled, until
 
 
 class OwnSlots(Case):
@@ -123,7 +124,7 @@ class AsyncRuns(Case):
                 with contextlib.suppress(asyncio.CancelledError):
                     await asyncio.sleep(0.02)
 
-        self.start(handler, concurrency=1, lease=1)
+        self.start(handler, concurrency=1, lease=scaled(1))
         self.addCleanup(release.set)
         hanging = self.submit(True)
         until(lambda: self.calls["rounds"])
@@ -146,7 +147,7 @@ class AsyncRuns(Case):
             await worker.__aenter__()
             await asyncio.to_thread(until, lambda: self.calls["runs"])
 
-        worker, task_id = mesh.Worker(client, concurrency=1, lease=1), self.submit(retries=0)
+        worker, task_id = mesh.Worker(client, concurrency=1, lease=scaled(1)), self.submit(retries=0)
         worker.handle(self.kind)(handler)
         self.addCleanup(worker.stop)
         with contextlib.closing(asyncio.new_event_loop()) as loop:

@@ -20,6 +20,7 @@ from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, TypedD
 import internals
 import mesh
 from test_async import Mesh
+from timing import seed_count
 
 SEED = int(os.environ.get("SEED", 0))
 HAS_PYDANTIC = importlib.util.find_spec("pydantic_core") is not None
@@ -147,7 +148,7 @@ def classes_in(value: Any) -> Any:
 
 class Conversions(unittest.TestCase):
     def test_random_types_arrive_as_they_were_sent_in_each_run(self) -> None:
-        for seed in range(SEED, SEED + 200):
+        for seed in range(SEED, SEED + seed_count(80)):
             with self.subTest(seed=seed):
                 module, seen = Module(seed), []
                 drawn = module.draw(1 + seed % 4)

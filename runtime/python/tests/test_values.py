@@ -21,6 +21,7 @@ import internals
 import mesh
 from mesh.testing import WorkflowKit
 from test_async import Mesh, Run
+from timing import PATIENCE, held_timeouts
 
 
 @dataclasses.dataclass
@@ -447,20 +448,22 @@ class Durations(Kit):
 
         async def hang() -> None:
             try:
+                fire()
                 await asyncio.Event().wait()
             finally:
                 is_cancelled.set()
 
-        for work in (hang, release.wait):
+        for work in (hang, lambda: fire() or release.wait()):
             async def handler(task: mesh.AsyncTask, *, work: Any = work) -> str:
                 try:
-                    return str(await task.step("slow", work, timeout=0.75))
+                    return str(await task.step("slow", work, timeout=0.01))
                 except TimeoutError as error:
                     await task.sleep(1)
                     return str(error)
 
-            self.assertEqual('"step \'slow\' has not ended within 0.75 s"', Mesh().finish(handler)["result"])
-        self.assertTrue(is_cancelled.wait(60))
+            with held_timeouts() as fire:
+                self.assertEqual('"step \'slow\' has not ended within 0.01 s"', Mesh().finish(handler)["result"])
+        self.assertTrue(is_cancelled.wait(PATIENCE))
 
 
 if __name__ == "__main__":

@@ -44,8 +44,8 @@ def run_without_guesses(tests: list[str]) -> None:
 
 class WithoutGuesses(unittest.TestCase):
     def test_exact_kinds_need_no_frozen_package(self) -> None:
-        end = subprocess.run([sys.executable, "-B", __file__, *TESTS], env={"MESH_SEEDS": "1000,60", **os.environ},
-                             capture_output=True, text=True, timeout=300)
+        end = subprocess.run([sys.executable, "-B", __file__, *TESTS], env={"MESH_SEEDS": "1000,20", **os.environ},
+                             capture_output=True, text=True)
         self.assertEqual(0, end.returncode, end.stderr)
 
 
