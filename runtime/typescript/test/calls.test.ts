@@ -10,6 +10,8 @@ import { type ContextHandler, kind, type TaskContext } from "../src/index.js";
 import type { Report } from "../src/replay/host/run.js";
 import { Ledger } from "./ledger.js";
 import { random, until } from "./peer.js";
+import { holdStallTimers } from "./stall-timers.js";
+import { seedCount } from "./timing.js";
 
 const job = kind("job", { retries: 0 });
 const atLevel3 = (): Ledger => Object.assign(new Ledger(), { level: 3 });
@@ -25,10 +27,10 @@ async function replayed(handler: (task: TaskContext, isReplay: boolean) => unkno
 /** Lets Ada's lookup end first in the first run, and Bob's in the replay. The other ends after that user's call. */
 function swapped(call: (task: TaskContext, user: string) => Promise<unknown>) {
   return (task: TaskContext, isReplay: boolean) => {
-    let hasEnded = false;
+    let wakeOther = (): void => undefined;
     return Promise.all(["ada", "bob"].map(async (user) => {
-      await ((user === "bob") === isReplay ? tick() : until(() => hasEnded));
-      return call(task, user).finally(() => (hasEnded = true));
+      await ((user === "bob") === isReplay ? tick() : new Promise<void>((resolve) => (wakeOther = resolve)));
+      return call(task, user).finally(() => setTimeout(wakeOther));
     }));
   };
 }
@@ -268,13 +270,14 @@ test("a step sees the context of its call, and never that of another task", asyn
   assert.deepEqual([report?.result, (await waiting)?.result], ['["ada","ada"]', '"none"']);
 });
 
-test("a run that has ended gives its permit back when another one stalls, and from then on at once", async () => {
+test("a run that has ended gives its permit back when another one stalls, and from then on at once", async (t) => {
+  const stallUntil = holdStallTimers(t);
   const [limit, limited, ledger] = [pLimit(1), kind("limited"), atLevel3()];
   const handler: ContextHandler = (_, task) => limit(() => task.sleep(1).then(() => task.sleep(1)));
   await ledger.run(limited, handler);
   ledger.entries.push(...ledger.coming.splice(0));
   assert.equal(limit.activeCount, 1);
-  const [second] = await Promise.all([ledger.run(limited, handler), until(() => ledger.warnings.length > 0)]);
+  const [second] = await Promise.all([ledger.run(limited, handler), stallUntil(() => ledger.warnings.length > 0)]);
   assert.deepEqual(second?.waitFor, ["sleep:2"]);
   assert.match(ledger.notes.get("note:warnings") ?? "", /use a limiter or a mutex only inside a step/);
   await tick();
@@ -366,7 +369,7 @@ test("a shuffled loop that awaits its children one by one never gives a call the
   const draw = random("shuffles");
   const shuffled = (items: string[]): string[] => items.map((it) => [draw(1000), it] as const).sort((a, b) => a[0] - b[0]).map(([, it]) => it);
   let completed = 0;
-  for (let round = 0; round < 400; round++) {
+  for (let round = 0; round < seedCount(100); round++) {
     const [ledger, items, hasSteps] = [atLevel3(), [..."abcde"].slice(0, 2 + draw(4)), draw(2) === 0];
     const order = shuffled(items);
     const handler: ContextHandler = async (_, task) => {
@@ -384,7 +387,7 @@ test("a shuffled loop that awaits its children one by one never gives a call the
       completed += Number(report?.result !== undefined);
     }
   }
-  assert.ok(completed > 100, `${completed} loops have completed`);
+  assert.ok(completed > seedCount(25), `${completed} loops have completed`);
 });
 
 test("a branch of Promise.all that ends with a signal is not taken for the loser of a race", async () => {

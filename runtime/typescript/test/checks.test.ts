@@ -6,6 +6,7 @@ import { kind, type TaskContext } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { type mistakes, register, world } from "./mistakes.js";
 import { random } from "./peer.js";
+import { seedCount } from "./timing.js";
 
 type Mistake = keyof typeof mistakes;
 
@@ -77,7 +78,7 @@ function correctCalls(task: TaskContext, seen: string[], sent: string[]): ((id: 
 test("no drawn program that keeps the rules fails a check, or gets a warning", async (t) => {
   const warn = t.mock.method(console, "warn");
   const draw = random("checks");
-  for (let seed = 0; seed < 30; seed++) {
+  for (let seed = 0; seed < seedCount(10); seed++) {
     const plans = Array.from({ length: 1 + draw(3) }, () => Array.from({ length: 1 + draw(6) }, () => draw(10)));
     await WorkflowKit.bothWays(async (kit) => {
       const sent: string[] = [];

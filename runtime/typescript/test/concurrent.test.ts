@@ -14,6 +14,7 @@ import { setImmediate as tick } from "node:timers/promises";
 import { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
 import { Cancelled, type Interceptor, kind, type Task } from "../src/workflow/index.js";
 import { Ledger } from "./ledger.js";
+import { seedCount } from "./timing.js";
 
 const LEAVES = ["step", "step", "step", "step", "child", "sleep", "signal", "within", "first", "both"] as const;
 const BRANCHES = ["chain", "chain", "all", "all", "settled", "race", "any", "catch", "late", "saga"] as const;
@@ -315,13 +316,13 @@ async function check(seed: number, exactFrom: number): Promise<void> {
 }
 
 async function checkSeeds(count: number, exactFrom: (seed: number) => number): Promise<void> {
-  const { SEED, SEEDS = count } = process.env;
+  const { SEED, SEEDS = seedCount(count) } = process.env;
   for (const seed of SEED ? [Number(SEED)] : Array(Number(SEEDS)).keys()) {
     await check(seed, exactFrom(seed)).catch((cause: unknown) => Promise.reject(new Error(`SEED=${seed} fails`, { cause })));
   }
 }
 
-test("concurrent programs see what plain promises would show them, whatever crashes", () => checkSeeds(200, () => Infinity));
-test("concurrent programs of an exact kind see the same, and get no warning", () => checkSeeds(100, () => 0));
+test("concurrent programs see what plain promises would show them, whatever crashes", () => checkSeeds(50, () => Infinity));
+test("concurrent programs of an exact kind see the same, and get no warning", () => checkSeeds(50, () => 0));
 test("concurrent programs end by the rules that they have begun with", () => checkSeeds(40, (seed) => 1 + (seed % 3)));
 test("a task becomes exact after a run that has stored only notes", () => check(105, 1));

@@ -4,6 +4,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import { Client } from "../src/index.js";
+import { PATIENCE_MILLIS } from "./timing.js";
 
 /** Returns a client of mock peers, and its log. */
 async function clientOf(test: TestContext, ...peers: RequestListener[]): Promise<[Client, string[]]> {
@@ -21,7 +22,7 @@ async function clientOf(test: TestContext, ...peers: RequestListener[]): Promise
   return [new Client({ urls, patience: 0, log: (line) => log.push(line) }), log];
 }
 
-describe("peers that are cut off", { timeout: 30_000 }, () => {
+describe("peers that are cut off", { timeout: PATIENCE_MILLIS }, () => {
   it("are tried in turn by a watch, which warns once", async (test) => {
     const asked: string[] = [];
     const stale = ": stale\n\n";

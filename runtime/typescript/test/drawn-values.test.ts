@@ -13,6 +13,7 @@ import { Scheduler } from "../src/testing/scheduler.js";
 import { encode } from "../src/values/encoding.js";
 import { stringifyJson } from "../src/values/writer.js";
 import { draw, picture } from "./drawn-values.js";
+import { seedCount } from "./timing.js";
 
 /** Runs the workflow of a seed on the parts of the kit. Returns its last claim, and what that run has seen. */
 async function play(seed: string): Promise<[Claimed, Record<string, string>]> {
@@ -53,7 +54,7 @@ async function play(seed: string): Promise<[Claimed, Record<string, string>]> {
 }
 
 test("with the behaviour of 0.4, a drawn value is written as usual, or as plain JSON without a warning", async () => {
-  const [first = 0, count = 150] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
+  const [first = 0, count = seedCount(50)] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
   for (let seed = first; seed < first + count; seed++) {
     const { value, parent } = draw(String(seed));
     const written = async (isAs04: boolean): Promise<string> => {
@@ -67,7 +68,7 @@ test("with the behaviour of 0.4, a drawn value is written as usual, or as plain 
 });
 
 test("a drawn value arrives as it was or with a warning, also in a new process", async (context) => {
-  const [first = 0, count = 150] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
+  const [first = 0, count = seedCount(50)] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
   context.mock.method(console, "warn", () => {});
   const claims: [string, Claimed][] = [];
   const seen: Record<string, string>[] = [];

@@ -13,6 +13,7 @@ import pLimit from "p-limit";
 import { type Checkpoint, type ContextHandler, kind, OutcomeUnknown, type ResumableStep, type TaskContext } from "../src/index.js";
 import { Ledger } from "./ledger.js";
 import { random } from "./peer.js";
+import { seedCount } from "./timing.js";
 
 const OPS = ["lookup", "token", "token", "limited", "child", "sleep", "pay", "declined", "final", "resumed"] as const;
 /** The parts of a step's arguments. The host differs between runs, but not within one. */
@@ -130,7 +131,7 @@ async function check(seed: number): Promise<boolean> {
 }
 
 test("a handler has the effects of a run without a crash, or fails with a reason", async () => {
-  const { SEED, SEEDS = 200 } = process.env;
+  const { SEED, SEEDS = seedCount(60) } = process.env;
   const seeds = SEED ? [Number(SEED)] : [...Array(Number(SEEDS)).keys()];
   let completed = 0;
   for (const seed of seeds) {

@@ -12,6 +12,7 @@ import { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
 import { type CallId, kind, OutcomeUnknown, type RunningStep, type TaskContext } from "../src/index.js";
 import { Ledger } from "./ledger.js";
 import { random } from "./peer.js";
+import { seedCount } from "./timing.js";
 
 const IDS = ["ada@x.org", "ada_40x.org", "", "a b", "a:b", "a~b", "é😀", 7, -7, 2n ** 70n, `${"x".repeat(70)}1`, `${"x".repeat(70)}2`];
 const OPS = ["plain", "flaky", "declined", "once", "resumed", "shielded", "child", "timer"] as const;
@@ -138,7 +139,7 @@ async function check(seed: number): Promise<void> {
 }
 
 test("each item of an exact loop gets its own outcome, key and tries in any order, and no warning", async () => {
-  const { SEED, SEEDS = 100 } = process.env;
+  const { SEED, SEEDS = seedCount(50) } = process.env;
   for (const seed of SEED ? [Number(SEED)] : Array(Number(SEEDS)).keys()) {
     await check(seed).catch((cause: unknown) => Promise.reject(new Error(`SEED=${seed} fails`, { cause })));
   }

@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { beforeEach, mock, test } from "node:test";
 import { type Handler, PermanentFailure, type TaskOptions, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
+import { PATIENCE_MILLIS } from "./timing.js";
 
 let kit: WorkflowKit;
 let began: number;
@@ -180,7 +181,7 @@ test("refuses what it does not model", async () => {
 test("the example of the manual runs", () => {
   const cwd = new URL("../../", import.meta.url);
   const input = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/workflows/testing.md", cwd), "utf8"))?.[1];
-  assert.equal(execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8", timeout: 60_000 }), "passed\npassed\n");
+  assert.equal(execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8", timeout: PATIENCE_MILLIS }), "passed\npassed\n");
 });
 
 test("a cancel of open tasks leaves a failed workflow for a retry", async () => {

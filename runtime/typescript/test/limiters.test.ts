@@ -6,11 +6,12 @@ import { setImmediate as tick } from "node:timers/promises";
 import pLimit from "p-limit";
 import { type ContextHandler, kind } from "../src/index.js";
 import { Ledger } from "./ledger.js";
-import { until } from "./peer.js";
+import { holdStallTimers } from "./stall-timers.js";
 
 const atLevel3 = (): Ledger => Object.assign(new Ledger(), { level: 3 });
 
-test("a permit of an ended run goes to the handlers and steps of other kinds, and other ended runs stay as they are", async () => {
+test("a permit of an ended run goes to the handlers and steps of other kinds, and other ended runs stay as they are", async (t) => {
+  const stallUntil = holdStallTimers(t);
   const [forHandler, forStep] = [pLimit(1), pLimit(1)];
   let hasSeenEnd = false;
   const bystander = kind("bystander");
@@ -29,7 +30,7 @@ test("a permit of an ended run goes to the handlers and steps of other kinds, an
   for (const [limit, waiter] of waiters) {
     const ledger = atLevel3();
     await atLevel3().run(kind("holder"), (_, task) => limit(() => task.signal("go", { timeout: 1 })));
-    const [report] = await Promise.all([ledger.run(kind("waiter"), waiter), until(() => ledger.warnings.length > 0)]);
+    const [report] = await Promise.all([ledger.run(kind("waiter"), waiter), stallUntil(() => ledger.warnings.length > 0)]);
     assert.equal(report?.result, "1");
     assert.match(ledger.notes.get("note:warnings") ?? "", /use a limiter or a mutex only inside a step/);
   }

@@ -8,6 +8,7 @@ import { type ExactHandler, kind, PermanentFailure, signal } from "../src/index.
 import { WorkflowKit } from "../src/testing/index.js";
 import { Ledger } from "./ledger.js";
 import { random, seed } from "./peer.js";
+import { seedCount } from "./timing.js";
 
 const cart = kind("cart", { exact: true, retries: 0 });
 const add = signal("add", { value: z.number(), reply: z.number() });
@@ -104,7 +105,7 @@ test(`a replay sees listeners and branches in the order that stored steps have s
     await task.until(() => heard === 6);
     await witness("end");
   };
-  for (let round = 0; round < 40; round++) {
+  for (let round = 0; round < seedCount(15); round++) {
     const ledger = Object.assign(new Ledger(), { level: 4 });
     let [sent, fitting] = [0, 0];
     const happen = (): void => {

@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { describe, it } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { bytes, type Change, MeshError, OutcomeUnknown } from "../src/index.js";
-import { all, atPeer, direct, random, seed, through, unique, until, url } from "./peer.js";
+import { all, aloneAtPeer, atPeer, direct, random, seed, through, unique, until, url } from "./peer.js";
+import { scaled } from "./timing.js";
 
 const KEYS = ["a", "a/b", "a//b/", ".", "..", "*", "a b+c&d=%2F?#", "\n\u2028", "ä;\\", "😀", "\uffff", "__proto__", "k".repeat(1024)];
 const VALUES = [null, "", "7", "x\n\ndata: y\u2028", "😀".repeat(99), 0.1, 2n ** 70n, { list: [1, { a: false }] }];
@@ -127,18 +128,6 @@ describe("a lock", atPeer, () => {
     assert.deepEqual(tokens, tokens.toSorted((a, b) => a - b));
   });
 
-  it("signals its loss before another holder gets it", async (t) => {
-    let isCut = false;
-    const [client] = await through(t, () => (isCut ? "drop request" : undefined));
-    const first = await client.lock(`${unique()}/x`, { lease: "3s" });
-    const lost = once(first.lost, "abort");
-    assert(first.isHeld);
-    isCut = true;
-    await using second = await direct.lock(first.name);
-    assert(!first.isHeld && second.token > first.token);
-    await lost;
-  });
-
   it("keeps a waiter's place when its request is replaced, and withdraws an aborted waiter", async (t) => {
     let requests = 0;
     const [client] = await through(t, (line) => void (line.includes("/locks/") && requests++));
@@ -161,5 +150,19 @@ describe("a lock", atPeer, () => {
     await holder.release();
     await (await first).release();
     assert(!holder.lost.aborted);
+  });
+});
+
+describe("a lock with a short lease", aloneAtPeer, () => {
+  it("signals its loss before another holder gets it", async (t) => {
+    let isCut = false;
+    const [client] = await through(t, () => (isCut ? "drop request" : undefined));
+    const first = await client.lock(`${unique()}/x`, { lease: scaled(3000) });
+    const lost = once(first.lost, "abort");
+    assert(first.isHeld);
+    isCut = true;
+    await using second = await direct.lock(first.name);
+    assert(!first.isHeld && second.token > first.token);
+    await lost;
   });
 });

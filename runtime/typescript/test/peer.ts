@@ -8,9 +8,12 @@ import { buffer } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { Client, type Handler, type Interceptor, type Kind, kind, Worker, type WorkerOptions } from "../src/index.js";
+import { PATIENCE_MILLIS } from "./timing.js";
 
 export const url = process.env.MESH_URL?.split(",")[0];
-export const atPeer = { skip: !url && "needs MESH_URL", timeout: 120_000, concurrency: true };
+export const atPeer = { skip: !url && "needs MESH_URL", timeout: 2 * PATIENCE_MILLIS, concurrency: true };
+/** For tests with short leases, which their neighbours must not hold up. */
+export const aloneAtPeer = { ...atPeer, concurrency: false };
 export const direct = new Client({ urls: url || undefined, log: () => undefined });
 export const seed = process.env.MESH_SEED ?? "1";
 
@@ -23,7 +26,7 @@ export function random(purpose: string): (bound: number) => number {
 }
 
 export async function until(condition: () => unknown): Promise<void> {
-  for (const end = Date.now() + 30_000; !(await condition()); await setTimeout(20)) {
+  for (const end = Date.now() + PATIENCE_MILLIS; !(await condition()); await setTimeout(20)) {
     assert(Date.now() < end, `never true: ${String(condition)}`);
   }
 }

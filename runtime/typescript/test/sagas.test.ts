@@ -8,6 +8,7 @@ import { setTimeout } from "node:timers/promises";
 import { type ExactContext, type ExactHandler, kind, PermanentFailure, type RunningStep, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { atPeer, direct, unique, until, url } from "./peer.js";
+import { PATIENCE_MILLIS, scaled } from "./timing.js";
 
 const [order, part] = [kind("order", { exact: true, retries: 1 }), kind("part", { exact: true })];
 const decline = (): never => {
@@ -124,7 +125,7 @@ test("a task with its own time-out has the retries of its kind", atPeer, async (
   let tries = 0;
   const worker = new Worker(direct).handle(declared, (_, task) => task.step("slow", async () => ++tries > 1 || (await until(() => tries > 1)))).start();
   t.after(() => worker.stop());
-  await direct.run(declared, 1, { timeout: "1s" });
+  await direct.run(declared, 1, { timeout: scaled(1000) });
 });
 
 test("other kinds refuse the calls of sagas, and name the remedy", async (t) => {
@@ -174,7 +175,7 @@ test("the mesh learns of a first step that blocks the event loop", atPeer, async
   const program = `import { Client } from "${new URL("../src/index.js", import.meta.url).href}";
     const handle = new Client({ urls: "${url}" }).task("${id}");
     for (;; await new Promise((it) => setTimeout(it, 50))) for await (const it of handle.history()) if (it.name === "mesh.exact") process.exit();`;
-  const block = (): void => void execFileSync(process.execPath, ["--input-type=module", "-e", program], { timeout: 30_000 });
+  const block = (): void => void execFileSync(process.execPath, ["--input-type=module", "-e", program], { timeout: PATIENCE_MILLIS });
   const worker = new Worker(direct).handle(declared, (_, task) => task.step("reserve", block)).start();
   t.after(() => worker.stop());
   await direct.run(declared, 1, { id });

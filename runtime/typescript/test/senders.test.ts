@@ -8,6 +8,7 @@ import { z } from "zod";
 import * as mesh from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { until } from "./peer.js";
+import { PATIENCE_MILLIS } from "./timing.js";
 
 type Handler = (payload: unknown, task: mesh.ExactContext) => Promise<unknown>;
 
@@ -41,7 +42,7 @@ function connect(context: TestContext, isKit: boolean) {
 }
 
 for (const isKit of [true, false]) {
-  const [place, options] = [isKit ? "in the kit" : "at a peer", { skip: !isKit && !process.env["MESH_URL"], timeout: 60_000 }];
+  const [place, options] = [isKit ? "in the kit" : "at a peer", { skip: !isKit && !process.env["MESH_URL"], timeout: PATIENCE_MILLIS }];
 
   test(`${place}, a request starts its task, and has its own caller's headers also in the queue of a key`, options, async (context) => {
     const { id, kind, client, serve } = connect(context, isKit);

@@ -8,6 +8,7 @@ import { z } from "zod";
 import { type ContextHandler, kind, type Schema } from "../src/index.js";
 import { Ledger } from "./ledger.js";
 import { random } from "./peer.js";
+import { seedCount } from "./timing.js";
 
 interface Outcome {
   readonly text: string;
@@ -40,7 +41,7 @@ const N = z.object({ n: z.int() });
 test("unknown fields follow their objects through drawn changes", async () => {
   const State = z.object({ list: z.array(N), one: N, other: N, map: z.record(z.string(), N) });
   type State = z.infer<typeof State>;
-  const [first = 0, count = 150] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
+  const [first = 0, count = seedCount(50)] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
   for (let seed = first; seed < first + count; seed++) {
     const chance = random(`state ${seed}`);
     const item = () => ({ n: chance(2), owner: chance(1000) });
@@ -86,7 +87,7 @@ test("a changed copy keeps its own unknown fields wherever it moves, or the run 
   });
   const list = { take: (it: State) => it.list.shift(), put: (it: State, item: Item) => it.list.push(item) };
   const places = [under("a"), under("b"), under("c"), property("slot"), property("last"), list];
-  const [first = 0, count = 300] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
+  const [first = 0, count = seedCount(100)] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
   for (let seed = first; seed < first + count; seed++) {
     const chance = random(`copy ${seed}`);
     const item = (id: number) => ({ id, n: chance(2), ...(chance(4) > 0 && { owner: id }) });

@@ -4,9 +4,10 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { apiOf } from "../src/client/client.js";
 import { Client, kind, NotCompleted, signal, Worker } from "../src/index.js";
+import { PATIENCE_MILLIS } from "./timing.js";
 
 const LARGE = "x".repeat(300_000);
-const limit = { timeout: 120_000 };
+const limit = { timeout: 2 * PATIENCE_MILLIS };
 const order = kind<string, string>("billing.order", { retries: 0, retention: "1h", keepAlive: 4 });
 const part = kind<string, string>("billing.part", { retries: 0 });
 const count = kind<number, number>("billing.count", { onlyState: true });

@@ -5,7 +5,8 @@ import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { Cancelled, Client, kind, type LogFields, type NotCompleted, type Task, Worker } from "../src/index.js";
-import { atPeer, direct, random, seed, serve, through, unique, until, url } from "./peer.js";
+import { aloneAtPeer, atPeer, direct, random, seed, serve, through, unique, until, url } from "./peer.js";
+import { scaled } from "./timing.js";
 
 const NUMBERS = Array.from({ length: 40 }, (_, index) => index);
 
@@ -129,19 +130,6 @@ describe("a worker", atPeer, () => {
     assert.equal(await task.result(), "done");
   });
 
-  it("aborts its runs while it is cut off, and goes on afterwards", async (t) => {
-    let [isCut, runs] = [false, 0];
-    const [client, warnings] = await through(t, () => (isCut ? "drop request" : undefined));
-    const [served] = serve(t, async (_, task) => {
-      isCut = ++runs === 1;
-      if (isCut) await once(task.abortSignal, "abort");
-      isCut = false;
-      return runs;
-    }, client, { lease: "3s" });
-    assert.equal(await direct.run(served, null), 2);
-    assert.match(warnings.join(), /aborts 1 of its runs/);
-  });
-
   it("says when it can claim tasks again", async (t) => {
     let isCut = true;
     const [client, warnings] = await through(t, (line) => (isCut && line === "POST /v1/work" ? "drop request" : undefined));
@@ -151,26 +139,6 @@ describe("a worker", atPeer, () => {
     await direct.run(served, null);
     await direct.run(served, null);
     assert.deepEqual(warnings.filter((it) => !it.includes("cannot claim tasks")), ["the worker can claim tasks again"]);
-  });
-
-  it("keeps its task and its lock in a bundle while a step blocks the event loop, and finishes it after SIGTERM", async (t) => {
-    const name = unique();
-    const program = `
-      import { Client, Worker } from "../src/index.js";
-      const client = new Client();
-      new Worker(client, { lease: "3s" }).handle("${name}", (_, task) => task.step("block", async () => {
-        const lock = await client.lock("${name}", { lease: "3s" });
-        process.kill(process.pid, "SIGTERM");
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6000);
-        return [task.attempt, lock.isHeld, await client.tryLock("${name}") ?? "held"];
-      })).run();`;
-    const stdin = { contents: program, resolveDir: fileURLToPath(new URL(".", import.meta.url)) };
-    const { outputFiles } = await build({ stdin, bundle: true, minify: true, keepNames: true, platform: "node", write: false });
-    const child = spawn(process.execPath, { stdio: ["pipe", "ignore", "inherit"] });
-    child.stdin.end(outputFiles[0]!.text);
-    t.after(() => child.kill("SIGKILL"));
-    const [task, exit] = await Promise.all([direct.start(name, null), once(child, "exit")]);
-    assert.deepEqual([exit, (await task.describe()).result], [[0, null], [1, true, "held"]]);
   });
 
   it("fails a handler that waits with a lock, and frees the lock", async (t) => {
@@ -246,5 +214,40 @@ describe("a worker", atPeer, () => {
   it("ends with a final refusal", async (t) => {
     const [client] = await through(t, () => ({ status: 401, json: { error: "unauthorized", message: "no token" } }));
     await assert.rejects(new Worker(client).handle("k", () => 0).run(), { status: 401 });
+  });
+});
+
+describe("a worker with a short lease", aloneAtPeer, () => {
+  it("aborts its runs while it is cut off, and goes on afterwards", async (t) => {
+    let [isCut, runs] = [false, 0];
+    const [client, warnings] = await through(t, () => (isCut ? "drop request" : undefined));
+    const [served] = serve(t, async (_, task) => {
+      isCut = ++runs === 1;
+      if (isCut) await once(task.abortSignal, "abort");
+      isCut = false;
+      return runs;
+    }, client, { lease: scaled(3000) });
+    assert.equal(await direct.run(served, null), 2);
+    assert.match(warnings.join(), /aborts 1 of its runs/);
+  });
+
+  it("keeps its task and its lock in a bundle while a step blocks the event loop, and finishes it after SIGTERM", async (t) => {
+    const name = unique();
+    const program = `
+      import { Client, Worker } from "../src/index.js";
+      const client = new Client();
+      new Worker(client, { lease: ${scaled(3000)} }).handle("${name}", (_, task) => task.step("block", async () => {
+        const lock = await client.lock("${name}", { lease: ${scaled(3000)} });
+        process.kill(process.pid, "SIGTERM");
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${scaled(6000)});
+        return [task.attempt, lock.isHeld, await client.tryLock("${name}") ?? "held"];
+      })).run();`;
+    const stdin = { contents: program, resolveDir: fileURLToPath(new URL(".", import.meta.url)) };
+    const { outputFiles } = await build({ stdin, bundle: true, minify: true, keepNames: true, platform: "node", write: false });
+    const child = spawn(process.execPath, { stdio: ["pipe", "ignore", "inherit"] });
+    child.stdin.end(outputFiles[0]!.text);
+    t.after(() => child.kill("SIGKILL"));
+    const [task, exit] = await Promise.all([direct.start(name, null), once(child, "exit")]);
+    assert.deepEqual([exit, (await task.describe()).result], [[0, null], [1, true, "held"]]);
   });
 });

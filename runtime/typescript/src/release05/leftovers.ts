@@ -10,6 +10,15 @@ export const LIMITER_ADVICE = "a wait ends a run without freeing its permits, so
 // The fake timers of a user's test must not end a wait.
 const [startInterval, stopInterval, nextLoop] = [setInterval, clearInterval, setImmediate];
 
+/** The timers that watch for stalls. The library's own tests replace them. */
+export const stallTimers = {
+  /** Returns what stops the timer. */
+  repeat(action: () => void, millis: number): () => void {
+    const timer = startInterval(action, millis).unref();
+    return () => stopInterval(timer);
+  },
+};
+
 interface EndedRun {
   readonly owner: Leftovers;
   readonly bytes: number;
@@ -93,13 +102,12 @@ export class Leftovers {
   /** Watches the tries of a run's steps, until the returned function is called. */
   static watchSteps<T>(working: () => Iterable<T>, onStall: (rescue: Rescue) => void): () => void {
     let [young, old]: [T[], T[]] = [[], []];
-    const timer = startInterval(() => {
+    return stallTimers.repeat(() => {
       const all = new Set(working());
       const hasStalled = old.some((it) => all.has(it));
       [young, old] = [[...all], young];
       if (hasStalled) onStall(new Rescue(likelyHolders.unwind()));
-    }, STALL_MILLIS / 2).unref();
-    return () => stopInterval(timer);
+    }, STALL_MILLIS / 2);
   }
 
   /** Returns what forgets the run, for a kept one that goes on. */
@@ -117,16 +125,16 @@ export class Leftovers {
   /** Watches a handler that waits for a promise which is not its task's. */
   async watch(waiting: Promise<void>, onStall: (isFreed: boolean) => void): Promise<void> {
     let rescue: Rescue | undefined;
-    const timer = startInterval(() => {
+    const stop = stallTimers.repeat(() => {
       rescue = this.unwindAll();
       if (!rescue) onStall(false);
-    }, STALL_MILLIS).unref();
+    }, STALL_MILLIS);
     try {
       await waiting;
       this.resumptions++;
       if (rescue?.noteProgress()) onStall(true);
     } finally {
-      stopInterval(timer);
+      stop();
     }
   }
 

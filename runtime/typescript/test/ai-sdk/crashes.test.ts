@@ -3,14 +3,15 @@ import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { test, type TestContext } from "node:test";
 import { tool } from "ai";
-import { all, atPeer, direct, random, seed, unique, until } from "../peer.js";
+import { all, atPeer, direct, random, seed, unique, until, url } from "../peer.js";
 import { killable, textOf } from "./kit.js";
 import { type Call, callSchema, converse, INSTRUCTIONS, PLAIN } from "./long-chat.js";
 import { KEY, provider, type Reply, turnOf } from "./provider.js";
+import { PATIENCE_MILLIS, seedCount } from "../timing.js";
 
-const TURNS = 200;
-const ROUND = 20;
-const KILLS = 10;
+const ROUND = seedCount(4);
+const TURNS = 10 * ROUND;
+const KILLS = TURNS < 200 ? 2 : 10;
 const PAUSE_MILLIS = 150;
 
 const draw = random("agent");
@@ -50,6 +51,13 @@ class Calls {
   }
 }
 
+/** Takes a task from its dead worker at once, as the end of the lease would later. */
+async function endLease(id: string): Promise<void> {
+  const { token } = await direct.task(id).describe();
+  const answer = await fetch(`${url}/v1/tasks/${id}/return`, { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ token }) });
+  assert(answer.ok, await answer.text());
+}
+
 async function plainRequests(t: TestContext): Promise<unknown[]> {
   const model = await provider(t, (request) => replies[turnOf(request)]);
   const tools = await provider(t, () => ({ body: {} }));
@@ -57,8 +65,8 @@ async function plainRequests(t: TestContext): Promise<unknown[]> {
   return model.requests;
 }
 
-test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...atPeer, timeout: 300_000 }, async (t) => {
-  const plain = plainRequests(t); // runs while the leases of killed workers end
+test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...atPeer, timeout: 5 * PATIENCE_MILLIS }, async (t) => {
+  const plain = plainRequests(t);
   await Promise.all((["exact", "0.5"] as const).map((rules) => t.test(rules, (it) => survive(it, rules, plain))));
 });
 
@@ -66,13 +74,13 @@ async function survive(t: TestContext, rules: "exact" | "0.5", plain: Promise<un
   const kind = unique();
   const replaceWorker = killable(t, "long-chat-worker.js", kind, rules);
   const calls = new Calls();
-  const kills = new Set(drawTurns(KILLS).map((turn) => stageOf(turn, draw(2) === 0)));
+  const kills = new Set(drawTurns(KILLS).map((turn, at) => stageOf(turn, at % 2 === 0)));
   const refusals = new Set(drawTurns(5));
   const answers = new EventEmitter();
   let notBefore = 0;
   const kill = async (): Promise<undefined> => {
     calls.allowRepeat();
-    await replaceWorker();
+    await replaceWorker(() => endLease(kind));
   };
   const model = await provider(t, (request, response) => {
     const turn = turnOf(request);
@@ -95,7 +103,7 @@ async function survive(t: TestContext, rules: "exact" | "0.5", plain: Promise<un
     return { body: {} };
   });
 
-  const task = await direct.start(kind, { providerUrl: model.url, toolUrl: tools.url, rounds });
+  const task = await direct.start(kind, { providerUrl: model.url, toolUrl: tools.url, rounds }, { id: kind });
   const approve = async (turn: number): Promise<void> => {
     await once(answers, `turn ${turn}`);
     await until(async () => (await task.describe()).awaitedSignals?.includes(`turn-${turn}`));

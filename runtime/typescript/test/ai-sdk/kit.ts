@@ -7,8 +7,9 @@ import { z } from "zod";
 import { type AgentOptions, durable } from "../../src/ai-sdk/index.js";
 import { type ContextHandler, kind, type KindOptions, type StreamEvent, type Task, type TaskHandle, withdraws } from "../../src/index.js";
 import { WorkflowKit } from "../../src/testing/index.js";
+import { PATIENCE_MILLIS } from "../timing.js";
 
-export const limit = { timeout: 60_000 };
+export const limit = { timeout: PATIENCE_MILLIS };
 export const inputSchema = z.object({});
 
 type Way = (task: Task, settings: { model: LanguageModel; tools?: ToolSet; maxRetries?: number; turns?: number }, options?: AgentOptions) => Promise<string>;
@@ -42,15 +43,16 @@ export async function textOf(task: TaskHandle<unknown>): Promise<string> {
   return shown.map((it) => (it.type === "chunk" ? it.text : "")).join("");
 }
 
-/** Starts a worker, and returns what replaces it with a new one. */
-export function killable(t: TestContext, file: string, ...args: string[]): () => Promise<void> {
+/** Starts a worker, and returns what replaces it with a new one. `afterDeath` runs in between. */
+export function killable(t: TestContext, file: string, ...args: string[]): (afterDeath?: () => Promise<void>) => Promise<void> {
   const start = (): ChildProcess => fork(new URL(file, import.meta.url), args, { execArgv: [] });
   let worker = start();
   t.after(() => worker.kill("SIGKILL"));
-  return async () => {
+  return async (afterDeath) => {
     const killed = worker;
     killed.kill("SIGKILL");
     await once(killed, "exit");
+    await afterDeath?.();
     if (worker === killed) worker = start();
   };
 }

@@ -8,7 +8,7 @@ const approve = inHandler(tool({ inputSchema: callSchema, execute: ({ turn }, ca
 const chat = kind<Chat, number>(process.argv[2]!, { exact: process.argv[3] === "exact", keepAlive: 1, backoff: { first: 10, longest: 10 } });
 
 process.on("disconnect", () => process.exit(1));
-await new Worker(new Client({ log: () => undefined }), { lease: "4s" })
+await new Worker(new Client({ log: () => undefined }))
   .handle(chat, async (payload, task) => {
     const sdk = { generateText: durable(task, generateText), streamText: durable(task, streamText) };
     return (await converse(payload, { ...sdk, agent: (it) => durable(task, it) }, approve)).length;

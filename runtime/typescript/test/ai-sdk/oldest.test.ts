@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { seedCount } from "../timing.js";
 
 const PACKAGE = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -19,7 +20,8 @@ test("exact agents work with the oldest supported release of the SDK", (t) => {
   symlinkSync(join(PACKAGE, "node_modules"), join(copy, "node_modules"), "junction");
   symlinkSync(join(PACKAGE, "node_modules/ai-oldest"), join(copy, "dist/node_modules/ai"), "junction");
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined, MESH_URL: undefined };
-  for (const file of ["parity", "exact"]) {
+  const isLongRun = seedCount(1) > 1;
+  for (const file of isLongRun ? ["parity", "exact"] : ["exact"]) {
     const { stdout, stderr } = spawnSync(process.execPath, ["--test-reporter=tap", `dist/test/ai-sdk/${file}.test.js`], { cwd: copy, env, encoding: "utf8" });
     assert.match(stdout, /# pass [1-9]\d*\n# fail 0\n# cancelled 0/, stdout + stderr);
   }

@@ -9,6 +9,7 @@ import { streamText } from "ai";
 import * as adapter from "../../src/ai-sdk/index.js";
 import { atPeer, direct, serve, until } from "../peer.js";
 import { KEY, provider, resultsIn, turnOf } from "./provider.js";
+import { scaled } from "../timing.js";
 
 const ROOT = new URL("../../../", import.meta.url);
 
@@ -25,7 +26,7 @@ test("the manual's recipe runs", atPeer, async (t) => {
 test("a cancel aborts the request to the provider", atPeer, async (t) => {
   let isClosed = false;
   const { model, requests } = await provider(t, (_, response) => void response.on("close", () => (isClosed = true)));
-  const [chat] = serve(t, (_, task) => adapter.durable(task, streamText)({ model, prompt: "never answered" }).text, direct, { lease: "2s" });
+  const [chat] = serve(t, (_, task) => adapter.durable(task, streamText)({ model, prompt: "never answered" }).text, direct, { lease: scaled(2000) });
   const task = await direct.start(chat, null);
   await until(() => requests.length > 0);
   await task.cancel();
