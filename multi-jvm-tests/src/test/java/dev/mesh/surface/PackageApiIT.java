@@ -4,13 +4,14 @@ import static dev.mesh.multijvm.support.Programs.shell;
 import static java.util.stream.Collectors.toSet;
 
 import dev.mesh.multijvm.support.Languages;
+import dev.mesh.multijvm.support.Timed;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the public names and arguments of the Python and the TypeScript package. */
 @Tag("lane2")
-@Tag("languages")
+@Timed(minutes = 5)
 class PackageApiIT {
   @Test
   void pythonKeepsItsNamesAndArguments() throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import static dev.mesh.multijvm.support.Programs.shell;
 
 import dev.mesh.multijvm.support.Languages;
 import dev.mesh.multijvm.support.Programs;
+import dev.mesh.multijvm.support.Timed;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import java.nio.file.Path;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Installs both packages from the mesh's package, and runs the order example with each. */
 @Tag("lane2")
-@Tag("languages")
+@Timed(minutes = 3)
 class InstallsIT {
   @TempDir static Path unpacked;
   @TempDir Path project;

@@ -2,9 +2,11 @@ package dev.mesh.multijvm.languages;
 
 import static dev.mesh.multijvm.support.Programs.assertHas;
 import static dev.mesh.multijvm.support.Programs.shell;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.multijvm.support.Languages;
+import dev.mesh.multijvm.support.Timed;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import java.nio.file.Files;
@@ -16,17 +18,32 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the tests of both packages, which include the suite of histories. */
 @Tag("lane2")
-@Tag("languages")
+@Timed(minutes = 5)
 @Execution(ExecutionMode.CONCURRENT)
 class PackagesIT {
-  private static final String FIND_TESTS = "export PYTHONPATH=tests\n";
+  /** Besides the histories, these tests depend on annotations, asyncio or the standard library. */
+  private static final String FOR_OLDEST_PYTHON =
+      """
+      test_{histories,recordings,typed,values,conversions,handlers,branches,async,exact_loop} \
+      test_{connections,processes.Connections,kinds}""";
+
+  /** Besides the histories, these tests depend on promise hooks, JSON, modules or HTTP. */
+  private static final String FOR_OLDEST_NODE =
+      "{histories,recordings,calls,exact,values,errors,package,cut-off,senders}";
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void theOldestPythonPassesWhatDependsOnItsVersion(MeshCluster cluster) throws Exception {
+    unittest(cluster, Runtimes.OLDEST_PYTHON.orSkip(), FOR_OLDEST_PYTHON);
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Tag("long")
   void theOldestPythonPassesTheTests(MeshCluster cluster) throws Exception {
     unittest(cluster, Runtimes.OLDEST_PYTHON.orSkip(), "discover -s tests");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Timed(minutes = 10)
   void theNewestPythonPassesTheTests(MeshCluster cluster) throws Exception {
     unittest(cluster, Runtimes.NEWEST_PYTHON.orDefault(), "discover -s tests");
   }
@@ -35,35 +52,42 @@ class PackagesIT {
   void agentsOfOpenAisSdkAreDurable(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
     String recordings = "test_recordings.Recordings.test_histories_of_agents_go_on";
-    unittest(cluster, FIND_TESTS, "openai_agents_{cases,exact,parity,changes} " + recordings);
+    unittest(cluster, "", "openai_agents_{cases,exact,parity,changes} " + recordings);
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   @Tag("long")
   void agentsOfOpenAisSdkSurviveKills(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
-    unittest(cluster, FIND_TESTS, "openai_agents_kills.Kills");
+    unittest(cluster, "", "openai_agents_kills.Kills");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void exactAgentsOfOpenAisSdkActLikeBareOnes(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
-    unittest(cluster, FIND_TESTS, "openai_agents_{kills.ExactKills,oracle}");
+    unittest(cluster, "", "openai_agents_{kills.ExactKills,oracle}");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void theOldestNodePassesWhatDependsOnItsVersion(MeshCluster cluster) throws Exception {
+    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), FOR_OLDEST_NODE, 0);
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Tag("long")
   void theOldestNodePassesTheTests(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), "dist/test", 1); // its fake timers lack unref
+    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), "*", 1); // its fake timers lack unref
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Timed(minutes = 10)
   void theNewestNodePassesTheTests(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test", 0);
+    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "*", 0);
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfTheAiSdkAreDurable(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test/ai-sdk", 0);
+    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "ai-sdk/*", 0);
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -85,8 +109,10 @@ class PackagesIT {
 
   @Test
   void theOldestPythonForExactKindsPassesTheirTests() throws Exception {
-    String script = Runtimes.EXACT_PYTHON.orSkip() + "python3 -B tests/test_without_guesses.py";
-    assertHas("\nOK", shell(Languages.PYTHON, script));
+    String script =
+        Runtimes.EXACT_PYTHON.orSkip()
+            + "MESH_SIM_FACTOR=$1 python3 -B tests/test_without_guesses.py";
+    assertHas("\nOK", shell(Languages.PYTHON, script, Languages.SEED_FACTOR));
   }
 
   @Test
@@ -103,18 +129,36 @@ class PackagesIT {
     assertHas("\nOK", shell(built, tests, Languages.PYTHON.resolve("tests")));
   }
 
+  /** Compiles the library first, because each process of the tests would do so again. */
   private static void unittest(MeshCluster cluster, String setUp, String tests) throws Exception {
     Languages.assumePython();
-    String script = setUp + "MESH_URL=$1 python3 -Bm unittest " + tests;
-    assertHas("\nOK", shell(Languages.PYTHON, script, cluster.urls()));
+    String script =
+        """
+        python3 -m compileall -q mesh
+        MESH_URL=$1 MESH_SIM_FACTOR=$2 PYTHONPATH=tests python3 -Bm unittest %s
+        """
+            .formatted(tests);
+    assertHas(
+        "\nOK", shell(Languages.PYTHON, setUp + script, cluster.urls(), Languages.SEED_FACTOR));
   }
 
-  private static void nodeTest(MeshCluster cluster, String setUp, String folder, int skipped)
+  /** Runs one file at a time, for which {@code node --test} has no option in Node 20.5. */
+  private static void nodeTest(MeshCluster cluster, String setUp, String files, int skipped)
       throws Exception {
     Languages.buildTypeScript();
-    String script = setUp + "MESH_URL=$1 node --test --test-reporter=tap $2/*.test.js";
-    assertHas(
-        "# fail 0\n# cancelled 0\n# skipped " + skipped + "\n",
-        shell(Languages.TYPESCRIPT, script, cluster.urls(), folder));
+    String script =
+        """
+        status=0
+        for file in dist/test/%s.test.js; do
+          echo "# $file"
+          MESH_URL=$1 MESH_SIM_FACTOR=$2 node --test-reporter=tap "$file" || status=1
+        done
+        exit $status
+        """
+            .formatted(files);
+    String output =
+        shell(Languages.TYPESCRIPT, setUp + script, cluster.urls(), Languages.SEED_FACTOR);
+    assertEquals(0, output.lines().filter(it -> it.matches(" *not ok .*")).count(), output);
+    assertEquals(skipped, output.lines().filter(it -> it.contains(" # SKIP")).count(), output);
   }
 }

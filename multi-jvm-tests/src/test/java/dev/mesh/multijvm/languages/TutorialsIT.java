@@ -11,8 +11,10 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.multijvm.support.Languages;
 import dev.mesh.multijvm.support.Programs;
+import dev.mesh.multijvm.support.Timed;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
+import dev.mesh.testkit.TestClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +37,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * Python and Node are the oldest ones, and no project sees an optional package.
  */
 @Tag("lane2")
-@Tag("languages")
+@Timed(minutes = 5)
 @Execution(ExecutionMode.CONCURRENT)
 class TutorialsIT {
   private static final String WORKER_PID = "kill -9 (\\d+)\n";
@@ -65,15 +67,21 @@ class TutorialsIT {
     assertPageQuotes("src/main/java/orders/Orders.java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
-    assertSurvivesAKill(
-        cluster.urls(), maven + script(), maven + named("mvn -q compile exec:java"));
+    assertSurvivesAKill(cluster, maven + script(), maven + named("mvn -q compile exec:java"));
   }
 
   @Test
   void spring() throws Exception {
     create("spring", "start/tutorial-java");
+    assertHas(
+        "Tests run: 1, Failures: 0", shell(project, mavenWithoutTheMesh() + shown("mvn test")));
+  }
+
+  @Test
+  @Tag("long")
+  void springSurvivesAKill() throws Exception {
+    create("spring", "start/tutorial-java");
     String maven = mavenWithoutTheMesh();
-    assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
     int http = Ports.free();
     Files.write(
         project.resolve("application.properties"),
@@ -81,8 +89,8 @@ class TutorialsIT {
             "mesh.http.port=" + http,
             "server.port=0",
             "pekko.remote.artery.canonical.port=" + Ports.free()));
-    assertSurvivesAKill(
-        "http://127.0.0.1:" + http, maven + script(), maven + named("mvn -q spring-boot:run"));
+    killAfterFirstParcel("http://127.0.0.1:" + http, maven + script());
+    assertGoesOn("http://127.0.0.1:" + http, maven + named("mvn -q spring-boot:run"));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -92,7 +100,7 @@ class TutorialsIT {
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
     Files.writeString(project.resolve("application.properties"), "server.port=0");
-    assertSurvivesAKill(cluster.urls(), maven + script(), maven + named("mvn -q spring-boot:run"));
+    assertSurvivesAKill(cluster, maven + script(), maven + named("mvn -q spring-boot:run"));
   }
 
   @Test
@@ -102,6 +110,13 @@ class TutorialsIT {
     assertPageQuotesParts("xml", "pom.xml");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 2, Failures: 0", shell(project, maven + "mvn test -Dtest=OrdersTest"));
+  }
+
+  @Test
+  @Tag("long")
+  void pekkoSurvivesAKill() throws Exception {
+    create("pekko", "languages/multi-node");
+    String maven = mavenWithoutTheMesh();
     int http = Ports.free();
     String start =
         "MESH_SKIP_ARCHIVE=1 JDK_JAVA_OPTIONS='-Dmesh.replication.call-timeout=1m -Dmesh.http.port=%d -Dpekko.remote.artery.canonical.port=%d' ./start"
@@ -170,7 +185,7 @@ class TutorialsIT {
     shell(folder, Runtimes.OLDEST_PYTHON.orDefault() + "python3 -m venv --without-pip bare");
     String python = "unset PYTHONPATH; source ../bare/bin/activate\n";
     assertHas("Ran 1 test", shell(project, python + shown("python3 -m unittest")));
-    assertSurvivesAKill(cluster.urls(), python + shown("python3 orders.py"));
+    assertSurvivesAKill(cluster, python + shown("python3 orders.py"));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -182,7 +197,7 @@ class TutorialsIT {
     shell(project, node + shown("npm install") + " --prefer-offline --no-audit");
     assertEquals("", shell(project, "find . -name ai -o -name @opentelemetry"));
     assertHas("pass 1", shell(project, node + shown("npm test")));
-    assertSurvivesAKill(cluster.urls(), node + shown("npm start"));
+    assertSurvivesAKill(cluster, node + shown("npm start"));
   }
 
   @Test
@@ -258,18 +273,31 @@ class TutorialsIT {
     return "MESH_SKIP_ARCHIVE=1 " + shown("./start");
   }
 
-  private void assertSurvivesAKill(String urls, String command) throws Exception {
-    assertSurvivesAKill(urls, command, command);
+  private void assertSurvivesAKill(MeshCluster cluster, String command) throws Exception {
+    assertSurvivesAKill(cluster, command, command);
   }
 
-  private void assertSurvivesAKill(String urls, String first, String second) throws Exception {
-    try (Terminal worker = startWorker(urls, first)) {
+  /** Takes the task from the dead worker at once, as the end of its lease would after 30 s. */
+  private void assertSurvivesAKill(MeshCluster cluster, String first, String second)
+      throws Exception {
+    killAfterFirstParcel(cluster.urls(), first);
+    TestClient client = cluster.client(0);
+    String token = "{\"token\": %s}".formatted(client.task("order-1").body().get("token"));
+    assertEquals(200, client.post("/v1/tasks/order-1/return", token).status());
+    assertGoesOn(cluster.urls(), second);
+  }
+
+  private void killAfterFirstParcel(String urls, String command) throws Exception {
+    try (Terminal worker = startWorker(urls, command)) {
       packFirstParcel(urls, worker);
       worker.awaitProcess(WORKER_PID).destroyForcibly();
       worker.awaitEnd();
       assertHas("charging Ada\n", worker.output());
     }
-    try (Terminal worker = startWorker(urls, second)) {
+  }
+
+  private void assertGoesOn(String urls, String command) throws IOException {
+    try (Terminal worker = startWorker(urls, command)) {
       worker.awaitOutput("packing parcel 6");
       assertHas(RESULT, submit(urls, "--wait=2m"));
       String output = worker.output();

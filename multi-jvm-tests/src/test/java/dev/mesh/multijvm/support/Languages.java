@@ -11,6 +11,9 @@ public final class Languages {
   public static final Path PYTHON = Path.of("../runtime/python").toAbsolutePath().normalize();
   public static final Path TYPESCRIPT = PYTHON.resolveSibling("typescript");
 
+  /** Multiplies the seeds that the libraries' tests draw. */
+  public static final int SEED_FACTOR = Integer.getInteger("mesh.sim.factor", 1);
+
   private static boolean isTypeScriptBuilt;
 
   private Languages() {}

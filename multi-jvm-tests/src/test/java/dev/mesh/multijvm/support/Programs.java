@@ -39,6 +39,9 @@ public final class Programs {
           hasEnded && process.exitValue() == 0,
           (hasEnded ? "" : "the program has timed out:\n") + Files.readString(output));
       return Files.readString(output);
+    } catch (InterruptedException e) {
+      e.addSuppressed(new AssertionError("the program still runs:\n" + Files.readString(output)));
+      throw e;
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mesh.multijvm.support.Browser;
 import dev.mesh.multijvm.support.Languages;
+import dev.mesh.multijvm.support.Timed;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs Python, TypeScript, the command line and the page with the tokens of teams. */
 @Tag("lane2")
-@Tag("languages")
+@Timed(minutes = 5)
 class TeamProgramsIT {
   @TempDir private static Path folder;
   private static TeamPeer peer;
