@@ -48,7 +48,7 @@ class EveryCallTest {
   /**
    * The releases, by their feature levels from 1. A form that a release lacks is the one before.
    */
-  private static final List<String> RELEASES = List.of("0.3", "0.4", "0.5", "0.6");
+  private static final List<String> RELEASES = List.of("0.3", "0.4", "0.5", "0.6", "0.7");
 
   /** The fields that released messages have only from level 4 on, with their values until then. */
   private static final Map<String, Object> BELOW_LEVEL_4 =
