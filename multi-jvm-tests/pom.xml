@@ -121,36 +121,6 @@
         </plugins>
       </build>
     </profile>
-    <!-- The tests of the languages mostly wait, and each has a single peer. So they run after the others, five at a time. -->
-    <profile>
-      <id>lane2</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default</id>
-                <configuration><excludedGroups>languages</excludedGroups></configuration>
-              </execution>
-              <execution>
-                <id>languages</id>
-                <goals><goal>integration-test</goal></goals>
-                <configuration>
-                  <groups>(${mesh.test.tags}) &amp; languages</groups>
-                  <systemPropertyVariables>
-                    <junit.jupiter.execution.parallel.config.strategy>fixed</junit.jupiter.execution.parallel.config.strategy>
-                    <junit.jupiter.execution.parallel.config.fixed.parallelism>5</junit.jupiter.execution.parallel.config.fixed.parallelism>
-                    <junit.jupiter.execution.parallel.config.fixed.max-pool-size>5</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
-                  </systemPropertyVariables>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
     <!-- An hour of work under faults: mvn -Pchaos verify -pl multi-jvm-tests -am -->
     <profile>
       <id>chaos</id>
