@@ -36,7 +36,7 @@ public final class MultiNodeRun {
   private final List<String> roles;
   private String configuration = "";
   private String settings = "";
-  private Duration timeout = Duration.ofMinutes(10);
+  private Duration timeout = TimeFactor.scale(Duration.ofMinutes(10));
 
   private MultiNodeRun(Class<? extends MeshNodeSpec> spec, List<String> roles) {
     this.spec = spec;

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -58,17 +59,18 @@ record RoleSettings(
         actor.provider = cluster
         remote.artery.advanced.maximum-frame-size = 1 MiB
         # All JVMs start at once, which can take long on a busy machine.
-        logger-startup-timeout = 3m
-        actor.creation-timeout = 3m
-        remote.artery.bind.bind-timeout = 3m
+        logger-startup-timeout = %1$ss
+        actor.creation-timeout = %1$ss
+        remote.artery.bind.bind-timeout = %1$ss
         testconductor {
-          barrier-timeout = 3m
-          connect-timeout = 3m
-          query-timeout = 3m
-          client-reconnects = 180
+          barrier-timeout = %1$ss
+          connect-timeout = %1$ss
+          query-timeout = %1$ss
+          client-reconnects = %1$s
         }
       }
-      """;
+      """
+          .formatted(TimeFactor.scale(Duration.ofMinutes(3)).toSeconds());
 
   /** Returns the options from which a JVM reads these settings with {@link #ofThisJvm}. */
   List<String> options() {

@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
 /** An HTTP client for one peer. It uses the public interface, like a user's script. Thread-safe. */
 public final class TestClient {
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration CONNECT_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(2));
+  private static final Duration ANSWER_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(60));
   private static final int PAGE = 500;
   private static final String DATA = "data: ";
 

@@ -7,9 +7,10 @@ import java.time.Duration;
 public interface TestPeer {
   /**
    * The time-out for everything that a peer should do soon. It is long, because the machine may be
-   * busy.
+   * busy: 90 seconds, multiplied by the environment variable {@code MESH_TEST_TIME_FACTOR} if that
+   * is set.
    */
-  Duration TIMEOUT = Duration.ofSeconds(90);
+  Duration TIMEOUT = TimeFactor.scale(Duration.ofSeconds(90));
 
   String name();
 

@@ -30,12 +30,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -63,7 +61,6 @@ class AssistantIT {
   }
 
   @Test
-  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void theReaderEndsWithEachTextOnce() throws Exception {
     String[] urls = startPeers();
     RemoteMesh mesh = RemoteMesh.at(urls);

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -96,7 +97,7 @@ class FanOutIT {
     long startNanos = System.nanoTime();
     int before = otherTasks;
     await(what)
-        .atMost(Duration.ofMinutes(10))
+        .atMost(scaledSeconds(600))
         .pollInSameThread()
         .until(
             () -> {

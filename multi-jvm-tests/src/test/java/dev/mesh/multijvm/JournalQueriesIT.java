@@ -1,5 +1,6 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.persistence.ReplicatedLogExtension;
@@ -38,7 +39,6 @@ import org.junit.jupiter.api.Tag;
  */
 @Tag("long")
 class JournalQueriesIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int WRITERS = 20;
 
   /** Persists one event, and stops. */
@@ -106,7 +106,7 @@ class JournalQueriesIT {
           system.systemActorOf(new Writer(i), "writer-" + round + "-" + i, Props.empty());
       result(
           AskPattern.<ActorRef<Integer>, Integer>ask(
-              writer, replyTo -> replyTo, TIMEOUT, system.scheduler()));
+              writer, replyTo -> replyTo, SOON, system.scheduler()));
     }
   }
 
@@ -131,6 +131,6 @@ class JournalQueriesIT {
   }
 
   private static <T> T result(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LargeValuesIT {
   private static final int COUNT = 64;
   private static final int BYTES = 16 << 20;
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration PATIENCE = scaledSeconds(600);
 
   /** The handlers. Those that begin with {@code send} play the application. */
   static final class Application implements MeshApplication {

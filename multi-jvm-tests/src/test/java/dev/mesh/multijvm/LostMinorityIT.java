@@ -1,5 +1,7 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
+
 import dev.mesh.multijvm.support.IsolatedRun;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("long")
 class LostMinorityIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = scaledSeconds(240);
 
   @Test
   void theMajorityStillRunsTasks(@TempDir Path folder) {

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
 @Tag("long")
 @Isolated("it measures a time")
 class MakespanIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(9);
+  private static final Duration TIMEOUT = scaledSeconds(540);
 
   @Test
   void completesEachTaskOnceOnUnequalPeersWithFaults(@TempDir Path folder) {

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -18,7 +19,6 @@ import dev.mesh.task.TasksException;
 import dev.mesh.testkit.MeshNodeSpec;
 import dev.mesh.testkit.MultiNodeRun;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +55,6 @@ class MeshFormsIT {
 
   /** One of the three peers. Peer "c" is cut off. */
   static final class Peer extends MeshNodeSpec {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final String KIND = "shout";
     private static final int TASKS = 60;
 
@@ -95,7 +94,7 @@ class MeshFormsIT {
         joinMesh();
         readTasksOfTheMajority();
       }
-      await().atMost(TIMEOUT).until(() -> members() == 3);
+      await().atMost(SOON).until(() -> members() == 3);
       barrier("healed");
       if (is("c")) {
         runTasks("after");
@@ -114,13 +113,13 @@ class MeshFormsIT {
                 return released.thenApply(go -> answer.toArray());
               });
       awaitMode(PeerMode.NORMAL);
-      await().atMost(TIMEOUT).until(() -> members() == 3);
+      await().atMost(SOON).until(() -> members() == 3);
     }
 
     /** Runs tasks such that no task ends before each peer has started one. */
     private void runATaskAtEachPeer() throws Exception {
       List<CompletableFuture<TaskResult>> submitted = is("a") ? submit("before") : List.of();
-      assertTrue(working.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "this peer got no task");
+      assertTrue(working.await(SOON.toSeconds(), TimeUnit.SECONDS), "this peer got no task");
       barrier("working");
       released.complete(null);
       Set<PeerId> workers =
@@ -131,7 +130,7 @@ class MeshFormsIT {
     }
 
     private void checkMajority() throws Exception {
-      await().atMost(TIMEOUT).until(() -> members() == 2);
+      await().atMost(SOON).until(() -> members() == 2);
       if (is("a")) {
         runTasks("meanwhile");
       }
@@ -191,11 +190,11 @@ class MeshFormsIT {
     }
 
     private void awaitMode(PeerMode mode) {
-      await().atMost(TIMEOUT).untilAsserted(() -> assertEquals(mode, mesh.mode()));
+      await().atMost(SOON).untilAsserted(() -> assertEquals(mode, mesh.mode()));
     }
 
     private static <T> T get(CompletionStage<T> stage) throws Exception {
-      return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      return stage.toCompletableFuture().get(SOON.toSeconds(), TimeUnit.SECONDS);
     }
   }
 }

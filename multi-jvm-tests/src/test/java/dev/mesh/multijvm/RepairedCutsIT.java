@@ -1,5 +1,6 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 
 import dev.mesh.multijvm.support.IsolatedRun;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("long")
 class RepairedCutsIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(9);
+  private static final Duration TIMEOUT = scaledSeconds(540);
 
   @Test
   void allPeersReturnAfterLongCuts(@TempDir Path folder) {

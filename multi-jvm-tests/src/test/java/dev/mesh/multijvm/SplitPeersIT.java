@@ -1,5 +1,6 @@
 package dev.mesh.multijvm;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("long")
 class SplitPeersIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(9);
+  private static final Duration TIMEOUT = scaledSeconds(540);
 
   @Test
   void peersWithoutAMajorityAreReadOnlyUntilTheLinksAreRepaired(@TempDir Path folder) {

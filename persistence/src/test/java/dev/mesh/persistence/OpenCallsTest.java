@@ -1,5 +1,6 @@
 package dev.mesh.persistence;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -134,7 +135,7 @@ class OpenCallsTest {
     callers.forEach(CompletableFuture::join);
     assertFalse(opened.isEmpty());
     for (OpenCalls.Call<Integer> call : opened) {
-      call.handle((answer, failure) -> null).orTimeout(90, TimeUnit.SECONDS).join();
+      call.handle((answer, failure) -> null).orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
     }
   }
 
@@ -158,7 +159,12 @@ class OpenCallsTest {
   private static Throwable failure(CompletionStage<?> stage) {
     return assertThrows(
             CompletionException.class,
-            () -> stage.toCompletableFuture().copy().orTimeout(90, TimeUnit.SECONDS).join())
+            () ->
+                stage
+                    .toCompletableFuture()
+                    .copy()
+                    .orTimeout(SOON.toSeconds(), TimeUnit.SECONDS)
+                    .join())
         .getCause();
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh;
 
+import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,7 +17,6 @@ import dev.mesh.task.Tasks;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** An application's code overflows the stack, or its tasks form a long chain. The peer goes on. */
 @Tag("lane2")
 class ApplicationErrorsTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir static Path folder;
   private static MeshOfOne app;
@@ -78,9 +78,7 @@ class ApplicationErrorsTest {
 
     int groups = Peer.get(app.system()).state().groupsLed().size();
     group.propose(Bytes.utf8("a"));
-    Awaitility.await()
-        .atMost(PATIENCE)
-        .until(() -> Peer.get(app.system()).state().groupsLed().size() < groups);
+    Awaitility.await().until(() -> Peer.get(app.system()).state().groupsLed().size() < groups);
     assertEquals(TaskStatus.COMPLETED, run(Task.of("echo")).status());
   }
 
@@ -94,16 +92,16 @@ class ApplicationErrorsTest {
                 .mapToObj(i -> Task.of("nobody").id("link-" + i).after("link-" + (i - 1)))
                 .toList()));
     get(tasks.cancel("link-0"));
-    assertEquals(TaskStatus.FAILED, get(tasks.await("link-" + (length - 1), PATIENCE)).status());
+    assertEquals(TaskStatus.FAILED, get(tasks.await("link-" + (length - 1), SOON)).status());
   }
 
   private static TaskView run(Task task) throws Exception {
     get(tasks.enqueue(task));
-    return get(tasks.await(task.id(), PATIENCE));
+    return get(tasks.await(task.id(), SOON));
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(2, TimeUnit.MINUTES);
+    return stage.toCompletableFuture().get(scaledSeconds(120).toSeconds(), TimeUnit.SECONDS);
   }
 
   private static final class Overflowing implements ReplicatedMachine {

@@ -1,5 +1,6 @@
 package dev.mesh;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -18,7 +19,6 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +43,7 @@ class EmbeddingTest {
           mesh.tasks()
               .submit(Task.of("add", new Sum(2, 3)))
               .toCompletableFuture()
-              .orTimeout(90, TimeUnit.SECONDS)
+              .orTimeout(SOON.toSeconds(), TimeUnit.SECONDS)
               .join();
       assertEquals(5, result.as(Integer.class));
     }
@@ -58,7 +58,6 @@ class EmbeddingTest {
       Stages.await(app.mesh().memory("config").put("kept", new byte[1]));
       backup =
           await()
-              .atMost(Duration.ofMinutes(1))
               .ignoreException(ReplicatedLogException.class)
               .until(() -> app.mesh().backUp(folder.resolve("backups")), any -> true);
       lost = Stages.await(app.mesh().memory("config").put("lost", new byte[1]));

@@ -1,5 +1,6 @@
 package dev.mesh;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -52,7 +53,7 @@ class EndedMeshTest {
       ActorSystem<Void> system =
           ActorSystem.create(Behaviors.empty(), "app", MeshOfOne.config(folder));
       Mesh mesh = Mesh.get(system);
-      mesh.ready().toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+      mesh.ready().toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
       mesh.tasks().handle("never", context -> new CompletableFuture<>());
       List<CompletableFuture<Void>> callers = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
@@ -141,7 +142,7 @@ class EndedMeshTest {
         ActorSystem.create(Behaviors.empty(), "reader", ConfigFactory.load());
     try {
       Mesh mesh = Mesh.get(system);
-      mesh.ready().toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+      mesh.ready().toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
       CompletableFuture<Void> begun = new CompletableFuture<>();
       CompletableFuture<?> watch =
           memory(mesh)
@@ -150,9 +151,9 @@ class EndedMeshTest {
                   Sink.foreach(change -> begun.complete(null)),
                   SystemMaterializer.get(reader).materializer())
               .toCompletableFuture();
-      begun.orTimeout(90, TimeUnit.SECONDS).join();
+      begun.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
       system.terminate();
-      watch.handle((done, failure) -> null).orTimeout(90, TimeUnit.SECONDS).join();
+      watch.handle((done, failure) -> null).orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
     } finally {
       reader.terminate();
       system.terminate();

@@ -1,12 +1,12 @@
 package dev.mesh;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.mesh.peer.Peer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The number of groups is fixed when a mesh is founded. */
 class MismatchedMeshTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @TempDir Path folder;
 
@@ -27,7 +26,7 @@ class MismatchedMeshTest {
   }
 
   private static <T> T result(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   private void assertFails(String numbers, String message) {
@@ -43,11 +42,7 @@ class MismatchedMeshTest {
   @Test
   void aPeerWithAnotherNumberOfGroupsFailsAndNamesTheSettingToCorrect() {
     withMesh(
-        "",
-        mesh ->
-            await()
-                .atMost(TIMEOUT)
-                .until(() -> Peer.get(mesh.system()).state().directory().isFounded()));
+        "", mesh -> await().until(() -> Peer.get(mesh.system()).state().directory().isFounded()));
     assertFails(
         "mesh.replication.groups = 4",
         "mesh.replication.groups = 4 at this peer, but the mesh was founded with 2; set it to 2");

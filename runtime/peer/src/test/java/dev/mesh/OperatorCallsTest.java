@@ -10,18 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.OperatorException.Reason;
 import dev.mesh.protocols.PeerId;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The operator's calls at a mesh of one peer. */
-@Timeout(120)
 class OperatorCallsTest {
   private static MeshOfOne application;
   private static Mesh mesh;
@@ -51,7 +48,6 @@ class OperatorCallsTest {
 
   private static MeshStatus awaitState(MeshStatus.State state) {
     return await()
-        .atMost(Duration.ofMinutes(1))
         .until(
             () -> mesh.status().toCompletableFuture().join(),
             it -> it.peers().get(0).state() == state && it.peers().get(0).isAnswering());

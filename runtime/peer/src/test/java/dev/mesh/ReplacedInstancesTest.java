@@ -1,5 +1,6 @@
 package dev.mesh;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(600)
 class ReplacedInstancesTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration PATIENCE = scaledSeconds(120);
   private static final int CALLERS = 4;
 
   /** The run time of a task, so that an instance stops with running tasks. */

@@ -1,5 +1,7 @@
 package dev.mesh.multijvm.chaos;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
+
 import dev.mesh.multijvm.support.IsolatedRun;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.VirtualNetwork;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("lane2")
 class CutOffPeersIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = scaledSeconds(240);
 
   @Test
   void memoryIsLinearizableWhileLeadersAreCutOff(@TempDir Path folder) {

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.chaos;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the clients and the checker together, with a correct and a faulty memory. */
 class MemoryLoadTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int WRITES = 400;
   private static final MemoryLoad.Shape SHAPE =
       new MemoryLoad.Shape(6, 2, Duration.ofMillis(1), 11);
@@ -47,11 +47,11 @@ class MemoryLoadTest {
   private List<Operation> load(FakeMemory memory) {
     Path file = folder.resolve("history.jsonl");
     try (HistoryRecorder recorder = HistoryRecorder.in(file);
-        MemoryHttp http = new MemoryHttp("ns", TIMEOUT);
+        MemoryHttp http = new MemoryHttp("ns", SOON);
         MemoryLoad load =
             MemoryLoad.start(http, recorder, List.of(memory.address(), memory.address()), SHAPE)) {
       await()
-          .atMost(TIMEOUT)
+          .atMost(SOON)
           .failFast(load::check)
           .until(() -> load.written(0) > WRITES / 2 && load.written(1) > WRITES / 2);
       load.stop();

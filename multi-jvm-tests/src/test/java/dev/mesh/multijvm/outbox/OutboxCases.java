@@ -1,5 +1,7 @@
 package dev.mesh.multijvm.outbox;
 
+import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -40,7 +42,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -50,7 +51,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * empty database. {@code mesh.sim.seed} chooses other random transactions.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(120)
 abstract class OutboxCases {
   static final int MAX_PAYLOAD = 256 * 1024;
 
@@ -198,7 +198,7 @@ abstract class OutboxCases {
       connection.commit();
       // MySQL is slow with such rows, and each look takes a new connection.
       soon()
-          .atMost(Duration.ofMinutes(10))
+          .atMost(scaledSeconds(600))
           .pollInterval(Duration.ofSeconds(1))
           .until(database::waitingIds, List.of()::equals);
       assertEquals(LargeValue.MAX_BYTES - 2, task.result());
@@ -400,10 +400,7 @@ abstract class OutboxCases {
   }
 
   static ConditionFactory soon() {
-    return await()
-        .atMost(Duration.ofSeconds(60))
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(20));
+    return await().atMost(SOON).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
   }
 
   void awaitEmptyTable() {

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.protocols;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.events.PeerMode;
@@ -20,8 +21,6 @@ import org.awaitility.core.ThrowingRunnable;
 /** One of the three peers, as a {@link Spec} sees it. The peer is named after its role. */
 final class Node extends MeshNodeSpec {
   static final List<String> ROLES = List.of("a", "b", "c");
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   static String settings(Path folder) {
     return """
@@ -86,14 +85,10 @@ final class Node extends MeshNodeSpec {
   }
 
   static void eventually(ThrowingRunnable assertion) {
-    Awaitility.await().pollDelay(Duration.ZERO).atMost(TIMEOUT).untilAsserted(assertion);
+    Awaitility.await().pollDelay(Duration.ZERO).atMost(SOON).untilAsserted(assertion);
   }
 
   static <T> T get(CompletionStage<T> stage) {
-    return stage
-        .toCompletableFuture()
-        .copy()
-        .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-        .join();
+    return stage.toCompletableFuture().copy().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.multijvm.teams;
 
 import static dev.mesh.multijvm.support.Programs.assertHas;
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -46,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Uses the Java client with scoped tokens. */
 @Tag("lane2")
 class TeamClientIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String LARGE = "x".repeat(300_000);
   private static final Kind<String, String> ORDER =
       kind("billing.order").retention(Duration.ofHours(1)).keepAlive(4);
@@ -111,7 +111,7 @@ class TeamClientIT {
           try (Workflows client = workflows(owner)) {
             TaskHandle<String> order = client.start(ORDER.task(LARGE));
             order.signal(APPROVED, "Ada");
-            String result = order.result(TIMEOUT);
+            String result = order.result(SOON);
             assertHas(order.id() + " 300000 Ada: ", result);
             assertHas("may not start the kind 'shop.secret'", result);
             assertEquals(token, order.view().peer().orElseThrow().value());
@@ -120,7 +120,7 @@ class TeamClientIT {
         String key = token.equals("teamless") ? token : "billing." + token;
         List<TaskHandle<Integer>> counts =
             Stream.generate(() -> worker.start(COUNT.task(1).key(key))).limit(3).toList();
-        assertEquals(3, counts.get(2).result(TIMEOUT));
+        assertEquals(3, counts.get(2).result(SOON));
       }
     }
     assertHas("billing.order", billing.retentions().toString());
@@ -128,7 +128,7 @@ class TeamClientIT {
 
   @Test
   void aLimitedWorkerUsesVotesAndWinners() throws Exception {
-    Vote vote = Vote.of("Ship?", 1, List.of("limited"), TIMEOUT);
+    Vote vote = Vote.of("Ship?", 1, List.of("limited"), SOON);
     try (Workflows worker = workflows("limited")) {
       worker.handle(PART, (text, steps) -> text);
       worker.handle(
@@ -136,9 +136,9 @@ class TeamClientIT {
       String part = worker.start(PART.task("approved: ").key("billing.parts")).id();
       TaskHandle<String> order = worker.start(ORDER.task(part));
       RemoteDecisions decisions = new RemoteDecisions(peer.client("limited").client());
-      await().atMost(TIMEOUT).until(() -> !decisions.list(Optional.empty()).isEmpty());
+      await().atMost(SOON).until(() -> !decisions.list(Optional.empty()).isEmpty());
       decisions.vote(decisions.list(Optional.empty()).get(0).value().id(), Optional.empty(), true);
-      assertEquals("approved: true", order.result(TIMEOUT));
+      assertEquals("approved: true", order.result(SOON));
     }
   }
 
@@ -149,8 +149,8 @@ class TeamClientIT {
     Task foreign = Task.of("shop.secret");
     assertEquals("billing." + first.id(), billing.submit(first));
     assertEquals(Set.of(foreign.id()), billing.submitAll(List.of(first, second, foreign)).keySet());
-    assertEquals(TaskStatus.COMPLETED, billing.await(second.id(), TIMEOUT).status());
-    assertEquals(LARGE.length(), billing.awaitResult(first.id(), TIMEOUT).length);
+    assertEquals(TaskStatus.COMPLETED, billing.await(second.id(), SOON).status());
+    assertEquals(LARGE.length(), billing.awaitResult(first.id(), SOON).length);
     assertTrue(billing.submit("echo", new byte[1]).startsWith("billing."));
     billing.schedules().put(RemoteSchedule.of("billing.yearly", "@yearly", Task.of("echo")));
   }
@@ -172,8 +172,8 @@ class TeamClientIT {
       assertEquals("billing." + first.id(), outbox.enqueue(connection, first));
       String second = outbox.enqueue(connection, Task.of("echo").after(first.id()));
       connection.commit();
-      await().atMost(TIMEOUT).until(() -> outbox.backlog().waiting() == 0);
-      assertEquals(TaskStatus.COMPLETED, billing.await(second, TIMEOUT).status());
+      await().atMost(SOON).until(() -> outbox.backlog().waiting() == 0);
+      assertEquals(TaskStatus.COMPLETED, billing.await(second, SOON).status());
     }
   }
 
@@ -185,7 +185,7 @@ class TeamClientIT {
     try (Workflows worker = workers.workflows()) {
       worker.handle(PART, (text, steps) -> text);
       await()
-          .atMost(TIMEOUT)
+          .atMost(SOON)
           .untilAsserted(() -> assertHas("'billing.part' is outside", workers.denial().orElse("")));
     }
   }
@@ -199,7 +199,7 @@ class TeamClientIT {
       assertTrue(link.expires().isAfter(Instant.now().plus(Duration.ofDays(2))));
       assertFalse(link.toString().contains(link.path()));
       billing.client().post(link.path(), new byte[0]);
-      assertHas(" 1 Ada: ", order.result(TIMEOUT));
+      assertHas(" 1 Ada: ", order.result(SOON));
 
       Pass stream = billing.passes().forStream(order.id(), PassOptions.DEFAULT);
       assertTrue(billing.client().get(stream.path() + "?wait=1s").has("end"));

@@ -2,6 +2,7 @@ package dev.mesh.multijvm.teams;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.command;
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
@@ -30,7 +30,6 @@ import java.util.UUID;
 final class TeamCommands {
   static final String PASSED = "all commands have passed";
   private static final int REFUSED = 1;
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private TeamCommands() {}
 
@@ -88,7 +87,7 @@ final class TeamCommands {
     }
     assertFalse(command(0, "tasks --kind billing.order").contains("shop.exported"));
     assertHas("shop.exported", command(0, "tasks --kind billing.order --any-owner"));
-    await().atMost(TIMEOUT).untilAsserted(() -> assertHas("billing.order", command(0, "status")));
+    await().atMost(SOON).untilAsserted(() -> assertHas("billing.order", command(0, "status")));
     assertHas("\"alerts\":", command(0, "status --json"));
     command(0, "serial");
     command(0, "cancel shop.exported");
@@ -112,7 +111,7 @@ final class TeamCommands {
   }
 
   private static void retriesAndVotes(Workflows workflows) {
-    Vote vote = Vote.of("Refund?", 1, List.of("billing"), TIMEOUT);
+    Vote vote = Vote.of("Refund?", 1, List.of("billing"), SOON);
     workflows.handle(
         Kind.of("billing.refund", Void.class, Boolean.class).retries(0),
         (none, steps) -> {
@@ -122,7 +121,7 @@ final class TeamCommands {
     command(1, "submit --kind billing.refund --id billing.refund --wait 1m");
     assertHas("retrying billing.refund", command(0, "retry --all --kind billing.refund"));
     // The list fails for a moment while the mesh makes the group of its first decision.
-    await().atMost(TIMEOUT).untilAsserted(() -> assertHas("open", command(0, "decision")));
+    await().atMost(SOON).untilAsserted(() -> assertHas("open", command(0, "decision")));
     String open = command(0, "decision --json");
     command(0, "vote %s yes".formatted(open.replaceFirst(".*?\"id\":\"([^\"]+)\".*", "$1")));
     assertEquals("true", command(0, "task billing.refund --result --wait 1m"));
@@ -137,7 +136,7 @@ final class TeamCommands {
     Credentials credentials =
         Credentials.of(Path.of(System.getenv("MESH_KEYS"))).withToken(System.getenv(tokenVariable));
     MeshClient client =
-        new MeshClient(List.of(URI.create(System.getenv("MESH_URL"))), credentials, TIMEOUT);
+        new MeshClient(List.of(URI.create(System.getenv("MESH_URL"))), credentials, SOON);
     return new RemoteMesh(client);
   }
 }

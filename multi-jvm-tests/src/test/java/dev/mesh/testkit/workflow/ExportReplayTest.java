@@ -1,5 +1,6 @@
 package dev.mesh.testkit.workflow;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -22,7 +23,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -116,9 +116,7 @@ class ExportReplayTest {
   }
 
   private static void awaitOutput(String command, String part) {
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .untilAsserted(() -> assertTrue(run(0, command).contains(part)));
+    await().atMost(SOON).untilAsserted(() -> assertTrue(run(0, command).contains(part)));
   }
 
   private static void awaitWait(String id, String signal) {

@@ -1,5 +1,6 @@
 package dev.mesh.persistence.replicated;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -81,7 +82,7 @@ class ProjectionsTest {
   }
 
   private static <T> T result(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   private static final class H2 implements JdbcSession {
@@ -186,7 +187,6 @@ class ProjectionsTest {
     /** Waits for the lines. Their order counts within each notebook, whose id is the first word. */
     void awaitLines(List<String> expected) {
       await()
-          .atMost(Duration.ofSeconds(90))
           .untilAsserted(
               () ->
                   assertEquals(

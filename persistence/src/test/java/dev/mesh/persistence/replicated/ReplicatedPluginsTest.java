@@ -14,7 +14,6 @@ import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.journal.LocalGroup;
 import dev.mesh.persistence.machine.journal.MachineProbe;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -96,7 +95,6 @@ class ReplicatedPluginsTest {
     List<String> all = write(first, "last");
     kit.createTestProbe()
         .awaitAssert(
-            Duration.ofSeconds(10),
             () -> {
               MachineProbe machine = new MachineProbe(group.machine);
               assertTrue(machine.snapshots("n").get(0).parts() > 1);

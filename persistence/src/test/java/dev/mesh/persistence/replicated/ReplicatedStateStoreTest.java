@@ -1,5 +1,6 @@
 package dev.mesh.persistence.replicated;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -66,7 +67,7 @@ class ReplicatedStateStoreTest {
   }
 
   private static <T> T result(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   @SuppressWarnings("unchecked") // a class literal has no type arguments

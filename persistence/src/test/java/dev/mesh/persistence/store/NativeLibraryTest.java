@@ -1,5 +1,6 @@
 package dev.mesh.persistence.store;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,7 +60,7 @@ class NativeLibraryTest {
             .redirectErrorStream(true)
             .redirectOutput(temp.resolve("output").toFile())
             .start();
-    assertTrue(opener.waitFor(90, TimeUnit.SECONDS));
+    assertTrue(opener.waitFor(SOON.toSeconds(), TimeUnit.SECONDS));
     return opener.exitValue();
   }
 

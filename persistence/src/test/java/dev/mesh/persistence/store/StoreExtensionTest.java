@@ -1,5 +1,6 @@
 package dev.mesh.persistence.store;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -64,7 +65,7 @@ class StoreExtensionTest {
     boolean hasWaited = !opening.isDone();
     mayEnd.complete(Done.done());
     assertTrue(hasWaited);
-    assertNotNull(opening.get(1, TimeUnit.MINUTES));
+    assertNotNull(opening.get(SOON.toSeconds(), TimeUnit.SECONDS));
   }
 
   @Test

@@ -4,6 +4,7 @@ import static dev.mesh.persistence.store.StoreFixtures.killedCopy;
 import static dev.mesh.persistence.store.StoreFixtures.logs;
 import static dev.mesh.persistence.store.StoreFixtures.settings;
 import static dev.mesh.persistence.store.StoreFixtures.utf8;
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -131,7 +132,7 @@ class StoreOpeningTest {
               .redirectErrorStream(true)
               .start();
       String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      assertTrue(other.waitFor(90, TimeUnit.SECONDS));
+      assertTrue(other.waitFor(SOON.toSeconds(), TimeUnit.SECONDS));
       assertEquals(7, other.exitValue(), said);
       assertTrue(said.contains("in use by process " + ProcessHandle.current().pid()), said);
       assertTrue(said.contains("mesh.data-dir"), said);

@@ -1,5 +1,6 @@
 package dev.mesh.cli;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -131,7 +132,7 @@ class KvCommandTest extends CommandTest {
     CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> kv("watch"));
     Awaitility.await().until(() -> out.toString().contains("ready"));
     peer.close();
-    assertEquals(3, exit.orTimeout(90, TimeUnit.SECONDS).join());
+    assertEquals(3, exit.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join());
     assertTrue(out.toString().contains("put k 1 v\nready\n"), out.toString());
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.cli;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +12,6 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -24,7 +24,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs a peer in a process of its own, and checks the exit code by which systemd decides. */
 @Tag("lane2")
 class PeerExitTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   @TempDir Path folder;
   private final int httpPort = Ports.free();
@@ -40,10 +39,10 @@ class PeerExitTest {
   @Test
   void waitsForItsTaskAfterTermAndExitsWith0AfterASecondOne() throws Exception {
     start(Fault.HANDLER_HANGS);
-    await().atMost(PATIENCE).until(() -> log().contains(FaultyPeer.HANGS));
-    await().atMost(PATIENCE).until(() -> statusOf("/v1/ready") == 200);
+    await().until(() -> log().contains(FaultyPeer.HANGS));
+    await().until(() -> statusOf("/v1/ready") == 200);
     peer.destroy();
-    await().atMost(PATIENCE).until(() -> statusOf("/v1/ready") == 503);
+    await().until(() -> statusOf("/v1/ready") == 503);
     assertEquals(200, statusOf("/v1/tasks"));
     peer.destroy();
     assertEquals(0, exitCode(), log());
@@ -108,7 +107,7 @@ class PeerExitTest {
   }
 
   private int exitCode() throws Exception {
-    assertTrue(peer.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS), "still running: " + log());
+    assertTrue(peer.waitFor(SOON.toSeconds(), TimeUnit.SECONDS), "still running: " + log());
     return peer.exitValue();
   }
 

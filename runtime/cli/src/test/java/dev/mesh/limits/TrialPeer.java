@@ -1,5 +1,6 @@
 package dev.mesh.limits;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.function.Executable;
 /** The real peer that the trials share. No setting moves a bound. */
 final class TrialPeer implements AutoCloseable {
   static final ObjectMapper JSON = new ObjectMapper();
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  static final Duration PATIENCE = scaledSeconds(300);
 
   private static final String PERMISSIONS =
       """

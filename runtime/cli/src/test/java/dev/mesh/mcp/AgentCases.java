@@ -1,5 +1,6 @@
 package dev.mesh.mcp;
 
+import static dev.mesh.testing.Patience.scaledSecondsText;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -60,16 +61,15 @@ abstract class AgentCases extends McpFixture {
       System.setIn(new PipedInputStream(input));
       input.write(CALL.getBytes(UTF_8));
       command.start();
-      await().atMost(TIMEOUT).until(() -> members().contains("thinker"));
+      await().until(() -> members().contains("thinker"));
       sendAsCommand("plain", CALL);
       join(agent("plain"));
-      sendAsCommand("brief&lease=2s", CALL);
+      sendAsCommand("brief&lease=" + scaledSecondsText(2), CALL);
       String task = submit();
       awaitClaim(ann, task);
       sendAsCommand("ann", CALL);
 
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 sendAsCommand("brief", AgentHeartbeat.MESSAGE);
@@ -79,7 +79,7 @@ abstract class AgentCases extends McpFixture {
       assertTrue(check("plain").has("lastSeen"));
       assertEquals("up", statusOf("plain"));
       // A stall may end its pulse, too, and then only a heartbeat brings it back.
-      await().atMost(TIMEOUT).until(() -> statusOf("thinker"), "up"::equals);
+      await().until(() -> statusOf("thinker"), "up"::equals);
 
       sendAsCommand("ann", AgentHeartbeat.MESSAGE);
       assertEquals("up", statusOf("ann"));
@@ -93,7 +93,7 @@ abstract class AgentCases extends McpFixture {
   void aClaimNamesTheOtherTasksThatTheAgentHolds() {
     String first = submit();
     assertFalse(claim(ann).has("yours"));
-    await().atMost(TIMEOUT).until(() -> claim(ann).at("/yours/0/id").asText().equals(first));
+    await().until(() -> claim(ann).at("/yours/0/id").asText().equals(first));
     assertFalse(claim(bob).has("yours"));
   }
 
@@ -102,8 +102,6 @@ abstract class AgentCases extends McpFixture {
     MeshTasks tasks = (MeshTasks) Peer.get(node.mesh().system()).lifecycle().tasks().orElseThrow();
     tasks.workers().setDrained("dora", true).toCompletableFuture().join();
     submit();
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> claim(agent("dora")).path("why").asText().contains("drained you"));
+    await().until(() -> claim(agent("dora")).path("why").asText().contains("drained you"));
   }
 }

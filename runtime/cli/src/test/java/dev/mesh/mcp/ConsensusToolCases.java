@@ -69,7 +69,6 @@ abstract class ConsensusToolCases extends McpFixture {
                 json("agents: current, vote: approve").put("proposal", body.toString()))
             .at("/structuredContent/proposal_id");
     return await()
-        .atMost(TIMEOUT)
         .until(
             () -> ann.call("daa_consensus", "proposal_id: " + id).path("delivery"),
             JsonNode::isTextual)
@@ -105,7 +104,6 @@ abstract class ConsensusToolCases extends McpFixture {
     ann.call("task_submit", "id: early, kind: echo, notBefore: 1h");
 
     await() // another test may just have drained the peer
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertHas(

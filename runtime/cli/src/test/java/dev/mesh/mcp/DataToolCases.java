@@ -95,7 +95,6 @@ abstract class DataToolCases extends McpFixture {
             .asInt());
     JsonNode load =
         await()
-            .atMost(TIMEOUT)
             .until(
                 () -> ann.call("swarm_monitor", "metrics: load variance").at("/metrics/load"),
                 JsonNode::isObject);

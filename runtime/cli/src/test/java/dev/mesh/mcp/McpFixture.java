@@ -4,13 +4,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.MeshClient;
-import java.time.Duration;
 import java.util.UUID;
 import java.util.stream.Stream;
 
 /** The peer that {@link McpTest} starts, and the agents of one test in a swarm of their own. */
 abstract class McpFixture {
-  static final Duration TIMEOUT = Duration.ofMinutes(1);
   static TestNode node;
   static MeshClient client;
 
@@ -27,8 +25,6 @@ abstract class McpFixture {
   }
 
   static void awaitClaim(TestAgent agent, String id) {
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> agent.call("task_claim", "id: " + id).path("claimed").asBoolean());
+    await().until(() -> agent.call("task_claim", "id: " + id).path("claimed").asBoolean());
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.mcp;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.json;
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -64,8 +65,8 @@ class McpTest extends McpFixture {
   void theSdksClientForOlderRevisionsGetsAResult() {
     try (McpSyncClient sdk =
         McpClient.sync(HttpClientStreamableHttpTransport.builder(node.node().url()).build())
-            .requestTimeout(TIMEOUT)
-            .initializationTimeout(TIMEOUT)
+            .requestTimeout(SOON)
+            .initializationTimeout(SOON)
             .build()) {
       sdk.initialize();
       assertEquals(10, sdk.listTools().tools().size());

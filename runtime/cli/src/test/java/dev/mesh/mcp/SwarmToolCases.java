@@ -2,6 +2,7 @@ package dev.mesh.mcp;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.json;
+import static dev.mesh.testing.Patience.scaledSecondsText;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,14 +19,14 @@ import org.junit.jupiter.api.Test;
 abstract class SwarmToolCases extends McpFixture {
   @Test
   void reservationsEndWithTheLease() {
-    TestAgent returning = agent("returning&lease=2s");
-    TestAgent elsewhere = new TestAgent(client, "agent=eve&lease=2s&swarm=other-" + swarm);
+    TestAgent returning = agent("returning&lease=" + scaledSecondsText(2));
+    TestAgent elsewhere =
+        new TestAgent(
+            client, "agent=eve&lease=%s&swarm=other-%s".formatted(scaledSecondsText(2), swarm));
     elsewhere.call("reserve_paths", "paths: [old]");
     returning.call("reserve_paths", "paths: [docs]");
 
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> bob.call("reserve_paths", "paths: [docs/a]").path("granted").asBoolean());
+    await().until(() -> bob.call("reserve_paths", "paths: [docs/a]").path("granted").asBoolean());
     assertEquals(
         "left",
         bob.call("daa_fault_tolerance", "agentId: returning, strategy: failover_recovery")
@@ -34,7 +35,6 @@ abstract class SwarmToolCases extends McpFixture {
 
     // Nobody reads the other swarm's reservations before their agent returns.
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 bob.result("daa_fault_tolerance", json("agentId: eve, swarmId: other-" + swarm))
@@ -63,9 +63,7 @@ abstract class SwarmToolCases extends McpFixture {
   void failoverDrainsAPeer() {
     String peer = node.mesh().self().value();
     ann.call("daa_fault_tolerance", "strategy: failover_recovery, agentId: " + peer);
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertHas("is drained", ann.call("swarm_status", "")));
+    await().untilAsserted(() -> assertHas("is drained", ann.call("swarm_status", "")));
     node.run(0, "drain --undo " + peer);
   }
 

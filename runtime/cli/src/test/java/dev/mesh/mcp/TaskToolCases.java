@@ -2,6 +2,7 @@ package dev.mesh.mcp;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.json;
+import static dev.mesh.testing.Patience.scaledSecondsText;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -201,11 +202,10 @@ abstract class TaskToolCases extends McpFixture {
 
   @Test
   void aSilentAgentLosesItsTask() {
-    TestAgent silent = agent("silent&lease=2s");
+    TestAgent silent = agent("silent&lease=" + scaledSecondsText(2));
     ann.call("task_submit", "id: dropped");
     JsonNode claim =
         await()
-            .atMost(TIMEOUT)
             .until(
                 () ->
                     silent.result("task_claim", json("id: dropped")).at("/structuredContent/task"),

@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -106,9 +105,7 @@ abstract class DrawnCases extends PassFixture {
 
   private void revoke(Issuer issuer) {
     admin.delete("/v1/tokens/" + issuer.name()).json(200);
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> callers.get(issuer).get("/v1/caller").status() == 401);
+    await().until(() -> callers.get(issuer).get("/v1/caller").status() == 401);
     revoked.add(issuer);
   }
 

@@ -21,12 +21,10 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * The peer of {@link PassesTest}, and its callers. In JSON, each {@code '} stands for {@code "}.
  */
-@Timeout(90)
 abstract class PassFixture {
   static final String SHOP = "https://shop.example.org";
   static final String[] AS_PERSON = {"Accept", "text/html"};

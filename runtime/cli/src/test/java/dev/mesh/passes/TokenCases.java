@@ -1,5 +1,6 @@
 package dev.mesh.passes;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.Credentials;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ abstract class TokenCases extends PassFixture {
   }
 
   private static void awaitRefusal(Caller caller, String path) {
-    await().atMost(Duration.ofSeconds(30)).until(() -> caller.get(path, AS_PAGES).status() == 401);
+    await().atMost(scaledSeconds(30)).until(() -> caller.get(path, AS_PAGES).status() == 401);
   }
 
   @Test
@@ -107,7 +107,7 @@ abstract class TokenCases extends PassFixture {
             {'name':'child:v','check':'v','task':{'kind':'mesh.vote',
              'payload':{'question':'q','voters':['ada'],'needed':1,'withinMillis':3600000}}}""");
     return await()
-        .atMost(Duration.ofSeconds(30))
+        .atMost(scaledSeconds(30))
         .until(
             () -> admin.get("/v1/tasks/" + task + ":v").json(200).at("/state/decision"),
             JsonNode::isTextual)

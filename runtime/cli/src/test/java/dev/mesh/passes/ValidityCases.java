@@ -154,7 +154,7 @@ abstract class ValidityCases extends PassFixture {
             lastRun.complete(null);
             return CompletableFuture.completedStage(steps.signal("s"));
           });
-      await().atMost(Duration.ofMinutes(1)).until(lastRun::isDone);
+      await().until(lastRun::isDone);
 
       browser.post(pass, "hello").json(200);
       assertEquals(

@@ -17,7 +17,6 @@ import dev.mesh.protocols.pbft.ClientTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,7 +129,6 @@ final class Participants implements AutoCloseable {
   void approve(String list, String... folders) {
     for (String folder : folders) {
       await()
-          .atMost(Duration.ofMinutes(1))
           .ignoreExceptionsMatching(it -> it.getCause() instanceof IllegalStateException)
           .untilAsserted(() -> get(trust(folder).approve(list)));
     }
@@ -139,9 +137,7 @@ final class Participants implements AutoCloseable {
   /** Waits until all running participants have finished the change to an epoch. */
   void awaitEpoch(long epoch) {
     for (String folder : running.keySet()) {
-      await(folder)
-          .atMost(Duration.ofMinutes(1))
-          .until(trust(folder)::status, it -> it.epoch() == epoch && it.isSettled());
+      await(folder).until(trust(folder)::status, it -> it.epoch() == epoch && it.isSettled());
     }
   }
 

@@ -21,7 +21,6 @@ import dev.mesh.protocols.pbft.message.PbftMessage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -189,7 +188,7 @@ class TrustChangesTest {
       retired.register(
           all.service("b").replicaSet(Participants.GROUP).groupId(), new Counting(ofGroup));
       retired.register(Succession.NEWS, new Counting(news));
-      await().atMost(Duration.ofMinutes(1)).until(() -> news.get() >= 3);
+      await().until(() -> news.get() >= 3);
     }
     assertEquals(0, ofGroup.get());
   }

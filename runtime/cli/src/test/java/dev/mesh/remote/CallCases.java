@@ -1,5 +1,6 @@
 package dev.mesh.remote;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -130,7 +131,7 @@ abstract class CallCases extends RemoteFixture {
     try (Proxy proxy = new Proxy(url());
         RemoteLease first =
             RemoteElection.of(RemoteMesh.at(proxy.url()), "boss")
-                .timeout(Duration.ofSeconds(2))
+                .timeout(scaledSeconds(2))
                 .campaign("a");
         Watch watch = election.watch(leader -> leader.ifPresent(it -> seen.add(it.candidate())))) {
       first.onLost(lost::countDown);
@@ -138,7 +139,7 @@ abstract class CallCases extends RemoteFixture {
       proxy.fail();
       try (RemoteLease second = election.campaign("b")) {
         assertFalse(first.isHeld());
-        assertTrue(lost.await(30, TimeUnit.SECONDS));
+        assertTrue(lost.await(LONG.toSeconds(), TimeUnit.SECONDS));
         assertEquals(
             Optional.of(new RemoteElection.Leader("b", second.token())), election.leader());
         until(() -> seen.equals(List.of("a", "b")));

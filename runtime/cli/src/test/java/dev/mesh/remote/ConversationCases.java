@@ -35,12 +35,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Replies, streams, tags, retention and repairs from outside. {@link RemoteClientTest} runs these.
  */
-@Timeout(90)
 abstract class ConversationCases extends RemoteFixture {
   @Test
   void theCallerOfAFailedTaskGetsItsReplyAfterARetry() {

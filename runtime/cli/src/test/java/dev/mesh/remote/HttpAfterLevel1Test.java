@@ -2,6 +2,7 @@ package dev.mesh.remote;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.json;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A mesh that has stored a task at level 1, and is now at level 2. */
 class HttpAfterLevel1Test {
-  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final Duration LONG = scaledSeconds(30);
 
   @TempDir private static Path folder;
   private static MeshOfOne app;

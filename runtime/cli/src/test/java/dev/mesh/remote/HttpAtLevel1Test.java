@@ -2,6 +2,7 @@ package dev.mesh.remote;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.json;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -37,14 +38,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A mesh that may still have peers of 0.3 accepts what those accept. */
-@Timeout(120)
 @Tag("lane2")
 class HttpAtLevel1Test {
-  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final Duration LONG = scaledSeconds(30);
 
   @TempDir private static Path folder;
   private static MeshOfOne app;

@@ -1,5 +1,6 @@
 package dev.mesh.remote;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -23,13 +24,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Each way to start a task passes the interceptors once, on the caller's thread. {@link
  * RemoteClientTest} runs these.
  */
-@Timeout(90)
 abstract class InterceptorCases extends RemoteFixture {
   private static final Signal<String> GO = Signal.of("go", String.class);
 
@@ -139,7 +138,7 @@ abstract class InterceptorCases extends RemoteFixture {
           kind,
           (none, steps) -> {
             try {
-              return "paid " + steps.step(pay.atMostOnce().timeout(Duration.ofSeconds(1)));
+              return "paid " + steps.step(pay.atMostOnce().timeout(scaledSeconds(1)));
             } catch (OutcomeUnknown timedOut) {
               return "not paid";
             }

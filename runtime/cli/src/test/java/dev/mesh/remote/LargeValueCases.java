@@ -27,13 +27,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Large values, for our client and for one that knows no references. {@link RemoteClientTest} runs
  * these.
  */
-@Timeout(90)
 abstract class LargeValueCases extends RemoteFixture {
   static final String LOOK_ALIKE = "{\"mesh.value\":\"%s-300000\"}".formatted("0".repeat(64));
 

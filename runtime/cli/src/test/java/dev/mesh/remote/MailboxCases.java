@@ -25,13 +25,11 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Senders learn the fate of their signals, at a peer and over HTTP. {@link RemoteClientTest} runs
  * these.
  */
-@Timeout(90)
 abstract class MailboxCases extends RemoteFixture {
   private static final Signal<String> GO = Signal.of("go", String.class);
   private static final Request<Integer, String> ADD =

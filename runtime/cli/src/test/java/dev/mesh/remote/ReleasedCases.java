@@ -48,7 +48,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What releases 0.2 and 0.3 have stored, and the sentences that their clients read. */
 abstract class ReleasedCases extends RemoteFixture {
@@ -199,7 +198,6 @@ abstract class ReleasedCases extends RemoteFixture {
   }
 
   @Test
-  @Timeout(90)
   void aJavaWorkerOf03GetsNoValueThatItsParserRefuses() throws Exception {
     byte[] binary = new byte[15_000_001];
     binary[0] = -1;

@@ -1,5 +1,7 @@
 package dev.mesh.remote;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
+
 import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.RemoteMesh;
 import java.time.Duration;
@@ -8,7 +10,7 @@ import org.awaitility.Awaitility;
 
 /** The peer that all cases of {@link RemoteClientTest} share. */
 abstract class RemoteFixture {
-  static final Duration LONG = Duration.ofSeconds(30);
+  static final Duration LONG = scaledSeconds(30);
 
   static TestNode node;
   static RemoteMesh mesh;

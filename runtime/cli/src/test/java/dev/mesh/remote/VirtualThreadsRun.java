@@ -1,5 +1,7 @@
 package dev.mesh.remote;
 
+import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,7 +23,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -120,7 +121,7 @@ final class VirtualThreadsRun {
         (none, steps) -> {
           Step<Boolean> slow = Step.of("slow", Boolean.class, () -> awaitInterrupt(hasTimedOut));
           try {
-            steps.step(slow.retries(0).timeout(Duration.ofMillis(500)));
+            steps.step(slow.retries(0).timeout(scaledSeconds(0.5)));
           } catch (TimeoutException expected) {
             steps.step(
                 "endless",
@@ -133,10 +134,10 @@ final class VirtualThreadsRun {
           return null;
         });
     TaskHandle<Void> run = workflows.start(kind.task(null));
-    assertTrue(hasTimedOut.await(30, TimeUnit.SECONDS), "the time-out interrupts");
-    assertTrue(begun.await(30, TimeUnit.SECONDS), "the handler goes on");
+    assertTrue(hasTimedOut.await(SOON.toSeconds(), TimeUnit.SECONDS), "the time-out interrupts");
+    assertTrue(begun.await(SOON.toSeconds(), TimeUnit.SECONDS), "the handler goes on");
     run.cancel();
-    assertTrue(isCancelled.await(30, TimeUnit.SECONDS), "the cancel interrupts");
+    assertTrue(isCancelled.await(SOON.toSeconds(), TimeUnit.SECONDS), "the cancel interrupts");
   }
 
   private void aCleanUpWaitsForACallWhoseSocketWasClosed()

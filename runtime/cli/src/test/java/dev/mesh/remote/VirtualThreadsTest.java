@@ -1,5 +1,6 @@
 package dev.mesh.remote;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -66,7 +67,7 @@ class VirtualThreadsTest {
             .redirectOutput(log.toFile())
             .start();
     try {
-      boolean hasEnded = run.waitFor(100, TimeUnit.SECONDS);
+      boolean hasEnded = run.waitFor(scaledSeconds(100).toSeconds(), TimeUnit.SECONDS);
       assertTrue(hasEnded, Files.readString(log));
       assertEquals(0, run.exitValue(), Files.readString(log));
     } finally {

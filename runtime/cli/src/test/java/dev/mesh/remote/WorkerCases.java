@@ -1,6 +1,7 @@
 package dev.mesh.remote;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -290,7 +291,7 @@ abstract class WorkerCases extends RemoteFixture {
             steps.step("b", () -> {});
             return completedStage(DONE);
           });
-      ids.forEach(id -> mesh.result(id, Duration.ofSeconds(5)));
+      ids.forEach(id -> mesh.result(id, scaledSeconds(5)));
       assertEquals(0, proxy.requests.stream().filter(it -> it.contains("/result ")).count());
       assertTrue(proxy.requests.stream().noneMatch(it -> it.matches(".*/reports .*\"results\".*")));
       workers.get(0).close();
@@ -335,7 +336,7 @@ abstract class WorkerCases extends RemoteFixture {
     try (Proxy proxy = new Proxy(url())) {
       worker(
           RemoteMesh.at(proxy.url()),
-          ONE_SLOT.sessionTimeout(Duration.ofSeconds(2)),
+          ONE_SLOT.sessionTimeout(scaledSeconds(2)),
           "cut",
           steps -> {
             effects.add("started");

@@ -1,5 +1,6 @@
 package dev.mesh.remote;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -53,7 +54,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The same typed program at a started peer and outside the mesh. */
 @Tag("lane2")
 class WorkflowsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private static Mesh mesh;
   private static String url;
@@ -124,11 +124,11 @@ class WorkflowsTest {
                       .undo(was -> steps.step("refund", () -> refunded.complete(was.key()))));
             });
     TaskHandle<String> task = doors.get(door).start(saga.task(null));
-    String key = charged.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    String key = charged.get(SOON.toSeconds(), TimeUnit.SECONDS);
 
     task.cancel();
 
-    assertThrows(TasksException.class, () -> task.result(TIMEOUT));
+    assertThrows(TasksException.class, () -> task.result(SOON));
     assertEquals(TaskStatus.CANCELLED, task.view().status());
     assertEquals(key, refunded.getNow("no refund"));
   }
@@ -156,16 +156,16 @@ class WorkflowsTest {
     TaskHandle<String> task = doors.get("outside").start(payroll.task(null));
     try (RemoteWorker old = RemoteWorker.of(RemoteMesh.at(url))) {
       old.handle(payroll.name(), new KindHandler<>(payroll, code.apply("old")));
-      assertTrue(begun.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-      Thread closer = new Thread(() -> old.close(TIMEOUT));
+      assertTrue(begun.await(SOON.toSeconds(), TimeUnit.SECONDS));
+      Thread closer = new Thread(() -> old.close(SOON));
       closer.start();
       // A closing worker tells its runs before it waits for anything.
-      await().atMost(TIMEOUT).until(closer::getState, Thread.State.TIMED_WAITING::equals);
+      await().until(closer::getState, Thread.State.TIMED_WAITING::equals);
       stopping.countDown();
     }
     doors.get("outside").handle(payroll, code.apply("new"));
 
-    assertEquals("old new", task.result(TIMEOUT));
+    assertEquals("old new", task.result(SOON));
   }
 
   @Test
@@ -181,7 +181,7 @@ class WorkflowsTest {
                     + steps.step(
                         "rest", Integer.class, () -> workflows.start(sum.task(last - 1)).result()));
 
-    assertEquals(3, workflows.start(sum.task(2)).result(TIMEOUT));
+    assertEquals(3, workflows.start(sum.task(2)).result(SOON));
   }
 
   @Test
@@ -193,7 +193,7 @@ class WorkflowsTest {
         ping, (left, steps) -> left == 0 ? "out" : workflows.start(pong.task(left)).result());
     workflows.handle(pong, (left, steps) -> workflows.start(ping.task(left - 1)).result());
 
-    assertEquals("out", workflows.start(ping.task(2)).result(TIMEOUT));
+    assertEquals("out", workflows.start(ping.task(2)).result(SOON));
   }
 
   @Test
@@ -220,7 +220,7 @@ class WorkflowsTest {
             });
     TaskHandle<String> outer = workflows.start(nest.task(true));
     try {
-      String text = logged.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      String text = logged.get(SOON.toSeconds(), TimeUnit.SECONDS);
       assertTrue(text.contains("task 'inner', which needs a slot"), text);
     } finally {
       log.close();
@@ -254,7 +254,7 @@ class WorkflowsTest {
         });
 
     TaskHandle<String> task = workflows.start(order.task(10).id(door));
-    await().atMost(TIMEOUT).until(() -> task.state(Integer.class), Optional.of(12)::equals);
+    await().until(() -> task.state(Integer.class), Optional.of(12)::equals);
     assertThrows(TimeoutException.class, () -> task.result(Duration.ofMillis(1)));
     CompletionStage<String> result = task.resultAsync();
     task.signal(decided, "wait for");
@@ -297,7 +297,7 @@ class WorkflowsTest {
             .limit(100)
             .toList();
     try {
-      await().atMost(TIMEOUT).until(running::get, it -> it >= 64);
+      await().until(running::get, it -> it >= 64);
       mesh.tasks().submit(Task.of("echo")).toCompletableFuture().get(); // the shared slot is free
     } finally {
       gate.countDown();
@@ -326,7 +326,7 @@ class WorkflowsTest {
           (none, steps) ->
               steps.step(
                   Step.resumable("rows", Integer.class, work).timeout(Duration.ofMillis(500))));
-      assertEquals(4_200, workflows.start(load.task(null)).result(TIMEOUT));
+      assertEquals(4_200, workflows.start(load.task(null)).result(SOON));
     }
   }
 
@@ -397,6 +397,6 @@ class WorkflowsTest {
     doors.get(door).handle(echo, code);
 
     TaskHandle<String> task = doors.get(door).start(echo.task(null).header("user", "ada"));
-    assertEquals("found false {user=ada}", task.result(TIMEOUT));
+    assertEquals("found false {user=ada}", task.result(SOON));
   }
 }

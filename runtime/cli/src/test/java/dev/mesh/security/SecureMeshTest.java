@@ -3,6 +3,7 @@ package dev.mesh.security;
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.command;
 import static dev.mesh.cli.node.TestNode.json;
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -53,7 +54,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Two peers with security on, their clients, and strangers. */
 @Tag("lane2")
 class SecureMeshTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int REMOTING_PORT = Ports.free();
   private static final int LINK_PORT = Ports.free();
 
@@ -116,7 +116,7 @@ class SecureMeshTest {
     try (RemoteWorker worker = RemoteWorker.of(remote)) {
       worker.handle(
           "pack", steps -> CompletableFuture.completedStage(steps.step("box", () -> new byte[1])));
-      assertEquals("packer", remote.run(Task.of("pack"), TIMEOUT).peer().orElseThrow().value());
+      assertEquals("packer", remote.run(Task.of("pack"), SOON).peer().orElseThrow().value());
     }
   }
 
@@ -141,9 +141,7 @@ class SecureMeshTest {
     assertHas("already", first.run(1, "token add brief", asPeer));
 
     first.run(0, "token revoke brief", asPeer);
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertRefused("wrong or revoked", () -> client.get("/v1/health")));
+    await().untilAsserted(() -> assertRefused("wrong or revoked", () -> client.get("/v1/health")));
   }
 
   @Test
@@ -164,9 +162,7 @@ class SecureMeshTest {
     assertHas("ready", events.next());
 
     first.run(0, "token revoke watcher", asPeer);
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertRefused("revoked", () -> withToken(token).get("/v1/health")));
+    await().untilAsserted(() -> assertRefused("revoked", () -> withToken(token).get("/v1/health")));
     first.mesh().memory("watched").put("secret", new byte[1]);
     events.forEachRemaining(line -> assertFalse(line.contains("secret"), line));
   }
@@ -331,10 +327,7 @@ class SecureMeshTest {
     command(0, "keys renew stolen --dir", folder.toString());
 
     assertHas("is revoked", second.run(0, "keys revoke", file.toString(), asPeer));
-    await()
-        .pollInterval(Duration.ofMillis(300))
-        .atMost(TIMEOUT)
-        .until(() -> firstByte(stolen, LINK_PORT) == -1);
+    await().pollInterval(Duration.ofMillis(300)).until(() -> firstByte(stolen, LINK_PORT) == -1);
     assertEquals(-1, firstByte(stolen, REMOTING_PORT));
     assertEquals(-1, firstByte(stolen, first.node().httpAddress().getPort()));
     first.mesh().memory("spied").put("secret", new byte[1]);
@@ -352,9 +345,7 @@ class SecureMeshTest {
                 "mesh.data-dir",
                 folder.resolve("peer").toString()));
     Set<String> expected = Set.of(RevokedKeys.idOf(stolen.certificate()));
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> PeerKeys.of(restarted).orElseThrow().revoked().all(), expected::equals);
+    await().until(() -> PeerKeys.of(restarted).orElseThrow().revoked().all(), expected::equals);
   }
 
   @Test
@@ -371,7 +362,7 @@ class SecureMeshTest {
   /** Returns -1 if the other end closes the connection. */
   private static int firstByte(KeyFile keys, int port) throws IOException {
     try (Socket socket = keys.newContext().getSocketFactory().createSocket("127.0.0.1", port)) {
-      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      socket.setSoTimeout((int) SOON.toMillis());
       try {
         return socket.getInputStream().read();
       } catch (SSLException | SocketException e) {
@@ -386,7 +377,6 @@ class SecureMeshTest {
     Path file = folder.resolve("second.pem");
     KeyFile old = KeyFile.read(file);
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> assertHas("valid only until " + old.expires(), admin.get("/v1/status")));
 
@@ -400,7 +390,6 @@ class SecureMeshTest {
     assertEquals(renewed.certificate(), presentedTo(old));
     String status =
         await()
-            .atMost(TIMEOUT)
             .until(
                 () -> admin.get("/v1/status").toString(),
                 it -> it.contains("still uses its old keys"));

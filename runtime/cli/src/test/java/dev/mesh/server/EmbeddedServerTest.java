@@ -21,7 +21,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,10 +29,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(180)
 @Tag("lane2")
 class EmbeddedServerTest {
   private static final String APPLICATION =
@@ -71,7 +68,7 @@ class EmbeddedServerTest {
     Mesh b = Mesh.get(system("b", both + "mesh.http.port = " + second));
     for (Mesh peer : List.of(a, b)) {
       peer.ready().toCompletableFuture().join();
-      await().atMost(Duration.ofMinutes(1)).until(() -> peer.mode() == PeerMode.NORMAL);
+      await().until(() -> peer.mode() == PeerMode.NORMAL);
     }
 
     assertHas(b.self() + " gets no new tasks", run(first, "drain b"));
@@ -82,7 +79,7 @@ class EmbeddedServerTest {
     assertHas(b.self() + " has left the mesh", run(second, "leave"));
 
     b.left().toCompletableFuture().join();
-    await().atMost(Duration.ofMinutes(1)).until(() -> !isOpen(second));
+    await().until(() -> !isOpen(second));
     assertFalse(b.system().whenTerminated().isCompleted());
     assertTrue(Files.exists(folder.resolve("b").resolve("last-report.json")));
     assertTrue(isOpen(first));

@@ -21,7 +21,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -168,7 +167,7 @@ final class CommandOutput {
     print("locks", samples);
     both("propose", "b --id=c --type=t --voters=v --threshold=1");
     both("vote", "c yes --voter=v");
-    await().atMost(Duration.ofMinutes(1)).until(() -> print("decision", "c" + peer).has("task"));
+    await().until(() -> print("decision", "c" + peer).has("task"));
     both("decision", "c");
   }
 
@@ -212,7 +211,7 @@ final class CommandOutput {
     String backup =
         print("backup", peer, folder.resolve("backups").toString()).get("backup").asText();
     print("submit", "--kind=sleep --id=unfinished --payload=10m" + peer);
-    await().atMost(Duration.ofMinutes(1)).until(() -> statusOf("unfinished").equals("running"));
+    await().until(() -> statusOf("unfinished").equals("running"));
     print("backup", peer, folder.resolve("final").toString(), "--final", "--wait=0s");
     print("unseal", peer);
     execute(new StringWriter(), new StringWriter(), "cancel unfinished" + peer);

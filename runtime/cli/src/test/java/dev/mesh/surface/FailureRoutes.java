@@ -18,7 +18,6 @@ final class FailureRoutes {
     JsonNode failures =
         await()
             .pollDelay(Duration.ZERO)
-            .atMost(Duration.ofMinutes(1))
             .until(() -> peer.ok("GET /v1/failures"), it -> !it.path("groups").isEmpty());
     assertEquals(16, failures.at("/groups/0/id").asText().length());
     assertEquals(0, peer.ok(route.formatted("0123456789abcdef")).path("retried").asInt(-1));

@@ -356,9 +356,7 @@ final class Routes {
     }
     peer.ok("GET /v1/decisions?voter=v");
     both("POST /v1/decisions/{id=d}/votes", "{'voter':'v','approve':true}");
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> unrecorded.ok("GET /v1/decisions/{id=d}").has("task"));
+    await().until(() -> unrecorded.ok("GET /v1/decisions/{id=d}").has("task"));
     both("GET /v1/decisions/{id=d}?wait=1s");
     both("GET /v1/decisions");
     peer.call("POST /v1/decisions").json("{'body':'b','protocol':'gossip'}").expect(201);
@@ -367,7 +365,6 @@ final class Routes {
   private void observe() {
     await()
         .pollDelay(Duration.ZERO)
-        .atMost(Duration.ofMinutes(1))
         .until(() -> unrecorded.ok("GET /v1/peers").at("/0/load").has("slots"));
     for (String name : List.of("health", "ready", "status", "peers", "consensus", "metrics")) {
       both("GET /v1/" + name);

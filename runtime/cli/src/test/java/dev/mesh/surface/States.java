@@ -263,7 +263,6 @@ final class States {
   private JsonNode awaitTask(String id, Predicate<JsonNode> isWanted) {
     return await()
         .pollDelay(Duration.ZERO)
-        .atMost(Duration.ofMinutes(1))
         .until(() -> peer.ok("GET /v1/tasks/{id=%s}".formatted(id)), isWanted);
   }
 

@@ -1,6 +1,7 @@
 package dev.mesh.teams;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,19 +10,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.teams.SecurePeer.Line;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** The audit log beyond the rows of {@link ScopeTableTest}, and the callers that tasks show. */
-@Timeout(120)
 @Isolated("the audit loggers are global")
 class AuditLogTest {
   @TempDir private static Path folder;
@@ -217,7 +215,7 @@ class AuditLogTest {
     CompletableFuture<Void> answer =
         CompletableFuture.runAsync(request, it -> new Thread(it).start());
     List<Line> lines =
-        await().atMost(Duration.ofSeconds(30)).until(peer::takeLines, it -> !it.isEmpty());
+        await().atMost(scaledSeconds(30)).until(peer::takeLines, it -> !it.isEmpty());
     assertEquals(
         List.of(task + " ok"),
         lines.stream()

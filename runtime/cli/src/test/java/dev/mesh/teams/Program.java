@@ -1,6 +1,7 @@
 package dev.mesh.teams;
 
 import static dev.mesh.teams.User.quote;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -253,7 +254,7 @@ final class Program {
     JsonNode open =
         await()
             .pollInterval(Duration.ofMillis(10))
-            .atMost(Duration.ofSeconds(30))
+            .atMost(scaledSeconds(30))
             .until(() -> limited.get("/v1/decisions").ok(), it -> !it.isEmpty());
     note(open, "/0/body", "/1");
     String votes = "/v1/decisions/%s/votes".formatted(open.at("/0/id").asText());

@@ -1,5 +1,6 @@
 package dev.mesh.teams;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,15 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.node.TestNode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The space of teams, from their tokens to the ledgers. */
-@Timeout(300)
 @Tag("lane2")
 class QuotasTest {
   private static final String LARGE = "payload: " + "x".repeat(200_000);
@@ -47,7 +45,7 @@ class QuotasTest {
       fail(shop, "shop.hook" + i, "shop.webhook", LARGE);
     }
     await()
-        .atMost(Duration.ofMinutes(2))
+        .atMost(scaledSeconds(120))
         .until(() -> shop.get("/v1/quotas").ok().at("/quotas/0/endedBytes").asLong() <= 2 << 20);
     billing.post("/v1/tasks/billing.pay/retry", "").ok();
   }

@@ -26,13 +26,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Sends each row of {@code scopes.txt}, and checks the answer and the audit log. */
 @Tag("lane2")
-@Timeout(300)
 @Isolated("the audit loggers are global")
 class ScopeTableTest {
   private static final Pattern PLACEHOLDER = Pattern.compile("<(\\w+)>|\\((\\w+)\\)");

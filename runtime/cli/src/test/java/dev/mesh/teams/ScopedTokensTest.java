@@ -1,6 +1,7 @@
 package dev.mesh.teams;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,18 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Work across teams, tokens without a team, and the making and storing of scopes. */
-@Timeout(120)
 @Tag("lane2")
 class ScopedTokensTest {
   private static final String LARGE = "x".repeat(300_000);
@@ -256,7 +254,7 @@ class ScopedTokensTest {
 
     stored.withObjectProperty("scope").put("onlyOnMondays", true);
     peer.admin.send("PUT", route, stored.toString()).ok();
-    await().atMost(Duration.ofSeconds(30)).until(() -> user.get("/v1/caller").status() == 401);
+    await().atMost(scaledSeconds(30)).until(() -> user.get("/v1/caller").status() == 401);
   }
 
   @Test

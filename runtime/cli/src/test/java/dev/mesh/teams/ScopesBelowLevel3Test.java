@@ -21,11 +21,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Peers of 0.4 know neither scopes nor passes, so a mesh that may have such peers makes none. */
-@Timeout(120)
 @Tag("lane2")
 class ScopesBelowLevel3Test {
   @Test

@@ -1,5 +1,6 @@
 package dev.mesh.teams;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,11 +20,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The turns and rates of teams, as their callers see them. */
-@Timeout(180)
 @Tag("lane2")
 class TeamRatesTest {
   @TempDir private static Path folder;
@@ -74,9 +73,7 @@ class TeamRatesTest {
     JsonNode task = shop.claim(shop.submit("shop.order", "shop.pack", ""));
     setRate("shop", 1);
     User.Answer refusal =
-        await()
-            .atMost(Duration.ofMinutes(2))
-            .until(TeamRatesTest::refusalOfBurst, Objects::nonNull);
+        await().atMost(scaledSeconds(120)).until(TeamRatesTest::refusalOfBurst, Objects::nonNull);
     assertTrue(refusal.is("too-much").text().contains("mesh quota shop --rate"));
     assertTrue(refusal.headers().toLowerCase(Locale.ROOT).contains("retry-after"));
     billing.get("/v1/tasks").ok();

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("the audit loggers are global")
 class TeamSightTest {
   private static final List<String> TEAMS = List.of("shop", "shop2", "billing");
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /** More tasks than a sample of failures or a list of blocked keys has. */
   private static final int FLOOD = 510;
@@ -60,7 +58,7 @@ class TeamSightTest {
       flood(peer.admin);
       for (String team : TEAMS) {
         checkLists(team);
-        await().atMost(PATIENCE).untilAsserted(() -> checkOverviews(team));
+        await().untilAsserted(() -> checkOverviews(team));
       }
       checkRetry(peer.admin);
     }

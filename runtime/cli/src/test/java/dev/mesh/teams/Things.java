@@ -1,5 +1,6 @@
 package dev.mesh.teams;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
@@ -191,7 +192,7 @@ final class Things {
     worker.report(hold(parent), "steps", child.formatted(mark + VALUE, worker.name())).ok();
     return await()
         .pollInterval(Duration.ofMillis(10))
-        .atMost(Duration.ofSeconds(30))
+        .atMost(scaledSeconds(30))
         .until(
             () -> owner.get("/v1/tasks/" + parent + ":v").json().at("/state/decision").asText(),
             it -> !it.isEmpty());

@@ -1,5 +1,6 @@
 package dev.mesh.backup;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -35,11 +36,9 @@ import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Makes final backups while writers go on, and looks for each acknowledged write. */
-@Timeout(300)
 class FinalBackupTest {
   private static final String LEDGERS = "mesh.replication { ledgers = 2, ledger-replicas = 5 }";
 
@@ -109,7 +108,7 @@ class FinalBackupTest {
     List<Writer> writers = startWriters(old);
     startRuns(old);
 
-    FinalBackup backup = old.backUpFinal(folder.resolve("backups"), Duration.ofSeconds(3));
+    FinalBackup backup = old.backUpFinal(folder.resolve("backups"), scaledSeconds(3));
 
     assertEquals(List.of("stuck"), backup.unfinished());
     assertSealed(old, writers);
@@ -164,10 +163,7 @@ class FinalBackupTest {
     FinalBackup backup = first.backUpFinal(folder.resolve("backups"), Duration.ZERO);
 
     peers.remove(2).close();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .ignoreExceptions()
-        .untilAsserted(() -> assertSealed(first, writers));
+    await().ignoreExceptions().untilAsserted(() -> assertSealed(first, writers));
     OperatorException refusal =
         assertThrows(
             OperatorException.class,
@@ -192,9 +188,7 @@ class FinalBackupTest {
 
   private static List<Writer> startWriters(Mesh mesh) {
     List<Writer> writers = KINDS.stream().map(kind -> new Writer(kind, mesh)).toList();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> writers.stream().allMatch(it -> it.acknowledged.get() > 5));
+    await().until(() -> writers.stream().allMatch(it -> it.acknowledged.get() > 5));
     return writers;
   }
 
@@ -209,9 +203,7 @@ class FinalBackupTest {
               if (task.id().equals("stuck")) {
                 stuck.await();
               } else {
-                await()
-                    .atMost(Duration.ofMinutes(1))
-                    .until(() -> directory().seal().stage() != MeshSeal.Stage.OPEN);
+                await().until(() -> directory().seal().stage() != MeshSeal.Stage.OPEN);
                 Stages.await(mesh.tasks().enqueue(Task.of("run").id("late")));
               }
               return CompletableFuture.completedStage(new byte[0]);

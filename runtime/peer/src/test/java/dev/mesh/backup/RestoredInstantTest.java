@@ -29,11 +29,9 @@ import java.util.stream.LongStream;
 import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores backups of meshes that went on working, and looks for effects without their causes. */
-@Timeout(300)
 class RestoredInstantTest {
   @TempDir private Path folder;
 

@@ -1,5 +1,6 @@
 package dev.mesh.callbacks;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import dev.mesh.Mesh;
@@ -164,7 +165,7 @@ final class ApiWalk {
 
   private static Object valueOf(Object result) throws Exception {
     if (result instanceof CompletionStage<?> stage) {
-      return valueOf(stage.toCompletableFuture().get(90, TimeUnit.SECONDS));
+      return valueOf(stage.toCompletableFuture().get(SOON.toSeconds(), TimeUnit.SECONDS));
     }
     return result instanceof Optional<?> optional ? optional.orElseThrow() : result;
   }

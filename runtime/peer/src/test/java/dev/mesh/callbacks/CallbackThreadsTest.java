@@ -1,5 +1,6 @@
 package dev.mesh.callbacks;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -16,7 +17,6 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.task.Task;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks at a running peer that the application's code stays off the mesh's threads. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CallbackThreadsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /** The methods whose code {@link #blockedListenersDelayNothing} blocks. */
   private static final Set<String> ON_CALLBACK_THREADS =
@@ -76,7 +75,7 @@ class CallbackThreadsTest {
   }
 
   private static <T> T join(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   @Test
@@ -95,8 +94,8 @@ class CallbackThreadsTest {
   @Test
   void blockedListenersDelayNothing() {
     try {
-      Session session = join(mesh.openSession("test", TIMEOUT));
-      Lease lease = join(session.lock("lost").acquire(TIMEOUT));
+      Session session = join(mesh.openSession("test", SOON));
+      Lease lease = join(session.lock("lost").acquire(SOON));
       session.onEnded(() -> block("Session.onEnded", 0));
       lease.onLost(() -> block("Lease.onLost", 0));
       session.close();
@@ -110,12 +109,12 @@ class CallbackThreadsTest {
       mesh.decisions().propose(Proposal.of("later").type("slow"));
       mesh.memory("slow", String.class).update("key", "", old -> block("TypedMemory.update", "x"));
 
-      await().atMost(TIMEOUT).until(() -> threads.keySet().equals(ON_CALLBACK_THREADS));
+      await().until(() -> threads.keySet().equals(ON_CALLBACK_THREADS));
       threads.forEach((name, thread) -> assertTrue(thread.startsWith("mesh-callback-"), name));
       mesh.tasks().handle("quick", task -> CompletableFuture.completedStage(task.payload()));
       join(mesh.tasks().submit(Task.of("quick")));
       join(mesh.gossip().publish("quick", new byte[1]));
-      assertTrue(join(mesh.lock("lost").acquire(TIMEOUT)).isHeld());
+      assertTrue(join(mesh.lock("lost").acquire(SOON)).isHeld());
     } finally {
       gate.complete(null);
     }

@@ -1,5 +1,6 @@
 package dev.mesh.callbacks;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tries the rules of the callback threads with few threads and without a peer. */
 class CallbacksTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int THREADS = 2;
   private static final int BACKLOG = 50;
 
@@ -46,7 +45,7 @@ class CallbacksTest {
   }
 
   private static <T> T join(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   /** Makes a call, attaches a callback, and only then answers the call. */
@@ -65,7 +64,7 @@ class CallbacksTest {
             return gate.join();
           });
     }
-    await().atMost(TIMEOUT).until(() -> blocked.get() == threads);
+    await().until(() -> blocked.get() == threads);
   }
 
   @Test
@@ -113,9 +112,9 @@ class CallbacksTest {
       answers.execute(() -> call.complete(null));
       join(call);
     }
-    await().atMost(TIMEOUT).until(() -> blocked.get() == THREADS);
+    await().until(() -> blocked.get() == THREADS);
     gate.complete(null);
-    await().atMost(TIMEOUT).until(() -> blocked.get() == 2 * THREADS);
+    await().until(() -> blocked.get() == 2 * THREADS);
   }
 
   @Test
@@ -128,7 +127,7 @@ class CallbacksTest {
             });
     assertInstanceOf(IllegalStateException.class, join(refused.handle((none, why) -> why)));
     gate.complete(null);
-    await().atMost(TIMEOUT).until(callbacks::hasRoom);
+    await().until(callbacks::hasRoom);
   }
 
   @Test
@@ -174,7 +173,7 @@ class CallbacksTest {
     List<Integer> all = IntStream.range(0, 1000).boxed().toList();
     List<Integer> seen = new CopyOnWriteArrayList<>();
     all.forEach(i -> lane.execute(() -> seen.add(i)));
-    await().atMost(TIMEOUT).until(() -> seen.size() == all.size());
+    await().until(() -> seen.size() == all.size());
     assertEquals(all, seen);
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.events;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -112,7 +113,7 @@ class MeshEventsTest {
   }
 
   private static MeshEvent next(BlockingQueue<MeshEvent> heard) throws InterruptedException {
-    return Objects.requireNonNull(heard.poll(90, TimeUnit.SECONDS), "no event came");
+    return Objects.requireNonNull(heard.poll(SOON.toSeconds(), TimeUnit.SECONDS), "no event came");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.mesh.groups;
 
+import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 
 import dev.mesh.groups.calls.CallSettings;
@@ -142,11 +144,7 @@ abstract class ThreeReplicas {
     return new GroupSettings(
         1,
         new CallSettings(
-            Duration.ofSeconds(30),
-            Duration.ofMillis(200),
-            Duration.ofMillis(20),
-            20_000,
-            64L * mib),
+            scaledSeconds(30), Duration.ofMillis(200), Duration.ofMillis(20), 20_000, 64L * mib),
         1024,
         logBytesInHeap,
         1024,
@@ -204,7 +202,7 @@ abstract class ThreeReplicas {
   }
 
   static Applied join(LocalCall call) {
-    return call.orTimeout(90, TimeUnit.SECONDS).join();
+    return call.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   PeerId leader() {

@@ -1,5 +1,6 @@
 package dev.mesh.json;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -33,7 +34,7 @@ class OwnMapperTest {
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(90, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(SOON.toSeconds(), TimeUnit.SECONDS);
   }
 
   @Test

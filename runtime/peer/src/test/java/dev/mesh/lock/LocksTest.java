@@ -1,5 +1,6 @@
 package dev.mesh.lock;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -36,7 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Takes locks in a mesh of one peer: under the peer's own session, and under other sessions. */
 class LocksTest {
-  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final Duration LONG = scaledSeconds(30);
+  private static final Duration SESSION_TIMEOUT = scaledSeconds(2);
 
   @TempDir static Path folder;
   private static MeshOfOne app;
@@ -44,7 +46,9 @@ class LocksTest {
 
   @BeforeAll
   static void start() {
-    app = MeshOfOne.start(folder, "mesh.locks.session-timeout = 2s");
+    app =
+        MeshOfOne.start(
+            folder, "mesh.locks.session-timeout = " + SESSION_TIMEOUT.toMillis() + "ms");
     locks = get(app.mesh().ready()).locks();
   }
 
@@ -120,7 +124,7 @@ class LocksTest {
 
   @Test
   void aSessionThatIsNotRenewedLosesItsLocks() {
-    String lost = get(locks.open("a lost program", Locks.SHORTEST_TIMEOUT));
+    String lost = get(locks.open("a lost program", SESSION_TIMEOUT));
     get(locks.acquire(lost, "queue", Permits.EXCLUSIVE, Duration.ZERO));
     try (Lease next = get(app.mesh().lock("queue").acquire(LONG))) {
       assertTrue(next.isHeld());
@@ -161,9 +165,7 @@ class LocksTest {
     try (Lease held = get(app.mesh().lock("long").acquire(LONG))) {
       String session = views("long").get(0).holders().get(0).session();
       long start = System.nanoTime();
-      await()
-          .atMost(LONG)
-          .until(() -> System.nanoTime() - start > 2 * Locks.SHORTEST_TIMEOUT.toNanos());
+      await().atMost(LONG).until(() -> System.nanoTime() - start > 2 * SESSION_TIMEOUT.toNanos());
       assertTrue(held.isHeld());
       assertEquals(session, views("long").get(0).holders().get(0).session());
     }
@@ -192,7 +194,7 @@ class LocksTest {
 
   @Test
   void aSessionThatOthersEndLosesItsLocksAndKeys() throws InterruptedException {
-    Session session = get(app.mesh().openSession("doomed", Duration.ofSeconds(6)));
+    Session session = get(app.mesh().openSession("doomed", scaledSeconds(6)));
     Lease lease = get(session.lock("doomed").acquire(LONG));
     CountDownLatch lost = new CountDownLatch(1);
     lease.onLost(lost::countDown);

@@ -1,5 +1,6 @@
 package dev.mesh.memory;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -48,7 +49,7 @@ class MemoryTest {
         MeshOfOne.start(
             folder, "mesh.memory { max-bytes = 1 MiB, max-watches = 2, expiry-interval = 100ms }");
     mesh = application.mesh();
-    mesh.ready().toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+    mesh.ready().toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   @AfterAll
@@ -89,7 +90,7 @@ class MemoryTest {
   }
 
   private static <T> T join(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   private static <E extends RuntimeException> E refused(Class<E> kind, CompletionStage<?> stage) {

@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -58,14 +59,13 @@ class ActorTreeTest {
               .toCompletableFuture()
               .join();
       await()
-          .atMost(Duration.ofMinutes(1))
           .untilAsserted(
               () -> {
                 assertEquals(Set.of(0), peer.shards().hosted().get("ledgers"));
                 assertEquals(HashPlacement.SHARDS, peer.shards().hosted().get("hash").size());
               });
       await()
-          .atMost(Duration.ofSeconds(30))
+          .atMost(scaledSeconds(30))
           .untilAsserted(() -> assertEquals(drawn, descendants("", guardian)));
     }
   }

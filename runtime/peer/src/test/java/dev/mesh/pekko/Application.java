@@ -1,5 +1,7 @@
 package dev.mesh.pekko;
 
+import static dev.mesh.testing.Patience.SOON;
+
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
 import dev.mesh.pekko.ManualBlocks.Greet;
@@ -92,7 +94,7 @@ final class Application implements AutoCloseable {
   }
 
   static <T> T join(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().copy().orTimeout(90, TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().copy().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.mesh.process;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 @EnabledOnOs(OS.LINUX)
 class ProcessGroupTest {
-  private static final Duration LONG = Duration.ofMinutes(1);
+
   private static final Duration SHORT = Duration.ofMillis(20);
 
   /** Ignores TERM, and writes its own id, an orphan's and a child's to the file $0. */
@@ -80,7 +81,7 @@ class ProcessGroupTest {
   }
 
   private static void await(Callable<Boolean> condition) {
-    Awaitility.await().pollInterval(Duration.ofMillis(10)).atMost(LONG).until(condition);
+    Awaitility.await().pollInterval(Duration.ofMillis(10)).atMost(SOON).until(condition);
   }
 
   private static List<String> awaitIds(Path file) throws IOException {
@@ -120,7 +121,7 @@ class ProcessGroupTest {
     String script = "trap 'rm \"$0\"; exit 7' TERM; echo $$ > \"$0\"; while :; do :; done";
     ProcessGroup group = way.start(script, file);
     awaitIds(file);
-    group.stop(LONG);
+    group.stop(SOON);
     assertEquals(7, group.exitCode());
     assertFalse(Files.exists(file));
   }
@@ -134,7 +135,7 @@ class ProcessGroupTest {
     ProcessGroup group = way.start(script, folder.resolve("ids"));
     String daemon = awaitIds(folder.resolve("ids.d")).get(0);
     try {
-      assertTrue(group.awaitExit(LONG.toMillis()));
+      assertTrue(group.awaitExit(SOON.toMillis()));
       group.finish(SHORT);
       awaitEnd(awaitIds(folder.resolve("ids")));
       assertTrue(runs(daemon));

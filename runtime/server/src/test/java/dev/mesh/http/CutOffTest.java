@@ -20,10 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Long reads leave a peer that is cut off. Each fake peer has its own data, as in a partition. */
-@Timeout(60)
 class CutOffTest extends RouteTest {
   private static final String TASK = "{\"id\":\"a\",\"kind\":\"later\"}";
 

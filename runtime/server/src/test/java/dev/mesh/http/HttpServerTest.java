@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -54,7 +55,7 @@ class HttpServerTest extends RouteTest {
         http.sendAsync(request, BodyHandlers.ofString());
     begun.await();
     stopping.close();
-    HttpResponse<String> response = answer.get(90, TimeUnit.SECONDS);
+    HttpResponse<String> response = answer.get(SOON.toSeconds(), TimeUnit.SECONDS);
     assertEquals(503, response.statusCode());
     assertFalse(json(response).path("outcomeKnown").asBoolean(true), response.body());
   }

@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
@@ -9,7 +10,6 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Sends texts that are long enough to overflow the stack, or to keep a thread busy. */
@@ -39,7 +39,7 @@ class LongInputTest extends RouteTest {
     byte[] json = "{\"%s\":1,\"%s\":2}".formatted(name, name).getBytes(StandardCharsets.UTF_8);
     Problem refusal =
         assertTimeout(
-            Duration.ofSeconds(5), () -> assertThrows(Problem.class, () -> Json.readTree(json)));
+            scaledSeconds(5), () -> assertThrows(Problem.class, () -> Json.readTree(json)));
     assertTrue(refusal.getMessage().startsWith("this is not JSON: Duplicate field"));
   }
 

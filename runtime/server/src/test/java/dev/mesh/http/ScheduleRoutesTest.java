@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,7 +28,12 @@ class ScheduleRoutesTest extends RouteTest {
   @BeforeAll
   static void startMesh() {
     application = MeshOfOne.start(folder, "");
-    application.mesh().ready().toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+    application
+        .mesh()
+        .ready()
+        .toCompletableFuture()
+        .orTimeout(SOON.toSeconds(), TimeUnit.SECONDS)
+        .join();
   }
 
   @AfterAll

@@ -1,5 +1,6 @@
 package dev.mesh.mcp;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -30,7 +31,9 @@ class SdkTest {
     result.complete("done");
     ExecutionException failure =
         assertThrows(
-            ExecutionException.class, () -> answer.toCompletableFuture().get(30, TimeUnit.SECONDS));
+            ExecutionException.class,
+            () ->
+                answer.toCompletableFuture().get(scaledSeconds(30).toSeconds(), TimeUnit.SECONDS));
     assertInstanceOf(StackOverflowError.class, Failures.unwrap(failure));
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.cli.job;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -35,7 +36,6 @@ import org.junit.jupiter.api.Test;
 
 /** A job continues while peers come and go. */
 class JobTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final RecordingListener record = new RecordingListener();
   private FakePeer first;
@@ -57,7 +57,7 @@ class JobTest {
   void continuesWithAnotherPeerWhenOneDies() {
     int count = 1_500;
     record.atEnd(300, first::close);
-    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks(count));
+    new Job(client(SOON), SOON, record).run(tasks(count));
     assertEquals(count, record.ended.size());
     assertEquals(count, record.accepted.size());
   }
@@ -65,7 +65,7 @@ class JobTest {
   @Test
   void submitsTasksAgainIfTheMeshHadTooMany() {
     first.fakeTasks().failWith(new TasksException(TasksException.Code.TOO_MUCH, "later"), 7);
-    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks(10));
+    new Job(client(SOON), SOON, record).run(tasks(10));
     assertEquals(10, record.ended.size());
     assertEquals(0, record.refused.size());
   }
@@ -82,14 +82,14 @@ class JobTest {
   void reportsAnAcceptedTaskThatIsUnknownAsLost() {
     first.fakeTasks().lose("t3");
     List<ObjectNode> tasks = List.of(task(2), task(3).put("kind", "none"), task(4));
-    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks.iterator());
+    new Job(client(SOON), SOON, record).run(tasks.iterator());
     assertEquals(Set.of("t2", "t4"), record.ended);
     assertEquals(Set.of("t3"), record.lost);
   }
 
   @Test
   void reportsTasksInTheirOrder() {
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Options.of(Job.Order.AS_SUBMITTED));
+    Job job = new Job(client(SOON), SOON, record, Job.Options.of(Job.Order.AS_SUBMITTED));
     List<String> ended = new ArrayList<>();
     record.onEnd = ended::add;
     job.run(tasks(1_200));
@@ -98,7 +98,7 @@ class JobTest {
 
   @Test
   void reportsATaskTwiceThatWasSubmittedTwice() {
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Options.of(Job.Order.AS_SUBMITTED));
+    Job job = new Job(client(SOON), SOON, record, Job.Options.of(Job.Order.AS_SUBMITTED));
     List<ObjectNode> twice = new ArrayList<>();
     tasks(2).forEachRemaining(twice::add);
     tasks(2).forEachRemaining(twice::add);
@@ -108,7 +108,7 @@ class JobTest {
 
   @Test
   void cancelsTheTasksThatHaveNotEnded() throws Exception {
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record);
+    Job job = new Job(client(SOON), SOON, record);
     List<ObjectNode> stuck =
         IntStream.range(0, 20)
             .mapToObj(i -> Console.MAPPER.createObjectNode().put("id", "s" + i).put("kind", "none"))
@@ -116,7 +116,7 @@ class JobTest {
     CompletableFuture<Void> running = CompletableFuture.runAsync(() -> job.run(stuck.iterator()));
     Awaitility.await().until(() -> record.accepted.size() == stuck.size());
     assertEquals(stuck.size(), job.cancel());
-    running.get(60, TimeUnit.SECONDS);
+    running.get(SOON.toSeconds(), TimeUnit.SECONDS);
     assertEquals(stuck.size(), record.ended.size());
   }
 
@@ -150,7 +150,7 @@ class JobTest {
                   return task(i);
                 })
             .iterator();
-    new Job(client(TIMEOUT), TIMEOUT, record).run(slow);
+    new Job(client(SOON), SOON, record).run(slow);
     assertEquals(3, record.ended.size());
   }
 
@@ -158,7 +158,7 @@ class JobTest {
   void finishesTheTasksBeforeAWrongInput() {
     Iterator<ObjectNode> tasks =
         Stream.of("0", "1", "two").map(number -> task(Integer.parseInt(number))).iterator();
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record);
+    Job job = new Job(client(SOON), SOON, record);
     assertThrows(NumberFormatException.class, () -> job.run(tasks));
     assertEquals(Set.of("t0", "t1"), record.ended);
   }

@@ -26,16 +26,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDBException;
 
 /** What {@code mesh migrate} prints and refuses. {@link MigratedMeshTest} checks the data. */
-@Timeout(value = 2, unit = TimeUnit.MINUTES)
 @Tag("lane2")
 class MigrateCommandTest {
   private static final byte SLICED_GROUPS = 4;

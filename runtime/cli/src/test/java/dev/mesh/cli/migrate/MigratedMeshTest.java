@@ -1,5 +1,6 @@
 package dev.mesh.cli.migrate;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -25,7 +26,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,9 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * c died early, so of the two folders only b has the "late" writes. The old ledgers have the
  * "early" tasks in their snapshots.
  */
-@Timeout(value = 3, unit = TimeUnit.MINUTES)
 class MigratedMeshTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir static Path folder;
   private static Sample sample;
@@ -65,7 +62,6 @@ class MigratedMeshTest {
   private static Mesh mesh;
 
   @BeforeAll
-  @Timeout(value = 3, unit = TimeUnit.MINUTES)
   static void migrateAndStart() throws IOException {
     sample = Sample.unpack(folder.resolve("old"));
     Path backup = folder.resolve("backup");
@@ -76,7 +72,6 @@ class MigratedMeshTest {
     app = MeshOfOne.start(data, "mesh.replication.groups = 4, mesh.capabilities = [gpu]");
     mesh = await(app.mesh().ready());
     Awaitility.await()
-        .atMost(PATIENCE)
         .ignoreExceptions()
         .until(() -> await(mesh.tasks().get("filler-0")), any -> true);
   }
@@ -123,7 +118,7 @@ class MigratedMeshTest {
   void keepsTimesToLive() {
     Instant expires = value("config", "lease").orElseThrow().expires().orElseThrow();
     assertTrue(expires.isAfter(Instant.parse("2800-01-01T00:00:00Z")), expires.toString());
-    Awaitility.await().atMost(PATIENCE).until(() -> value("config", "short-lease").isEmpty());
+    Awaitility.await().until(() -> value("config", "short-lease").isEmpty());
   }
 
   private static Optional<KeyValue> value(String namespace, String key) {
@@ -209,7 +204,7 @@ class MigratedMeshTest {
   }
 
   private static TaskView end(String id) {
-    return await(mesh.tasks().await(id, PATIENCE));
+    return await(mesh.tasks().await(id, SOON));
   }
 
   private static void assertRefused(TasksException.Code code, CompletionStage<?> call) {
@@ -287,7 +282,7 @@ class MigratedMeshTest {
     }
     ((ExtendedActorSystem) app.system().classicSystem())
         .systemActorOf(Props.create(Recovering.class, () -> new Recovering()), id);
-    return await(recovered.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+    return await(recovered.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS));
   }
 
   /** Appends the first letter of each command to a text, as the sample's machine does. */

@@ -22,11 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ObjLongConsumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The histories of a ledger that the {@link Sample} does not have. */
-@Timeout(60)
 class OldLedgerTest {
   private final Summary summary = new Summary();
 

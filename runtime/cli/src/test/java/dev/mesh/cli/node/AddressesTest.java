@@ -1,6 +1,7 @@
 package dev.mesh.cli.node;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,7 +55,7 @@ class AddressesTest {
         TestNode b = start("b", both + wrong.formatted(Ports.free(), closed))) {
       String named = "%s, 127.0.0.1:%d, cannot".formatted(b.node().api().health().peer(), closed);
       await()
-          .atMost(Duration.ofMinutes(2))
+          .atMost(scaledSeconds(120))
           .until(() -> a.node().api().health().detail().orElse("").contains(named));
     }
   }

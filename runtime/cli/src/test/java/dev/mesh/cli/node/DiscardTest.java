@@ -13,7 +13,6 @@ import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.Task;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class DiscardTest {
   private static final List<String> MEMBERS = List.of("a", "b", "c");
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path folder;
 
@@ -155,7 +153,6 @@ class DiscardTest {
 
   private String statusAt(String name, int exitCode, Predicate<String> isWanted) {
     return await()
-        .atMost(TIMEOUT)
         .ignoreExceptionsMatching(
             failure -> failure instanceof AssertionError || failure instanceof ClientException)
         .until(() -> peers.get(name).run(exitCode, "status"), isWanted);
@@ -182,6 +179,6 @@ class DiscardTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().atMost(TIMEOUT).until(condition);
+    await().until(condition);
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.cli.node;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -67,9 +68,7 @@ class MeshNodeTest {
       start("p" + i, ports.get(i), seeds, 3);
     }
     nodes.forEach(MeshNodeTest::awaitOk);
-    await()
-        .atMost(Duration.ofSeconds(90))
-        .until(() -> nodes.stream().map(node -> health(node).leader()).distinct().count() == 1);
+    await().until(() -> nodes.stream().map(node -> health(node).leader()).distinct().count() == 1);
     for (MeshNode node : nodes) {
       long index =
           ReplicatedLogExtension.get(node.mesh().orElseThrow().system())
@@ -86,19 +85,16 @@ class MeshNodeTest {
               .tasks()
               .submit(Task.of("echo").payload("hello".getBytes(UTF_8)))
               .toCompletableFuture()
-              .orTimeout(90, TimeUnit.SECONDS)
+              .orTimeout(SOON.toSeconds(), TimeUnit.SECONDS)
               .join();
       assertEquals("hello", result.value().asUtf8());
     }
-    await()
-        .atMost(Duration.ofSeconds(90))
-        .until(() -> nodes.stream().allMatch(node -> node.api().peers().size() == 3));
+    await().until(() -> nodes.stream().allMatch(node -> node.api().peers().size() == 3));
     assertThatAnyPeerChangesGroups(nodes.get(2).api());
   }
 
   private static void assertThatAnyPeerChangesGroups(ServedPeer peer) {
     await()
-        .atMost(Duration.ofSeconds(90))
         .until(
             () ->
                 groups(peer).stream()
@@ -108,10 +104,7 @@ class MeshNodeTest {
                                 && group.lag().orElse(1L) == 0
                                 && group.members().stream().allMatch(GroupInfo.Member::reachable)));
     // Retry, because the balancer also moves leaders and may act before this test does.
-    await()
-        .atMost(Duration.ofSeconds(90))
-        .ignoreExceptions()
-        .untilAsserted(() -> movesALeaderAwayAndBack(peer));
+    await().ignoreExceptions().untilAsserted(() -> movesALeaderAwayAndBack(peer));
     CompletionException refusal =
         assertThrows(
             CompletionException.class,
@@ -178,7 +171,7 @@ class MeshNodeTest {
             ConfigFactory.parseMap(Map.of("mesh.tasks.execution-log", folder.toString()))
                 .withFallback(config("solo", Ports.free(), List.of(), 1)));
     nodes.add(node);
-    var ended = node.ended().toCompletableFuture().orTimeout(90, TimeUnit.SECONDS);
+    var ended = node.ended().toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS);
     var failure = assertThrows(CompletionException.class, ended::join);
     assertTrue(failure.getMessage().contains("mesh.tasks.execution-log"), failure.getMessage());
   }
@@ -202,7 +195,7 @@ class MeshNodeTest {
   }
 
   private static void awaitOk(MeshNode node) {
-    await().atMost(Duration.ofSeconds(90)).until(() -> node.api().mode() == PeerMode.NORMAL);
+    await().until(() -> node.api().mode() == PeerMode.NORMAL);
   }
 
   private static Health health(MeshNode node) {

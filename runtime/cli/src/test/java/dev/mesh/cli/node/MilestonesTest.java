@@ -46,7 +46,6 @@ class MilestonesTest {
       MeshClient client = node.client(Credentials.NONE);
       String settings = "/v1/memory/mesh/mesh:settings:" + node.mesh().self();
       await()
-          .atMost(Duration.ofMinutes(1))
           .ignoreExceptions()
           .untilAsserted(() -> assertEquals(read("after-start"), client.get(settings)));
       assertHas("election-timeout", read("after-start").path("consensus"));

@@ -26,14 +26,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Peers with the configuration files of release c4a46ca, and the clients of that release. */
-@Timeout(180)
 @Tag("lane2")
 class OldConfigFilesTest {
   private static final String TOKEN = "a secret of the test";

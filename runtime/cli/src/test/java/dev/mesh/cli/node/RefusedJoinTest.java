@@ -29,11 +29,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Peers that do not fit the running application "shop" say why, and stop. */
-@Timeout(180)
 @Tag("lane2")
 class RefusedJoinTest {
   private static final String COMMON =

@@ -1,5 +1,6 @@
 package dev.mesh.cli.node;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,7 +14,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -59,7 +59,7 @@ class ReplacedSystemTest {
           .lifecycle()
           .systemObsolete()
           .complete("requested by a test");
-      HttpResponse<String> waited = wait.get(90, TimeUnit.SECONDS);
+      HttpResponse<String> waited = wait.get(SOON.toSeconds(), TimeUnit.SECONDS);
       assertEquals(503, waited.statusCode(), waited.body());
       List<String> events = new ArrayList<>();
       watch.forEachRemaining(events::add);
@@ -89,6 +89,6 @@ class ReplacedSystemTest {
   }
 
   private static void awaitOk(MeshNode node) {
-    await().atMost(Duration.ofSeconds(90)).until(() -> node.api().mode() == PeerMode.NORMAL);
+    await().until(() -> node.api().mode() == PeerMode.NORMAL);
   }
 }

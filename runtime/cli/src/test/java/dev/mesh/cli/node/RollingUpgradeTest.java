@@ -32,7 +32,6 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades three peers to the {@link NextBuild}, one by one, while a client writes. */
@@ -42,7 +41,6 @@ class RollingUpgradeTest {
   private static final String NEXT_BUILD = NextBuild.SETTINGS;
   private static final int OLD_LEVEL = NextBuild.LEVEL - 1;
   private static final List<String> MEMBERS = List.of("a", "b", "c");
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** The pause between two writes. */
   private static final long PAUSE_NANOS = 20_000_000;
@@ -71,7 +69,6 @@ class RollingUpgradeTest {
   }
 
   @Test
-  @Timeout(300)
   void raisesTheLevelWhenAllPeersSupportItAndNobodyHoldsIt() {
     MEMBERS.forEach(name -> ports.put(name, Ports.free()));
     MEMBERS.forEach(name -> start(name, THIS_BUILD));
@@ -204,7 +201,6 @@ class RollingUpgradeTest {
   private String statusAt(String name) {
     return await()
         .pollDelay(Duration.ZERO)
-        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(AssertionError.class)
         .until(() -> peers.get(name).run(0, "status"), status -> status.contains("healthy"));
   }
@@ -222,6 +218,6 @@ class RollingUpgradeTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().pollDelay(Duration.ZERO).atMost(TIMEOUT).until(condition);
+    await().pollDelay(Duration.ZERO).until(condition);
   }
 }

@@ -9,7 +9,6 @@ import dev.mesh.peer.Peer;
 import dev.mesh.task.Task;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -40,18 +39,16 @@ class SignalledCommandTest {
           .enqueue(Task.of("exec", payload).id("job").retries(0))
           .toCompletableFuture()
           .join();
-      await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(started));
+      await().until(() -> Files.exists(started));
       GracefulStop stop = Peer.get(node.mesh().system()).stop();
       CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
-      await().atMost(Duration.ofMinutes(1)).until(stop::hasBegun);
+      await().until(stop::hasBegun);
       Files.createFile(folder.resolve("started.stop"));
       closed.join();
     }
     try (TestNode node = TestNode.start(folder.resolve("data"), settings)) {
       node.mesh();
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .untilAsserted(() -> assertHas("completed", node.run(0, "task job")));
+      await().untilAsserted(() -> assertHas("completed", node.run(0, "task job")));
     }
   }
 }

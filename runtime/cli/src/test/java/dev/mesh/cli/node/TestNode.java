@@ -1,5 +1,6 @@
 package dev.mesh.cli.node;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -47,7 +48,7 @@ public record TestNode(MeshNode node) implements AutoCloseable {
     Mesh mesh = node.mesh().orElseThrow().ready().toCompletableFuture().join();
     await()
         .pollDelay(Duration.ZERO)
-        .atMost(Duration.ofMinutes(2))
+        .atMost(scaledSeconds(120))
         .until(() -> mesh.mode() == PeerMode.NORMAL);
     return mesh;
   }

@@ -1,6 +1,7 @@
 package dev.mesh.cli.run;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -203,7 +204,7 @@ class RunFlowTest {
             () -> Main.execute(out, out, "run", "--mesh", peer.node().url(), file.toString()));
     await().untilAsserted(() -> assertHas("has a handler for kind 'ecoh'", text));
     peer.run(0, "cancel typo");
-    assertEquals(5, run.get(2, TimeUnit.MINUTES));
+    assertEquals(5, run.get(scaledSeconds(120).toSeconds(), TimeUnit.SECONDS));
   }
 
   @Test

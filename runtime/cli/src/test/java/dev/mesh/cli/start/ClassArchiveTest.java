@@ -75,7 +75,7 @@ class ClassArchiveTest {
     Path log = folder.resolve("log");
     String script = "echo \"$$ ${HOME:-none}\"; exec sleep 600";
     TiedProcess writer = new TiedProcess(List.of("sh", "-c", script), folder, log);
-    await().atMost(Duration.ofMinutes(1)).until(() -> Files.readString(log).endsWith(" none\n"));
+    await().until(() -> Files.readString(log).endsWith(" none\n"));
     ProcessHandle command =
         ProcessHandle.of(Long.parseLong(Files.readString(log).split(" ", 2)[0])).orElseThrow();
     writer.close();

@@ -30,11 +30,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tags, large values, requests, streams, repairs and retentions, at a real peer. */
-@Timeout(120)
 class WorkflowCommandsTest {
   @TempDir private static Path folder;
   private static TestNode peer;

@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -145,9 +144,7 @@ class TrustListTest {
             new PbftTransport(
                 Contacts.of(changed, new PeerId("r3"), keys.get(4)), "mesh", Optional.empty())) {
       node.mesh();
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .untilAsserted(() -> assertHas("has refused a key", node.run(1, "status")));
+      await().untilAsserted(() -> assertHas("has refused a key", node.run(1, "status")));
       assertFalse(withNewKey.hasRefusedKey());
     }
   }

@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -120,7 +119,7 @@ class TurnTest {
   private void expect(String... wanted) throws InterruptedException {
     List<String> got = new ArrayList<>();
     while (got.size() < wanted.length) {
-      got.add(events.poll(10, TimeUnit.SECONDS));
+      got.add(events.take());
     }
     events.drainTo(got);
     assertEquals(List.of(wanted), got);

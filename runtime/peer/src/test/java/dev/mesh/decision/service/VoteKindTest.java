@@ -1,5 +1,6 @@
 package dev.mesh.decision.service;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -42,7 +43,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Holds votes at an embedded peer whose only shared slot is taken all the time. */
 class VoteKindTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final List<String> THREE = List.of("ada", "bob", "eve");
   private static final long MONTH_MILLIS = Duration.ofDays(30).toMillis();
 
@@ -106,7 +106,7 @@ class VoteKindTest {
     String old = ask(vote(THREE, 1, MONTH_MILLIS).id("again"));
     join(tasks.repair("again", TaskRepair.rerunFrom("")));
     assertNotEquals(old, decisionOf("again"));
-    assertEquals(Decision.Status.EXPIRED, join(decisions.await(old, TIMEOUT)).status());
+    assertEquals(Decision.Status.EXPIRED, join(decisions.await(old, SOON)).status());
     join(decisions.vote(decisionOf("again"), "eve", true));
     assertEquals("approved", result("again").path("status").asText());
   }
@@ -135,7 +135,7 @@ class VoteKindTest {
     app.mesh().workflows().start(parent.task(null).id("parent"));
     String id = decisionOf("parent:ok");
     join(tasks.cancel("parent"));
-    assertEquals(TaskStatus.COMPLETED, join(tasks.await("parent:cleanup", TIMEOUT)).status());
+    assertEquals(TaskStatus.COMPLETED, join(tasks.await("parent:cleanup", SOON)).status());
     String refusal =
         assertThrows(CompletionException.class, () -> join(decisions.vote(id, "ada", true)))
             .getMessage();
@@ -147,7 +147,7 @@ class VoteKindTest {
     String id = ask(vote(THREE, 2, MONTH_MILLIS).id("orphan"));
     join(tasks.pause("mesh.vote"));
     join(tasks.cancel("orphan"));
-    Decision ended = join(decisions.await(id, TIMEOUT));
+    Decision ended = join(decisions.await(id, SOON));
     join(tasks.resume("mesh.vote"));
     assertEquals(Decision.Status.EXPIRED, ended.status());
   }
@@ -212,7 +212,7 @@ class VoteKindTest {
 
   private static void assertFails(Tasks at, Task task, String error) {
     join(at.enqueue(task));
-    TaskDetails failed = join(at.describe(task.id(), TIMEOUT));
+    TaskDetails failed = join(at.describe(task.id(), SOON));
     assertTrue(failed.isPermanentFailure(), failed::toString);
     assertTrue(failed.view().error().orElseThrow().contains(error), failed.view().error()::get);
   }
@@ -249,14 +249,14 @@ class VoteKindTest {
   }
 
   private static JsonNode result(String task) {
-    return JsonValues.read(join(tasks.await(task, TIMEOUT)).result().orElseThrow(), JsonNode.class);
+    return JsonValues.read(join(tasks.await(task, SOON)).result().orElseThrow(), JsonNode.class);
   }
 
   private static void until(Callable<Boolean> condition) {
-    Awaitility.await().atMost(TIMEOUT).ignoreExceptions().until(condition);
+    Awaitility.await().ignoreExceptions().until(condition);
   }
 
   private static <T> T join(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(2 * TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(2 * SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 }

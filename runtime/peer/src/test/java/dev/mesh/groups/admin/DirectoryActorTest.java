@@ -1,5 +1,6 @@
 package dev.mesh.groups.admin;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -88,7 +89,7 @@ class DirectoryActorTest {
   }
 
   private long next() throws InterruptedException {
-    return versions.poll(90, TimeUnit.SECONDS);
+    return versions.poll(SOON.toSeconds(), TimeUnit.SECONDS);
   }
 
   private static Directory version(long version) {

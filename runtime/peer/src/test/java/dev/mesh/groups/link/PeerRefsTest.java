@@ -1,5 +1,6 @@
 package dev.mesh.groups.link;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -36,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that messages reach an actor even if other peers knew its address before it started. */
 class PeerRefsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Config CONFIG =
       ConfigFactory.parseString(
               """
@@ -74,7 +74,6 @@ class PeerRefsTest {
         .systemActorOf(
             guardian(greeting -> heard.incrementAndGet()), PeerRefs.guardian(5), Props.empty());
     await()
-        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
         .until(
             () -> {
@@ -90,7 +89,7 @@ class PeerRefsTest {
     there.shutdownTestKit();
     there = ActorTestKit.create("mesh", peerWithSeed(address(here)));
     Mesh.get(there.system());
-    Hello first = greeted.receiveMessage(TIMEOUT).hello();
+    Hello first = greeted.receiveMessage(SOON).hello();
 
     PeerRefs refs = new PeerRefs(here.system());
     TestProbe<ActorIdentity> found = here.createTestProbe(ActorIdentity.class);
@@ -98,7 +97,7 @@ class PeerRefsTest {
     for (PeerActor actor : PeerActor.values()) {
       Adapter.toClassic(refs.at(first.sender(), actor))
           .tell(new Identify(actor.path()), Adapter.toClassic(found.ref()));
-      if (found.receiveMessage(TIMEOUT).getActorRef().isEmpty()) {
+      if (found.receiveMessage(SOON).getActorRef().isEmpty()) {
         missing.add(actor.path());
       }
     }

@@ -1,5 +1,6 @@
 package dev.mesh.peer.join;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.apache.pekko.actor.ActorRef.noSender;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -46,7 +47,6 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a second loopback address")
 class ConnectionWatchTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration INTERVAL = Duration.ofMillis(100);
   private static final String WRONG_IP = "127.0.0.1";
   private static final String RIGHT_IP = "127.0.0.2";
@@ -68,10 +68,10 @@ class ConnectionWatchTest {
         .eventStream()
         .subscribe(Adapter.toClassic(dropped.ref()), Misaddressed.class);
     select(right, caller.system().address()).tell(new Identify(0), noSender());
-    await().atMost(TIMEOUT).until(() -> connections.hasHandshake(rightAddress));
+    await().until(() -> connections.hasHandshake(rightAddress));
     select(caller, rightAddress).tell(new Identify(0), noSender());
     for (int stream = 0; stream < 2; stream++) {
-      assertEquals(rightAddress, dropped.receiveMessage(TIMEOUT).called());
+      assertEquals(rightAddress, dropped.receiveMessage(SOON).called());
     }
     publish("right.invalid", RIGHT_IP);
   }
@@ -112,7 +112,6 @@ class ConnectionWatchTest {
                       return Behaviors.same();
                     })));
     await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               select(caller, rightAddress).tell(new Identify(0), replyTo);

@@ -1,5 +1,6 @@
 package dev.mesh.peer.operations;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -134,7 +135,7 @@ class DecommissionTest {
     await().pollDelay(SOME_CHECKS).until(() -> true);
     assertFalse(outcome.isDone());
     reachable = Set.of(SELF, OTHER);
-    String why = outcome.orTimeout(90, TimeUnit.SECONDS).join().orElseThrow();
+    String why = outcome.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join().orElseThrow();
     assertTrue(why.contains("nobody in reach can take its place"), why);
     assertEquals(List.of(), asked);
     kit.createTestProbe().expectTerminated(leaving);

@@ -1,5 +1,6 @@
 package dev.mesh.peer.protocols;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -29,7 +30,6 @@ import dev.mesh.protocols.discovery.FoundingSet;
 import dev.mesh.protocols.discovery.Hello;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +53,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the discovery actor of one peer. The test plays a second peer, in another actor system. */
 class DiscoveryActorTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int VERSION = Hello.PROTOCOL_VERSION;
   private static final PeerId SELF = new PeerId("self");
   private static final PeerId OTHER = new PeerId("other");
@@ -119,7 +118,7 @@ class DiscoveryActorTest {
   }
 
   private <R extends Report> R awaitReport(Class<R> kind) {
-    await().atMost(TIMEOUT).until(() -> reports.stream().anyMatch(kind::isInstance));
+    await().until(() -> reports.stream().anyMatch(kind::isInstance));
     return reports.stream().filter(kind::isInstance).map(kind::cast).findFirst().orElseThrow();
   }
 
@@ -159,16 +158,16 @@ class DiscoveryActorTest {
    * it can report the reason.
    */
   private void assertRefused() {
-    assertEquals(new Seen(OTHER, ReputationEvent.REFUSED_MESSAGE, 1), seen.receiveMessage(TIMEOUT));
-    await().atMost(TIMEOUT).until(() -> !hello().wantsAnswer());
+    assertEquals(new Seen(OTHER, ReputationEvent.REFUSED_MESSAGE, 1), seen.receiveMessage(SOON));
+    await().until(() -> !hello().wantsAnswer());
     assertEquals(Optional.empty(), refs.address(OTHER));
   }
 
   @Test
   void foundsTheMeshWithAPeerOfTheSameNameAndSavesIt() {
     say("mine", VERSION, announcement(Optional.empty()));
-    await().atMost(TIMEOUT).until(() -> refs.address(OTHER).isPresent());
-    await().atMost(TIMEOUT).until(() -> hello().announcement().candidate().isPresent());
+    await().until(() -> refs.address(OTHER).isPresent());
+    await().until(() -> hello().announcement().candidate().isPresent());
     say("mine", VERSION, announcement(Optional.of(BOTH)));
     FoundedMesh mesh = awaitReport(Report.Founded.class).mesh();
     assertEquals(BOTH, mesh.founders());
@@ -176,7 +175,7 @@ class DiscoveryActorTest {
     assertEquals(Optional.of(BOTH), metadata.promise());
     assertEquals(Optional.of(mesh), metadata.mesh());
     assertEquals(List.of(new Contact(OTHER, 1, address(otherKit))), metadata.contacts());
-    await().atMost(TIMEOUT).until(() -> hello().announcement().mesh().equals(Optional.of(mesh)));
+    await().until(() -> hello().announcement().mesh().equals(Optional.of(mesh)));
     refusesAnotherMeshOfTheSameName();
   }
 
@@ -203,7 +202,7 @@ class DiscoveryActorTest {
     discovery.tell(new PeerStops(SELF, 1));
     discovery.tell(new PeerStops(OTHER, 8));
     discovery.tell(new PeerStops(OTHER, 7));
-    await().atMost(TIMEOUT).until(() -> peer.state().hasStopped(OTHER, 7));
+    await().until(() -> peer.state().hasStopped(OTHER, 7));
     assertFalse(peer.state().hasStopped(stranger, 1));
     assertFalse(peer.state().hasStopped(SELF, 1));
     assertFalse(peer.state().hasStopped(OTHER, 8));
@@ -215,7 +214,7 @@ class DiscoveryActorTest {
     say("mine", VERSION, announcement(Optional.of(BOTH)));
     Cluster cluster = Cluster.get(kit.system());
     cluster.manager().tell(Join.create(cluster.selfMember().address()));
-    await().atMost(TIMEOUT).until(() -> cluster.selfMember().status() == MemberStatus.up());
+    await().until(() -> cluster.selfMember().status() == MemberStatus.up());
     assertFalse(reports.stream().anyMatch(Report.SystemObsolete.class::isInstance));
     cluster.manager().tell(new Down(cluster.selfMember().address()));
     assertEquals(
@@ -226,14 +225,14 @@ class DiscoveryActorTest {
   void doesNotReportAnApplicationThatLeavesItsCluster() {
     Cluster cluster = Cluster.get(kit.system());
     cluster.manager().tell(Join.create(cluster.selfMember().address()));
-    await().atMost(TIMEOUT).until(() -> cluster.selfMember().status() == MemberStatus.up());
+    await().until(() -> cluster.selfMember().status() == MemberStatus.up());
     kit.system().terminate();
-    await().atMost(TIMEOUT).until(() -> kit.system().whenTerminated().isCompleted());
+    await().until(() -> kit.system().whenTerminated().isCompleted());
     assertFalse(reports.stream().anyMatch(Report.SystemObsolete.class::isInstance));
   }
 
   private Hello hello() {
-    return other.receiveMessage(TIMEOUT).hello();
+    return other.receiveMessage(SOON).hello();
   }
 
   private Void say(String mesh, int version, Announcement announcement) {

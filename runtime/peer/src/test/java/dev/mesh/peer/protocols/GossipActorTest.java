@@ -23,7 +23,6 @@ import dev.mesh.protocols.gossip.Version;
 import dev.mesh.protocols.gossip.aggregation.Aggregate;
 import dev.mesh.protocols.gossip.aggregation.AggregationMessage;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,7 +39,6 @@ import org.junit.jupiter.api.Test;
 
 /** Two peers gossip over sockets, and their applications read the result. */
 class GossipActorTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Config CONFIG =
       ConfigFactory.parseString(
               """
@@ -119,8 +117,8 @@ class GossipActorTest {
     b.refs.learn(a.contact());
     a.start();
     b.start();
-    await().atMost(TIMEOUT).until(() -> a.state.facts().size() == 2);
-    await().atMost(TIMEOUT).until(() -> b.state.facts().size() == 2);
+    await().until(() -> a.state.facts().size() == 2);
+    await().until(() -> b.state.facts().size() == 2);
   }
 
   @AfterEach
@@ -141,7 +139,7 @@ class GossipActorTest {
         GossipWire.of(
             new AggregationMessage.Share(
                 other, 0, 1, new AggregationMessage.Mass(Double.NaN, Set.of(), Map.of()))));
-    await().atMost(TIMEOUT).until(() -> a.misbehaved.containsAll(List.of(one, other)));
+    await().until(() -> a.misbehaved.containsAll(List.of(one, other)));
     assertEquals(
         2,
         a.context.events().recent().events().stream()
@@ -158,22 +156,22 @@ class GossipActorTest {
     startBoth();
     List<String> heard = new CopyOnWriteArrayList<>();
     a.gossip().publish("before/x", bytes("0")).toCompletableFuture().join();
-    await().atMost(TIMEOUT).until(() -> b.gossip().get("before/x").isPresent());
+    await().until(() -> b.gossip().get("before/x").isPresent());
     MeshGossip.Subscription all =
         b.gossip()
             .subscribe(
                 "before/",
                 (key, value) ->
                     heard.add(key + "=" + value.map(GossipActorTest::text).orElse("gone")));
-    await().atMost(TIMEOUT).until(() -> heard.contains("before/x=0"));
+    await().until(() -> heard.contains("before/x=0"));
     a.gossip().publish("before/x", bytes("1")).toCompletableFuture().join();
     a.gossip().publish("other", bytes("2")).toCompletableFuture().join();
-    await().atMost(TIMEOUT).until(() -> heard.contains("before/x=1"));
-    await().atMost(TIMEOUT).until(() -> b.gossip().get("other").isPresent());
+    await().until(() -> heard.contains("before/x=1"));
+    await().until(() -> b.gossip().get("other").isPresent());
     assertEquals(Set.of("before/x"), b.gossip().list("before/").keySet());
     b.gossip().delete("before/x").toCompletableFuture().join();
-    await().atMost(TIMEOUT).until(() -> a.gossip().get("before/x").isEmpty());
-    await().atMost(TIMEOUT).until(() -> heard.contains("before/x=gone"));
+    await().until(() -> a.gossip().get("before/x").isEmpty());
+    await().until(() -> heard.contains("before/x=gone"));
     assertEquals(List.of("before/x=0", "before/x=1", "before/x=gone"), heard);
     all.close();
     assertArrayEquals(bytes("2"), a.gossip().get("other").orElseThrow());
@@ -202,7 +200,6 @@ class GossipActorTest {
     assertThrows(IllegalArgumentException.class, () -> a.gossip().contribute("load", () -> 1));
     startBoth();
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 a.hub
@@ -214,7 +211,7 @@ class GossipActorTest {
     assertEquals(0.75, load.mean(), 0.01);
     assertEquals(0.5, load.min());
     assertEquals(1, load.max());
-    await().atMost(TIMEOUT).until(() -> b.hub.aggregate("depth").isPresent());
+    await().until(() -> b.hub.aggregate("depth").isPresent());
     assertEquals(10, b.hub.aggregate("depth").orElseThrow().mean(), 0.01);
     assertEquals(Optional.empty(), b.hub.aggregate("broken"));
   }

@@ -1,5 +1,6 @@
 package dev.mesh.peer.protocols;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -44,10 +45,11 @@ class HeartbeatActorTest {
   private static final PeerId C = new PeerId("c");
 
   /** Longer than any pause that is expected on a busy machine. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = scaledSeconds(2);
 
   private static final Config CONFIG =
-      ConfigFactory.parseString("mesh.heartbeat { interval = 100ms, timeout = 2s }")
+      ConfigFactory.parseString(
+              "mesh.heartbeat { interval = 100ms, timeout = %dms }".formatted(TIMEOUT.toMillis()))
           .withFallback(ConfigFactory.load());
 
   private record Life(PeerId peer, long incarnation) {}
@@ -72,9 +74,7 @@ class HeartbeatActorTest {
       start(peer, 1);
     }
     for (PeerId peer : List.of(A, B, C)) {
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .until(() -> others(peer).allMatch(other -> healthAt(peer, other) == Health.UP));
+      await().until(() -> others(peer).allMatch(other -> healthAt(peer, other) == Health.UP));
     }
   }
 

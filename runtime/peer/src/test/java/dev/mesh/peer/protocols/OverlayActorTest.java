@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 
 /** Three peers become neighbours over sockets, until one stops and one leaves. */
 class OverlayActorTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Config CONFIG =
       ConfigFactory.parseString(
               """
@@ -97,7 +96,7 @@ class OverlayActorTest {
     for (Peer peer : expected) {
       ids.add(peer.id);
     }
-    await().atMost(TIMEOUT).until(() -> Set.copyOf(of.context.state().neighbours()).equals(ids));
+    await().until(() -> Set.copyOf(of.context.state().neighbours()).equals(ids));
   }
 
   private static Directory registry(long version, List<Peer> peers) {

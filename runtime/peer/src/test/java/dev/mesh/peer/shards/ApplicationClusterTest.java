@@ -1,5 +1,7 @@
 package dev.mesh.peer.shards;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
+import static dev.mesh.testing.Patience.scaledSecondsText;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +13,6 @@ import dev.mesh.MeshOfOne;
 import dev.mesh.peer.Peer;
 import dev.mesh.persistence.serialization.WireMessage;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,15 +30,12 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Entities run in a cluster that an application manages, whatever that cluster is like. */
 @Tag("long")
-@Timeout(180)
 class ApplicationClusterTest {
   private static final int COUNT = 24;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   record Ping(String round) implements WireMessage {}
 
@@ -98,10 +96,11 @@ class ApplicationClusterTest {
                     + """
 
                     mesh { manage-cluster = off, expect = 2 }
-                    mesh.heartbeat { interval = 300ms, timeout = 2s }
+                    mesh.heartbeat { interval = 300ms, timeout = %s }
                     pekko.cluster.jmx.enabled = off
                     pekko.coordinated-shutdown.run-by-actor-system-terminate = off
-                    """)
+                    """
+                        .formatted(scaledSecondsText(2)))
             .withFallback(MeshOfOne.config(folder.resolve("peer" + systems.size())));
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "app", config);
     systems.add(system);
@@ -136,16 +135,13 @@ class ApplicationClusterTest {
   /** Waits until every entity gets its message, and exactly these receivers occur. */
   private void awaitReceivers(Entities<Ping> entities, Receiver... expected) {
     await()
-        .atMost(PATIENCE)
         .ignoreException(ConditionTimeoutException.class)
         .untilAsserted(
             () -> {
               String round = UUID.randomUUID().toString();
               List<String> keys = IntStream.range(0, COUNT).mapToObj(i -> round + i).toList();
               IntStream.range(0, COUNT).forEach(i -> entities.tell(i, new Ping(round)));
-              await()
-                  .atMost(Duration.ofSeconds(1))
-                  .until(() -> received.keySet().containsAll(keys));
+              await().atMost(scaledSeconds(1)).until(() -> received.keySet().containsAll(keys));
               assertEquals(Set.of(expected), Set.copyOf(keys.stream().map(received::get).toList()));
             });
   }

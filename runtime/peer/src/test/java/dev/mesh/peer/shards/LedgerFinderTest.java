@@ -1,5 +1,6 @@
 package dev.mesh.peer.shards;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
@@ -20,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LedgerFinderTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir Path folder;
 
@@ -28,14 +28,12 @@ class LedgerFinderTest {
   void theEntityOfALedgerNamesItsLeaderAndDelaysNoStop() {
     try (MeshOfOne app = MeshOfOne.start(folder, "mesh.replication.ledgers = 2")) {
       Peer peer = Peer.get(app.mesh().system());
-      await()
-          .atMost(PATIENCE)
-          .until(() -> Set.of(0, 1).equals(peer.shards().hosted().get("ledgers")));
+      await().until(() -> Set.of(0, 1).equals(peer.shards().hosted().get("ledgers")));
 
       Location found =
           ClusterSharding.get(app.system())
               .entityRefFor(EntityTypeKey.create(Locate.class, "dev.mesh.ledgers"), "1")
-              .<Location>ask(Locate::new, PATIENCE)
+              .<Location>ask(Locate::new, SOON)
               .toCompletableFuture()
               .join();
 

@@ -7,14 +7,12 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RegionTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aStopEndsTheWaitForAStart(boolean isCoordinated) {
     ActorSystem<Void> system =
         ActorSystem.create(

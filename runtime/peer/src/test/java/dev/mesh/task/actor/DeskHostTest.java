@@ -1,5 +1,6 @@
 package dev.mesh.task.actor;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -210,7 +211,7 @@ class DeskHostTest {
       host.attach(() -> needsDesk.complete(host.needsDesk()));
       EventLoop.of(kit.system()).join().execute(host::propose);
 
-      assertTrue(needsDesk.orTimeout(90, TimeUnit.SECONDS).join());
+      assertTrue(needsDesk.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join());
     } finally {
       kit.shutdownTestKit();
     }

@@ -201,7 +201,7 @@ class ExecOutputTest {
         Pipe.SinkChannel daemon = pipe.sink()) {
       daemon.write(ByteBuffer.wrap(utf8("started")));
       output.read(Channels.newInputStream(pipe.source()), InputStream.nullInputStream());
-      Awaitility.await().atMost(Duration.ofMinutes(1)).untilTrue(hasPrinted);
+      Awaitility.await().untilTrue(hasPrinted);
       JsonNode result = Json.MAPPER.readTree(output.result("job", 0, false));
       assertEquals("started", result.get("stdout").asText());
     }

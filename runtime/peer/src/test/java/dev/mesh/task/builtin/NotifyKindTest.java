@@ -1,5 +1,7 @@
 package dev.mesh.task.builtin;
 
+import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,20 +17,19 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 class NotifyKindTest {
   @Test
-  @Timeout(60)
   void hangsUpOnAnAnswerThatStalls() throws Exception {
     NotifySettings settings = new NotifySettings(Set.of("127.0.0.1"), "a secret of some length");
-    NotifyKind kind = new NotifyKind(null, settings, Duration.ofSeconds(1));
+    Duration limit = scaledSeconds(1);
+    NotifyKind kind = new NotifyKind(null, settings, limit);
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      server.setSoTimeout(30_000);
+      server.setSoTimeout((int) SOON.toMillis());
       URI url = URI.create("http://127.0.0.1:" + server.getLocalPort() + "/ended");
       CompletableFuture<Integer> call = kind.post(url, new byte[1]).toCompletableFuture();
       try (Socket caller = server.accept()) {
-        caller.setSoTimeout(30_000);
+        caller.setSoTimeout((int) SOON.toMillis());
         caller
             .getOutputStream()
             .write("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{".getBytes(US_ASCII));
@@ -36,7 +37,7 @@ class NotifyKindTest {
         assertFalse(request.contains("h2c"), request);
       }
       String why = assertThrows(ExecutionException.class, call::get).getCause().getMessage();
-      assertTrue(why.endsWith("/ended gave no whole answer in 1 s"), why);
+      assertTrue(why.endsWith("/ended gave no whole answer in " + limit.toSeconds() + " s"), why);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.task.calls;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -89,7 +90,7 @@ class MeshTasksTest {
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(90, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(SOON.toSeconds(), TimeUnit.SECONDS);
   }
 
   private static TasksException refusal(CompletionStage<?> stage) {

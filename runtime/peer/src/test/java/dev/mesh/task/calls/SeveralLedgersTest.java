@@ -1,6 +1,7 @@
 package dev.mesh.task.calls;
 
 import static dev.mesh.persistence.Stages.await;
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -46,15 +47,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the task API of three peers with four ledgers, like an application. */
-@Timeout(90)
 @Tag("lane2")
 class SeveralLedgersTest extends WorkflowCases {
   private static final int LEDGERS = 4;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<MeshOfOne> PEERS = new ArrayList<>();
   private static final List<String> STARTS = new CopyOnWriteArrayList<>();
 
@@ -63,7 +61,6 @@ class SeveralLedgersTest extends WorkflowCases {
   private static Tasks there;
 
   @BeforeAll
-  @Timeout(90)
   static void start() throws Exception {
     String settings =
         """
@@ -127,14 +124,14 @@ class SeveralLedgersTest extends WorkflowCases {
 
   private static Claim claim(String kind, int max, Duration wait) {
     return new Claim(
-        "agent", Set.of(kind), Set.of(), Optional.empty(), max, wait, PATIENCE, Optional.empty());
+        "agent", Set.of(kind), Set.of(), Optional.empty(), max, wait, SOON, Optional.empty());
   }
 
   @Test
   void everyPeerReportsTheActivityOfAllLedgers() throws Exception {
     enqueue(ids("paint", 2 * LEDGERS), id -> Task.of("paint"));
     for (int i = 0; i < LEDGERS + 1; i++) {
-      assertEquals(1, await(there.claims().claim(claim("paint", 1, PATIENCE))).size());
+      assertEquals(1, await(there.claims().claim(claim("paint", 1, SOON))).size());
     }
     for (MeshOfOne peer : PEERS) {
       ActivityReads reads =
@@ -169,7 +166,7 @@ class SeveralLedgersTest extends WorkflowCases {
   void aChainThroughAllLedgersRunsInItsOrder() throws Exception {
     List<String> ids = ids("chain", 8);
     enqueue(ids, id -> Task.of("note").after(before(id, ids)));
-    assertEquals(TaskStatus.COMPLETED, await(there.await(ids.get(7), PATIENCE)).status());
+    assertEquals(TaskStatus.COMPLETED, await(there.await(ids.get(7), SOON)).status());
     assertEquals(ids, STARTS.stream().filter(ids::contains).toList());
   }
 
@@ -186,7 +183,7 @@ class SeveralLedgersTest extends WorkflowCases {
               .thenApply(done -> new byte[0]);
         });
     enqueue(ids("limited", 8), id -> Task.of("limited").limit("one", 1).group("limited"));
-    assertEquals(8, await(there.awaitGroup("limited", PATIENCE)).completed());
+    assertEquals(8, await(there.awaitGroup("limited", SOON)).completed());
     assertEquals(1, most.get());
   }
 
@@ -216,9 +213,9 @@ class SeveralLedgersTest extends WorkflowCases {
               Optional.of(id),
               1,
               Duration.ZERO,
-              PATIENCE,
+              SOON,
               Optional.empty());
-      Awaitility.await().atMost(PATIENCE).until(() -> !await(there.claims().claim(byId)).isEmpty());
+      Awaitility.await().until(() -> !await(there.claims().claim(byId)).isEmpty());
     }
   }
 
@@ -231,7 +228,7 @@ class SeveralLedgersTest extends WorkflowCases {
     gone.complete(null);
     assertEquals(List.of(), await(waiting));
     await(here.enqueue(Task.of("left")));
-    assertEquals(1, await(there.claims().claim(claim("left", 1, PATIENCE))).get(0).attempt());
+    assertEquals(1, await(there.claims().claim(claim("left", 1, SOON))).get(0).attempt());
   }
 
   @Test
@@ -239,7 +236,7 @@ class SeveralLedgersTest extends WorkflowCases {
     List<String> ended = ids("ended", LEDGERS);
     List<String> open = ids("open", LEDGERS);
     enqueue(ended, id -> Task.of("echo").payload(id).group("kept"));
-    await(here.awaitGroup("kept", PATIENCE));
+    await(here.awaitGroup("kept", SOON));
     enqueue(open, id -> Task.of("restored").after(before(id, open)).group("kept"));
     // The group of sessions comes after the ledgers, so the restore leaves a gap.
     await(PEERS.get(0).mesh().session());
@@ -256,7 +253,7 @@ class SeveralLedgersTest extends WorkflowCases {
       }
       List<String> order = new CopyOnWriteArrayList<>();
       tasks.handle("restored", noting(order));
-      assertEquals(8, await(tasks.awaitGroup("kept", PATIENCE)).completed());
+      assertEquals(8, await(tasks.awaitGroup("kept", SOON)).completed());
       assertEquals(open, order);
       assertTrue(await(tasks.get(open.get(3))).token() > Integer.MAX_VALUE);
     }
@@ -268,7 +265,7 @@ class SeveralLedgersTest extends WorkflowCases {
     assertEquals(List.of("sleep"), await(here.paused()));
     enqueue(ids("paused", 8), id -> Task.of("sleep").payload("1ms").group("paused"));
     assertEquals(8, await(there.awaitGroup("paused", Duration.ofMillis(200))).open());
-    CompletionStage<TaskGroup> ended = there.awaitGroup("paused", PATIENCE);
+    CompletionStage<TaskGroup> ended = there.awaitGroup("paused", SOON);
     assertEquals(List.of(), await(here.resume("sleep")));
     assertEquals(new TaskGroup("paused", 0, 8, 0, 0, 0), await(ended));
   }

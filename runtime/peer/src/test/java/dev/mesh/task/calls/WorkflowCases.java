@@ -1,5 +1,6 @@
 package dev.mesh.task.calls;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -46,7 +47,7 @@ import org.junit.jupiter.api.Test;
  */
 abstract class WorkflowCases {
   private static final int PIECE = 256 * 1024;
-  private static final Duration WAIT = Duration.ofSeconds(30);
+  private static final Duration WAIT = scaledSeconds(30);
 
   abstract Mesh mesh(int peer);
 

@@ -11,7 +11,6 @@ import dev.mesh.MeshOfOne;
 import dev.mesh.persistence.Stages;
 import dev.mesh.task.Task;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +25,10 @@ import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Schedules lose no time when a peer dies in an application's cluster that does not remove it. */
 @Tag("long")
-@Timeout(300)
 class LostHostTest {
   private static final int PEERS = 3;
   private static final List<String> NAMES = IntStream.range(0, 32).mapToObj(i -> "s" + i).toList();
@@ -62,9 +59,7 @@ class LostHostTest {
     Stages.await(schedules.put(everySecond("meanwhile")));
 
     Cluster.get(systems.get(1)).down(oldest.address());
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> Cluster.get(systems.get(1)).state().members().size() == PEERS - 1);
+    await().until(() -> Cluster.get(systems.get(1)).state().members().size() == PEERS - 1);
     awaitAllTimesSince(first);
     assertFalse(Stages.await(schedules.status("meanwhile")).orElseThrow().runs().isEmpty());
   }
@@ -83,7 +78,7 @@ class LostHostTest {
         Stream.iterate(first, end::isAfter, time -> time.plusSeconds(1))
             .flatMap(time -> NAMES.stream().map(name -> name + ":" + time))
             .toList();
-    await().atMost(Duration.ofMinutes(1)).until(() -> runs.containsAll(expected));
+    await().until(() -> runs.containsAll(expected));
   }
 
   /** Starts a peer whose termination is a crash: it does not leave the cluster. */

@@ -1,5 +1,6 @@
 package dev.mesh.task.schedule;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -62,7 +63,7 @@ class ManySchedulesTest {
       System.out.printf(
           "heap: %d MiB, %s before the time%n", heap >> 20, Duration.between(Instant.now(), due));
       stepStart = due;
-      await().atMost(Duration.ofMinutes(5)).until(() -> runs.get() == COUNT);
+      await().atMost(scaledSeconds(300)).until(() -> runs.get() == COUNT);
       report("running all");
     }
   }

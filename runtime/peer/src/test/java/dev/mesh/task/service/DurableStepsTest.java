@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -39,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs handlers with steps at a mesh with one peer, which has one slot and two spare threads. */
 class DurableStepsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir static Path folder;
   private static MeshOfOne app;
@@ -60,7 +60,7 @@ class DurableStepsTest {
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(90, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(SOON.toSeconds(), TimeUnit.SECONDS);
   }
 
   private static byte[] bytes(String text) {
@@ -89,7 +89,6 @@ class DurableStepsTest {
 
   private static void awaitStatus(String id, TaskStatus status, String why) {
     await()
-        .atMost(PATIENCE)
         .until(
             () -> {
               TaskView task = get(tasks.get(id));
@@ -244,7 +243,7 @@ class DurableStepsTest {
     get(tasks.enqueue(Task.of("booking").id("booking")));
     await().until(() -> ran.contains("book"));
     assertEquals(TaskStatus.CANCELLED, get(tasks.cancel("booking")).status());
-    await().atMost(PATIENCE).until(() -> ran.contains("release"));
+    await().until(() -> ran.contains("release"));
     assertEquals(List.of("book", "release"), ran);
   }
 
@@ -293,7 +292,6 @@ class DurableStepsTest {
 
       get(tasks.enqueue(Task.of("steps-hang").id("h2").timeout(Duration.ofMillis(300))));
       await()
-          .atMost(PATIENCE)
           .until(DurableStepsTest::slots, new SlotUse(1, 0, 0, List.of("h1", "h2", "h2"))::equals);
       HealthCheck check =
           Peer.get(app.system()).lifecycle().operatorServices().orElseThrow().healthCheck();
@@ -361,7 +359,7 @@ class DurableStepsTest {
               Optional.of(ready.id()),
               1,
               Duration.ZERO,
-              PATIENCE,
+              SOON,
               Optional.empty());
       get(
           tasks
@@ -382,19 +380,19 @@ class DurableStepsTest {
     handle(
         "locked",
         task -> {
-          task.step("inside", () -> get(lock.acquire(PATIENCE)).close());
-          try (Lease lease = get(lock.acquire(PATIENCE))) {
+          task.step("inside", () -> get(lock.acquire(SOON)).close());
+          try (Lease lease = get(lock.acquire(SOON))) {
             task.step("debit", Long.class, lease::token);
           }
           task.sleep(Duration.ofMillis(20));
           task.step("slept", record("slept"));
-          try (Lease lease = get(lock.acquire(PATIENCE))) {
+          try (Lease lease = get(lock.acquire(SOON))) {
             return lease.isHeld() ? task.signal("go") : bytes("lost");
           }
         });
     get(tasks.enqueue(Task.of("locked").id("locked").retries(5)));
     awaitStatus("locked", TaskStatus.FAILED, "holds the lock 'account'");
     assertEquals(List.of("slept"), ran);
-    get(lock.acquire(PATIENCE)).close();
+    get(lock.acquire(SOON)).close();
   }
 }

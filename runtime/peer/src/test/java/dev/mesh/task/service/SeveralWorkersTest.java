@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,13 +29,10 @@ import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs handlers at three peers, each of which has one slot and one spare thread. */
-@Timeout(120)
 class SeveralWorkersTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<ActorSystem<Void>> SYSTEMS = new ArrayList<>();
 
   @TempDir static Path folder;
@@ -71,7 +69,7 @@ class SeveralWorkersTest {
   private static List<TaskView> run(List<Task> all) throws InterruptedException {
     Tasks tasks = peers.get(0);
     Stages.await(tasks.enqueueAll(all));
-    return Stages.await(Stages.each(all, it -> tasks.await(it.id(), PATIENCE)));
+    return Stages.await(Stages.each(all, it -> tasks.await(it.id(), SOON)));
   }
 
   private static CompletionStage<String> order(TaskContext steps, boolean isNew) throws Exception {

@@ -1,6 +1,7 @@
 package dev.mesh.cli.demo.shop;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Opens the shop at a real peer, and follows its first batch and its first offer. */
 class ShopTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = scaledSeconds(120);
 
   private static TestNode node;
   private static RemoteMesh mesh;

@@ -1,5 +1,6 @@
 package dev.mesh.task.schedule.service;
 
+import static dev.mesh.testing.Patience.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -28,7 +29,6 @@ import dev.mesh.task.schedule.rules.SteadyClock;
 import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -50,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the schedules of a real peer. Tests that disturb a shard use one that no other uses. */
 class SchedulesTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** An entry of the shared memory as data format 4 has it. */
   private static final String OLD_ENTRY =
@@ -80,7 +79,7 @@ class SchedulesTest {
   }
 
   private static <T> T join(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   private static Code failureOf(CompletionStage<?> stage) {
@@ -130,9 +129,9 @@ class SchedulesTest {
     TestProbe<Reply> replies = TestProbe.create(mesh.system());
     shard.tell(new Call.Pause(name, true, replies.ref()));
     shard.tell(new Call.Pause(name, false, replies.ref()));
-    replies.receiveSeveralMessages(2, TIMEOUT);
+    replies.receiveSeveralMessages(2, SOON);
     shard.tell(new Call.Read(name, replies.ref()));
-    Reply.Found found = replies.expectMessageClass(Reply.Found.class, TIMEOUT);
+    Reply.Found found = replies.expectMessageClass(Reply.Found.class, SOON);
     assertFalse(found.schedule().orElseThrow().paused());
   }
 
@@ -140,9 +139,7 @@ class SchedulesTest {
   void submitsATaskForATime() {
     String name = nameIn(0, "tick", 0);
     Instant first = join(schedules.put(Schedule.of(name, "every 1s", Task.of("echo"))));
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> runsOf(name).stream().anyMatch(run -> run.outcome() == Outcome.SUBMITTED));
+    await().until(() -> runsOf(name).stream().anyMatch(run -> run.outcome() == Outcome.SUBMITTED));
     assertEquals("echo", join(mesh.tasks().get(name + ":" + first)).kind());
     assertTrue(join(schedules.remove(name)));
     assertFalse(join(schedules.remove(name)));
@@ -229,11 +226,9 @@ class SchedulesTest {
 
     // The first instance was overtaken, and must not answer from its empty table.
     assertTrue(join(schedules.get(old.due)).isPresent());
-    await().atMost(TIMEOUT).until(() -> outcomesOf(old.due).equals(List.of(Outcome.SUBMITTED)));
+    await().until(() -> outcomesOf(old.due).equals(List.of(Outcome.SUBMITTED)));
     assertEquals("nobody", join(mesh.tasks().get(old.due + ":" + old.time)).kind());
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> outcomesOf(old.busy).equals(List.of(Outcome.SKIPPED, Outcome.SUBMITTED)));
+    await().until(() -> outcomesOf(old.busy).equals(List.of(Outcome.SKIPPED, Outcome.SUBMITTED)));
     assertEquals(List.of(), runsOf(old.broken));
     assertEquals(2, join(schedules.get(old.broken)).orElseThrow().task().retries());
     for (String link : old.links) {
@@ -250,7 +245,7 @@ class SchedulesTest {
     Tasks tasks = mesh.tasks();
     tasks.handle("old-" + ScheduleKind.NAME, new ScheduleKind(tasks, schedules));
     join(tasks.enqueue(Task.of("old-schedule").id("link")));
-    await().atMost(TIMEOUT).until(() -> join(tasks.get("link")).status() == TaskStatus.RUNNING);
+    await().until(() -> join(tasks.get("link")).status() == TaskStatus.RUNNING);
     assertEquals(TaskStatus.CANCELLED, join(tasks.cancel("link")).status());
   }
 
