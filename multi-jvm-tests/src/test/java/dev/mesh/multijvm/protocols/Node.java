@@ -1,6 +1,7 @@
 package dev.mesh.multijvm.protocols;
 
 import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSecondsText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.events.PeerMode;
@@ -28,7 +29,7 @@ final class Node extends MeshNodeSpec {
       manage-cluster = on
       capabilities = [${mesh.peer-name}]
       gossip.interval = 200ms
-      heartbeat { interval = 300ms, timeout = 4s }
+      heartbeat { interval = 300ms, timeout = %s }
       pbft { trust-list = "%s", view-change-timeout = 500ms }
     }
     pekko.cluster {
@@ -40,7 +41,7 @@ final class Node extends MeshNodeSpec {
       leader-actions-interval = 250ms
     }
     """
-        .formatted(PbftSpec.trustList(folder));
+        .formatted(scaledSecondsText(4), PbftSpec.trustList(folder));
   }
 
   /** Returns the file that a role creates when it has passed a spec. */

@@ -1,6 +1,5 @@
 package dev.mesh.remote;
 
-import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -138,14 +137,16 @@ abstract class InterceptorCases extends RemoteFixture {
           kind,
           (none, steps) -> {
             try {
-              return "paid " + steps.step(pay.atMostOnce().timeout(scaledSeconds(1)));
+              return "paid " + steps.step(pay.atMostOnce().timeout(Duration.ofMillis(100)));
             } catch (OutcomeUnknown timedOut) {
               return "not paid";
             }
           });
 
-      assertEquals("not paid", workflows.start(kind.task(null)).result());
-      limiter.release();
+      while (!limiter.hasQueuedThreads()) { // a try may time out before its interceptor begins
+        assertEquals("not paid", workflows.start(kind.task(null)).result());
+      }
+      limiter.release(Integer.MAX_VALUE);
       hasLeft.join();
       assertFalse(isPaid.get());
     }

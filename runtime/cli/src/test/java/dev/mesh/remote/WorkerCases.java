@@ -199,10 +199,12 @@ abstract class WorkerCases extends RemoteFixture {
             });
     List<String> ids = List.of(mesh.submit(Task.of("closing")), mesh.submit(Task.of("closing")));
     until(() -> effects.size() == 2);
-    Thread closing = new Thread(() -> first.close(Duration.ofMillis(500)));
+    Thread closing = new Thread(() -> first.close(Duration.ofHours(1)));
     closing.start();
     until(() -> closing.getState() == Thread.State.TIMED_WAITING);
     gate.release();
+    until(() -> ids.stream().anyMatch(id -> mesh.task(id).status() == TaskStatus.COMPLETED));
+    closing.interrupt(); // ends the grace period
     closing.join();
     worker(mesh, ONE_SLOT, "closing", steps -> completedStage(DONE));
     assertEquals(

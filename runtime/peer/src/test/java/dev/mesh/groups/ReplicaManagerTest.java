@@ -73,7 +73,7 @@ class ReplicaManagerTest {
               """
               pekko.actor.provider = cluster
               pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
-              mesh.replication { call-timeout = 2s, election-timeout = 100ms }
+              mesh.replication { call-timeout = 1m, election-timeout = 100ms }
               """)
           .withFallback(ConfigFactory.load());
 
@@ -180,8 +180,8 @@ class ReplicaManagerTest {
     start(directory(1, ALONE, 0));
     join(propose(TWO, "k=2"));
     propose(ONE, "a command that the machine does not know");
-    await().until(() -> isUnreadable(ONE));
-    ReplicaStop stop = statusOf(ONE).orElseThrow().stop().orElseThrow();
+    GroupCall.ReplicaStatus unreadable = awaitUnreadable(ONE);
+    ReplicaStop stop = unreadable.stop().orElseThrow();
     assertEquals(ReplicaStop.Cause.FAULT, stop.cause());
     assertEquals(2, stop.index());
     join(propose(TWO, "k=3"));
@@ -194,10 +194,10 @@ class ReplicaManagerTest {
     ActorRef<ReplicaManager.Command> manager = start(directory(1, ALONE, 0));
     long index = join(propose(ONE, "k=1")).index() + 1;
     propose(ONE, "k=2,3");
-    await().until(() -> isUnreadable(ONE));
+    GroupCall.ReplicaStatus unreadable = awaitUnreadable(ONE);
     assertEquals(
         Optional.of("it cannot read entry " + index + " (lists are unknown)"),
-        statusOf(ONE).orElseThrow().unreadableEntry());
+        unreadable.unreadableEntry());
     kit.stop(manager);
     statuses.clear();
 
@@ -214,17 +214,18 @@ class ReplicaManagerTest {
     join(store.write(new Batch().put(Keyspace.LOGS, firstBatch, new byte[6]), Durability.SYNCED));
     statuses.clear();
     startUnawaited(directory(1, ALONE, 0));
-    await().until(() -> isUnreadable(ONE));
+    awaitUnreadable(ONE);
     await().until(() -> leads(TWO));
     join(propose(TWO, "k=1"));
     assertNull(failed.get());
     assertTrue(new RaftLogStore(store, MESH.origin()).holds(ONE));
-    assertEquals(
-        ReplicaStop.Cause.DAMAGE, statusOf(ONE).orElseThrow().stop().orElseThrow().cause());
+    assertEquals(ReplicaStop.Cause.DAMAGE, awaitUnreadable(ONE).stop().orElseThrow().cause());
   }
 
-  private boolean isUnreadable(GroupId group) {
-    return statusOf(group).filter(it -> it.status().isEmpty()).isPresent();
+  private GroupCall.ReplicaStatus awaitUnreadable(GroupId group) {
+    return await()
+        .until(() -> statusOf(group).filter(it -> it.status().isEmpty()), Optional::isPresent)
+        .orElseThrow();
   }
 
   private Optional<GroupCall.ReplicaStatus> statusOf(GroupId group) {

@@ -64,6 +64,7 @@ class HandlerRunTest {
   private final BlockingQueue<List<String>> reports = new LinkedBlockingQueue<>();
   private volatile boolean takesNotes;
   private volatile Runnable duringReport = () -> {};
+  private volatile Runnable afterExecute = () -> {};
   private final Semaphore hanging = new Semaphore(0);
   private final Semaphore interrupted = new Semaphore(0);
   private final List<String> warnings = new CopyOnWriteArrayList<>();
@@ -111,6 +112,7 @@ class HandlerRunTest {
     @Override
     public void execute(Runnable work) {
       threads.execute(work);
+      afterExecute.run();
     }
 
     @Override
@@ -556,8 +558,15 @@ class HandlerRunTest {
     Script script =
         steps -> {
           Step<String> slow = step("slow", () -> out.complete(steps.emitter()) + hang());
+          Thread handler = Thread.currentThread();
+          afterExecute =
+              () -> {
+                if (!Thread.currentThread().equals(handler)) {
+                  out.join(); // the time-out begins when the try has its emitter
+                }
+              };
           assertThrows(
-              TimeoutException.class, steps.start(slow.timeout(Duration.ofSeconds(1)))::get);
+              TimeoutException.class, steps.start(slow.timeout(Duration.ofMillis(1)))::get);
           return assertThrows(CancellationException.class, () -> out.get().accept("late"));
         };
     assertEquals(List.of(), chunksAndSteps(endOf(begin(script))));

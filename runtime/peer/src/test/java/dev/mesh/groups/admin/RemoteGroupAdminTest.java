@@ -1,6 +1,7 @@
 package dev.mesh.groups.admin;
 
 import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -29,6 +30,7 @@ import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +39,8 @@ class RemoteGroupAdminTest {
   private static final PeerId B = new PeerId("b");
   private static final GroupId GROUP = new GroupId(1);
   private static final Membership NEXT = Membership.of(List.of(A));
+  private static final long NEVER_MILLIS = Duration.ofHours(1).toMillis();
+  private static final CallSettings PATIENT = settings(NEVER_MILLIS, NEVER_MILLIS);
 
   private final ActorTestKit kit = ActorTestKit.create();
   private final TestProbe<GroupCall> a = kit.createTestProbe(GroupCall.class);
@@ -49,7 +53,7 @@ class RemoteGroupAdminTest {
 
   @Test
   void followsTheHintAndRemembersTheLeader() {
-    RemoteGroupAdmin admin = admin(settings(10_000, 2000));
+    RemoteGroupAdmin admin = admin(PATIENT);
     CompletionStage<Long> index = admin.reconfigure(GROUP, NEXT);
     GroupCall.Reconfigure first = a.expectMessageClass(GroupCall.Reconfigure.class);
     first.replyTo().tell(new GroupCall.NotDone(false, Optional.of(B), "b leads"));
@@ -64,9 +68,25 @@ class RemoteGroupAdminTest {
   }
 
   @Test
-  void asksTheNextVoterIfOneIsSilentOrKnowsNoLeader() {
-    CompletionStage<Long> index = admin(settings(10_000, 50)).reconfigure(GROUP, NEXT);
+  void asksTheNextVoterIfOneIsSilent() {
+    ActorRef<GroupCall> leader =
+        kit.spawn(
+            Behaviors.<GroupCall>receiveMessage(
+                call -> {
+                  ((GroupCall.Reconfigure) call).replyTo().tell(new GroupCall.Done(9));
+                  return Behaviors.same();
+                }));
+    RemoteGroupAdmin admin =
+        admin(settings(NEVER_MILLIS, 50), peer -> Optional.of(peer.equals(A) ? a.ref() : leader));
+    assertEquals(9, join(admin.reconfigure(GROUP, NEXT)));
     a.expectMessageClass(GroupCall.Reconfigure.class);
+  }
+
+  @Test
+  void asksTheNextVoterIfOneKnowsNoLeader() {
+    CompletionStage<Long> index = admin(PATIENT).reconfigure(GROUP, NEXT);
+    GroupCall.Reconfigure atA = a.expectMessageClass(GroupCall.Reconfigure.class);
+    atA.replyTo().tell(new GroupCall.NotDone(false, Optional.empty(), "an election"));
     GroupCall.Reconfigure atB = b.expectMessageClass(GroupCall.Reconfigure.class);
     atB.replyTo().tell(new GroupCall.NotDone(false, Optional.empty(), "an election"));
     a.expectMessageClass(GroupCall.Reconfigure.class).replyTo().tell(new GroupCall.Done(9));
@@ -75,7 +95,7 @@ class RemoteGroupAdminTest {
 
   @Test
   void failsWithTheReasonThatTheLeaderGives() {
-    CompletionStage<Long> index = admin(settings(10_000, 2000)).reconfigure(GROUP, NEXT);
+    CompletionStage<Long> index = admin(PATIENT).reconfigure(GROUP, NEXT);
     a.expectMessageClass(GroupCall.Reconfigure.class)
         .replyTo()
         .tell(new GroupCall.NotDone(true, Optional.empty(), "one at a time"));
@@ -86,7 +106,7 @@ class RemoteGroupAdminTest {
 
   @Test
   void givesUpAfterTheTimeoutAndTellsWhetherTheOutcomeIsKnown() {
-    RemoteGroupAdmin admin = admin(settings(200, 50));
+    RemoteGroupAdmin admin = admin(settings(scaledSeconds(0.2).toMillis(), 50));
     assertEquals(Reason.OUTCOME_UNKNOWN, reason(admin.reconfigure(GROUP, NEXT)));
     assertEquals(Reason.UNAVAILABLE, reason(admin.status(GROUP)));
   }

@@ -28,9 +28,10 @@ class GroupRouterTest {
   private static final PeerId A = new PeerId("a");
   private static final PeerId B = new PeerId("b");
 
-  private static final CallSettings USUAL = settings(10_000, 2000, 20_000);
-  private static final CallSettings FAST_RETRIES = settings(10_000, 50, 20_000);
-  private static final CallSettings SHORT_TIMEOUT = settings(200, 2000, 20_000);
+  private static final long NEVER_MILLIS = Duration.ofHours(1).toMillis();
+  private static final CallSettings USUAL = settings(NEVER_MILLIS, NEVER_MILLIS, 20_000);
+  private static final CallSettings FAST_RETRIES = settings(NEVER_MILLIS, 50, 20_000);
+  private static final CallSettings SHORT_TIMEOUT = settings(200, NEVER_MILLIS, 20_000);
 
   private final ActorTestKit kit = ActorTestKit.create();
   private final TestProbe<GroupCall> a = kit.createTestProbe(GroupCall.class);
@@ -100,7 +101,7 @@ class GroupRouterTest {
 
   @Test
   void repeatsUnansweredCallsAtTheNewLeaderAtOnce() {
-    var router = router(settings(10_000, 5000, 20_000));
+    var router = router(USUAL);
     var repeatable = call(router, LocalCall.Kind.PROPOSE, "x");
     GroupCall.Propose first = a.expectMessageClass(GroupCall.Propose.class);
     var once = call(router, LocalCall.Kind.PROPOSE_ONCE, "y");
@@ -128,7 +129,10 @@ class GroupRouterTest {
 
   @Test
   void reportsAnUnknownOutcomeForAnUnansweredCommand() {
-    var answer = call(router(SHORT_TIMEOUT), LocalCall.Kind.PROPOSE, "x");
+    var answer = new LocalCall(LocalCall.Kind.PROPOSE, 0, Bytes.utf8("x"));
+    router(USUAL).tell(answer);
+    a.expectMessageClass(GroupCall.Propose.class);
+    OpenCalls.get(kit.system()).open(answer, Duration.ZERO); // fires the time-out
     assertEquals(Reason.OUTCOME_UNKNOWN, reasonOf(answer));
   }
 
@@ -152,7 +156,7 @@ class GroupRouterTest {
 
   @Test
   void refusesMoreCallsThanMayWait() {
-    var router = router(settings(10_000, 2000, 1));
+    var router = router(settings(NEVER_MILLIS, NEVER_MILLIS, 1));
     var first = call(router, LocalCall.Kind.PROPOSE, "first");
     var second = call(router, LocalCall.Kind.PROPOSE, "second");
     assertEquals(Reason.OVERLOADED, reasonOf(second));

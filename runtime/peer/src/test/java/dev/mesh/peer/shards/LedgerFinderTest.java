@@ -11,7 +11,6 @@ import dev.mesh.peer.shards.LedgerFinder.Locate;
 import dev.mesh.peer.shards.LedgerFinder.Location;
 import dev.mesh.peer.state.PeerState;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Set;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
@@ -22,11 +21,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LedgerFinderTest {
 
+  /** A phase of the shutdown that waits in vain for sharding outlasts the test. */
+  private static final String SETTINGS =
+      """
+      mesh.replication.ledgers = 2
+      pekko.coordinated-shutdown.phases {
+        cluster-sharding-shutdown-region.timeout = 1h
+        cluster-exiting.timeout = 1h
+      }
+      """;
+
   @TempDir Path folder;
 
   @Test
   void theEntityOfALedgerNamesItsLeaderAndDelaysNoStop() {
-    try (MeshOfOne app = MeshOfOne.start(folder, "mesh.replication.ledgers = 2")) {
+    try (MeshOfOne app = MeshOfOne.start(folder, SETTINGS)) {
       Peer peer = Peer.get(app.mesh().system());
       await().until(() -> Set.of(0, 1).equals(peer.shards().hosted().get("ledgers")));
 
@@ -48,8 +57,7 @@ class LedgerFinderTest {
                   wire.findSerializerFor(found).identifier(),
                   Location.class.getName())
               .get());
-      // A phase of the shutdown that waits in vain for sharding takes 10 s.
-      assertTimeout(Duration.ofSeconds(8), app::close);
+      assertTimeout(SOON, app::close);
     }
   }
 }

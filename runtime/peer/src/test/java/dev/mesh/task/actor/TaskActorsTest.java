@@ -1,6 +1,7 @@
 package dev.mesh.task.actor;
 
 import static dev.mesh.persistence.Stages.await;
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.MeshOfOne;
@@ -9,18 +10,16 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.Tasks;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The supervision of the task actors. */
-@Timeout(25) // less than the 30 s after which a waiting caller asks again by itself
 class TaskActorsTest {
   @TempDir Path folder;
 
@@ -39,7 +38,9 @@ class TaskActorsTest {
             started.countDown();
             return result;
           });
-      CompletionStage<TaskResult> submitted = tasks.submit(Task.of("slow"));
+      // After 30 s, a waiting caller would ask again by itself.
+      CompletionStage<TaskResult> submitted =
+          tasks.submit(Task.of("slow")).toCompletableFuture().orTimeout(25, TimeUnit.SECONDS);
       started.await();
 
       fail(app, "auction-0", 0, new TaskFrame.Report(null));
@@ -57,7 +58,7 @@ class TaskActorsTest {
   private static void fail(MeshOfOne app, String actor, int ledger, TaskFrame broken) {
     Adapter.toClassic(app.system())
         .actorSelection("/system/*/tasks/" + actor)
-        .resolveOne(Duration.ofSeconds(10))
+        .resolveOne(SOON)
         .toCompletableFuture()
         .join()
         .tell(new TaskMessage.Received(app.mesh().self(), ledger, broken), null);

@@ -1,6 +1,7 @@
 package dev.mesh.task.service;
 
 import static dev.mesh.testing.Patience.SOON;
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -249,20 +251,24 @@ class DurableStepsTest {
 
   @Test
   void anAttemptThatTimesOutIsRepeatedAfterItsOwnBackoff() throws Exception {
-    List<Long> starts = new CopyOnWriteArrayList<>();
+    CompletableFuture<Long> repeatedNanos = new CompletableFuture<>();
     handle(
         "slow",
         task -> {
-          starts.add(System.nanoTime());
           new CountDownLatch(task.attempt() == 1 ? 1 : 0).await();
-          return bytes("attempt " + task.attempt());
+          repeatedNanos.complete(System.nanoTime());
+          return bytes("repeated");
         });
-    Duration timeout = Duration.ofMillis(300);
     Duration pause = Duration.ofSeconds(2);
-    assertEquals(
-        "attempt 2", result(Task.of("slow").retries(1).timeout(timeout).backoff(pause, pause)));
+    long startNanos = System.nanoTime();
+    assertEquals("repeated", result(withShortTimeout("slow").backoff(pause, pause)));
     // The ledger shortens each pause at random, by up to half.
-    assertTrue(starts.get(1) - starts.get(0) >= pause.toNanos() / 2);
+    assertTrue(repeatedNanos.join() - startNanos >= pause.toNanos() / 2);
+  }
+
+  /** Returns a task with retries to spare, because an attempt may time out before it begins. */
+  private static Task withShortTimeout(String kind) {
+    return Task.of(kind).timeout(scaledSeconds(0.3)).retries(20);
   }
 
   // ---- slots
@@ -274,23 +280,29 @@ class DurableStepsTest {
   @Test
   void hungThreadsLoseTheirSlotsUpToTheBound() throws Exception {
     CompletableFuture<String> never = new CompletableFuture<>();
-    handle("hangs", task -> bytes(never.join()));
+    CountDownLatch stepsBegun = new CountDownLatch(2);
+    Callable<String> hang =
+        () -> {
+          stepsBegun.countDown();
+          return never.join();
+        };
+    AtomicBoolean hasHung = new AtomicBoolean();
+    handle("hangs", task -> bytes(hasHung.getAndSet(true) ? "repeated" : never.join()));
     handle(
         "steps-hang",
         task -> {
           task.all(
-              Stream.of("a", "b")
-                  .map(it -> task.start(Step.of(it, String.class, never::join)))
-                  .toList());
+              Stream.of("a", "b").map(it -> task.start(Step.of(it, String.class, hang))).toList());
           return bytes("");
         });
     try {
-      get(tasks.enqueue(Task.of("hangs").id("h1").timeout(Duration.ofMillis(300))));
-      awaitStatus("h1", TaskStatus.FAILED, "");
+      assertEquals("repeated", result(withShortTimeout("hangs").id("h1")));
       assertEquals("", result(Task.of("echo")));
       await().until(DurableStepsTest::slots, new SlotUse(1, 1, 0, List.of("h1"))::equals);
 
-      get(tasks.enqueue(Task.of("steps-hang").id("h2").timeout(Duration.ofMillis(300))));
+      get(tasks.enqueue(Task.of("steps-hang").id("h2")));
+      stepsBegun.await();
+      get(tasks.cancel("h2"));
       await()
           .until(DurableStepsTest::slots, new SlotUse(1, 0, 0, List.of("h1", "h2", "h2"))::equals);
       HealthCheck check =
