@@ -17,7 +17,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-RELEASE = "62b0f2dd"  # 0.5
+RELEASE = "2161f865"  # 0.6
 LANGUAGES = ("java", "python", "typescript")
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares the processor time and the allocated bytes of a task and of a workflow with those of the last release."""
+"""Compares the processor time and the allocated bytes of tasks, workflows and sagas with those of the last release."""
 
 import contextlib
 import ctypes
@@ -22,7 +22,7 @@ from builds import JARS, JAVAC, PATIENCE_SECONDS, Command, Peer, call, run
 
 PROGRAMS = builds.HERE / "workers"
 WORKERS = {"java": ["java"], "python": ["python", "python-async"], "typescript": ["typescript"]}
-EXPECTED_CENTS = {"task": 1, "workflow": 6}
+EXPECTED_CENTS = {"task": 1, "workflow": 6, "exact-task": 1, "exact-workflow": 6, "saga": 5}
 FIGURES = ("worker ms", "worker KiB", "peer ms", "peer KiB")
 CALLERS = 8
 # The optimizing compiler would work for minutes, and its time would count as that of the tasks.
@@ -55,9 +55,9 @@ class Meter:
 class Side:
     """One of the two builds, with its own peer."""
 
-    def __init__(self, stack: contextlib.ExitStack, checkout: Path, folder: Path, is_exact: bool = False) -> None:
+    def __init__(self, stack: contextlib.ExitStack, checkout: Path, folder: Path) -> None:
         folder.mkdir()
-        self.checkout, self.folder, self.is_exact = checkout, folder, is_exact
+        self.checkout, self.folder = checkout, folder
         self.peer = Peer(stack, checkout, folder, MESH_JAVA_OPTS=JVM_OPTIONS)
         self.meters: list[Meter] = []
 
@@ -75,7 +75,7 @@ class Side:
     def start_worker(self, stack: contextlib.ExitStack, name: str) -> None:
         log = self.folder / f"{name}.log"
         worker = builds.running(self.compile_worker(name), self.folder, log, MESH_URL=self.peer.url,
-                                PYTHONPATH=str(self.checkout / "runtime/python"), EXACT="yes" if self.is_exact else "")
+                                PYTHONPATH=str(self.checkout / "runtime/python"))
         self.meters = [Meter(stack.enter_context(worker), log), Meter(self.peer.process, self.peer.log)]
 
     def take_turn(self, worker: str, load: str, tickets: Iterator[object]) -> tuple[int, list[float]]:
@@ -88,14 +88,22 @@ class Side:
 
     def submit(self, worker: str, load: str, tickets: Iterator[object]) -> int:
         count, task = 0, {"kind": f"{worker}-{load}", "payload": json.dumps({"customer": "Ada", "cents": 0})}
+        status, field = ("cancelled", "state") if load == "saga" else ("completed", "result")
         with self.peer.connect() as connection:
             for _ in tickets:
                 task_id = call(connection, "POST", "/v1/tasks", task)["id"]
+                if load == "saga":
+                    call(connection, "POST", f"/v1/tasks/{task_id}/signals/quote?id=1&wait=60s", 0)
+                    call(connection, "DELETE", f"/v1/tasks/{task_id}")
                 view = call(connection, "GET", f"/v1/tasks/{task_id}?wait=60s")
-                if view["status"] != "completed" or json.loads(view["result"])["cents"] != EXPECTED_CENTS[load]:
+                if view["status"] != status or cents_in(view[field]) != EXPECTED_CENTS[load]:
                     sys.exit(f"A task lacks the expected result: {view}; see the logs in {self.folder}")
                 count += 1
         return count
+
+
+def cents_in(order: str | dict[str, int]) -> int:
+    return int((json.loads(order) if isinstance(order, str) else order)["cents"])
 
 
 def play_round(sides: list[Side], worker: str, load: str, seconds: float) -> dict[Side, list[float]]:
@@ -111,7 +119,7 @@ def measure(sides: list[Side], worker: str, load: str, rounds: int, seconds: flo
     for at, figure in enumerate(FIGURES):
         old, new = ([it[side][at] for it in played] for side in sides)
         ratios = [build / release for release, build in zip(old, new, strict=True)]
-        print(f"{worker:14}{load:10}{figure:12}{median(old):10.2f}{median(new):10.2f}{median(ratios):8.2f}"
+        print(f"{worker:14}{load:16}{figure:12}{median(old):10.2f}{median(new):10.2f}{median(ratios):8.2f}"
               f"  {min(ratios):.2f} to {max(ratios):.2f}", flush=True)
 
 
@@ -119,7 +127,6 @@ def main() -> None:
     parser = builds.option_parser(__doc__)
     parser.add_argument("--rounds", type=int, default=6, help="the measured turns of each build; default: 6")
     parser.add_argument("--seconds", type=float, default=1.0, help="the length of a turn; default: 1")
-    parser.add_argument("--exact", action="store_true", help="makes the kinds of this build exact")
     options = parser.parse_args()
     languages = dict.fromkeys(options.language or builds.LANGUAGES)
     if not (options.rounds > 0 and options.seconds > 0):
@@ -132,8 +139,8 @@ def main() -> None:
         (work / "manifest").write_text("Premain-Class: Meter\n")
         run([*JAVAC, "-d", ".", PROGRAMS / "Meter.java"], work, "Use a current update of JDK 17, or JDK 21 or later.")
         run(["jar", "-cfm", "meter.jar", "manifest", "Meter.class"], work)
-        sides = [Side(peers, release, work / "release"), Side(peers, options.build, work / "build", options.exact)]
-        print(f"{'release':>46}{'build':>10}{'ratio':>8}  spread")
+        sides = [Side(peers, release, work / "release"), Side(peers, options.build, work / "build")]
+        print(f"{'release':>52}{'build':>10}{'ratio':>8}  spread")
         for number, worker in enumerate(it for language in languages for it in WORKERS[language]):
             warm_up_seconds = options.seconds * (3 if number else 10)  # at first, the peers are cold, too
             with contextlib.ExitStack() as workers:

@@ -17,7 +17,8 @@ RUNNERS = HERE / "runners"
 PATCH = HERE / "fixtures.patch"
 REMEDY = f"If an internal has changed, adapt the release's fixture in {PATCH}."
 # These files check the layout of the sources, or kill workers for minutes.
-OMITTED = re.compile(r"test_layout|DependenciesTest|openai_agents_kills|crashes\.test|KilledWorkerTest")
+OMITTED = re.compile(r"test_layout|rooms\.test|DependenciesTest|without.guesses|"
+                     r"openai_agents_kills|crashes\.test|KilledWorkerTest")
 
 
 @dataclass(frozen=True)
@@ -158,8 +159,6 @@ class TypeScript(Suite):
                 homes.setdefault(name, set()).add(str(path.relative_to(library).with_suffix("")))
 
         def home(name: str, module: str) -> str:
-            if module == "workflow/index":  # its names are public
-                return "index"
             found = homes.get(name, set())
             return min(found) if len(found) == 1 and module not in self.ENTRY_POINTS else module
 
@@ -180,11 +179,12 @@ class Java(Suite):
     IMPORT = re.compile(r"import (static )?(dev\.mesh[a-z0-9.]*\.[A-Z]\w*)(.*);")
     # The packages below dev.mesh whose tests use the library as a program does, by module.
     PACKAGES = {
-        "multi-jvm-tests": ("testkit/workflow", "testkit/values", "recipes"),
+        "multi-jvm-tests": ("testkit/workflow", "recipes"),
         "runtime/cli": ("remote",),
         "runtime/client": ("client",),
-        "runtime/langchain4j": ("langchain4j",),
+        "runtime/langchain4j": ("langchain4j", "langchain4j/release05"),
         "runtime/peer": (".", "json"),
+        "runtime/testkit": ("testkit/workflow", "testkit/values"),
     }
 
     def __init__(self, copy: Path, build: Path) -> None:
@@ -275,7 +275,7 @@ class Java(Suite):
         return [self.job(its, module, "RunTests") for module, its in by_module.items() if its]
 
     def tracer(self) -> Job:
-        return self.job(["java/traces"], "multi-jvm-tests", "dev.mesh.testkit.workflow.Traces")
+        return self.job(["java/traces"], "runtime/testkit", "dev.mesh.testkit.workflow.Traces")
 
     def job(self, files: list[str], module: str, main: str) -> Job:
         resources = [f"{self.copy / it}/src/test/resources" for it in (module, "runtime/peer", "persistence")]
