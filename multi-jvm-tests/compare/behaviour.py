@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Literal
 
 from builds import HERE, LANGUAGES, Peer, build_release, option_parser, run, running, work_folder
+from players import Player, files_of_sizes
 from suites import PATCH, SUITES, Job, Suite, copy_release
 
 DIFFERENCES = HERE / "differences.txt"
@@ -83,7 +84,8 @@ def read_entries() -> list[str]:
     return entries
 
 
-def compare(suites: dict[str, Suite], only: re.Pattern[str], release: Path, build: Path, work: Path) -> list[Result]:
+def compare(suites: dict[str, Suite], sizes: list[str], only: re.Pattern[str], release: Path, build: Path,
+            work: Path) -> list[Result]:
     with contextlib.ExitStack() as stack:
         jobs, futures, peer = Jobs(stack, work), [], None
         for language, suite in suites.items():
@@ -98,6 +100,9 @@ def compare(suites: dict[str, Suite], only: re.Pattern[str], release: Path, buil
                 original = SUITES[language](copy_release(release, work / f"release-{language}"), release)
                 original.prepare([])
                 futures.append(jobs.pool.submit(jobs.compare_traces, original.tracer(), suite.tracer()))
+        if sizes := list(filter(only.search, sizes)):
+            old, new = Player(stack, release, work / "release-sizes"), Player(stack, build, work / "build-sizes")
+            futures += [jobs.pool.submit(jobs.compare_traces, old.job(it), new.job(it)) for it in sizes]
         return [it for future in futures for it in future.result()]
 
 
@@ -129,6 +134,7 @@ def main() -> None:
     parser = option_parser(__doc__)
     parser.add_argument("--only", default="", metavar="REGEX", help="runs only the files whose LANGUAGE/FILE matches")
     parser.add_argument("--list", action="store_true", help="prints the files, and the tests that are left out")
+    parser.add_argument("--longest", action="store_true", help="also fills histories to their limits")
     options = parser.parse_args()
     try:
         only = re.compile(options.only)
@@ -136,6 +142,7 @@ def main() -> None:
         parser.error(f"--only '{options.only}' is no regular expression: {error}")
     languages = options.language or LANGUAGES
     entries = [it for it in read_entries() if it.partition("/")[0] in languages and only.search(it.partition(" ")[0])]
+    sizes = [it for language in dict.fromkeys(languages) for it in files_of_sizes(language, options.longest)]
     release = options.release or build_release()
     is_control = options.build == release  # the release against itself needs no patch and no entries
     with work_folder() as work:
@@ -148,8 +155,8 @@ def main() -> None:
             if options.list:
                 print(*suite.files, f"{language}/traces", *(f"left out: {it}" for it in suite.left_out), sep="\n")
         if options.list:
-            return
-        if not report(compare(suites, only, release, options.build, work), [] if is_control else entries):
+            return print(*sizes, sep="\n")
+        if not report(compare(suites, sizes, only, release, options.build, work), [] if is_control else entries):
             sys.exit(1)
 
 
