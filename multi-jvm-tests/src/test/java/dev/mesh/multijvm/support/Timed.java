@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 
+import dev.mesh.testing.Patience;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -40,9 +41,8 @@ public @interface Timed {
               .or(() -> findAnnotation(type, Timed.class))
               .orElseThrow()
               .minutes();
-      double factor =
-          Double.parseDouble(System.getenv().getOrDefault("MESH_TEST_TIME_FACTOR", "1"));
-      long limitSeconds = Math.round(factor * 60 * minutes * Languages.SEED_FACTOR);
+      long limitSeconds =
+          Patience.scaledSeconds(60.0 * minutes * Languages.SEED_FACTOR).toSeconds();
       Future<?> alarm =
           CompletableFuture.runAsync(
               Thread.currentThread()::interrupt,
