@@ -36,8 +36,9 @@ JAVA_SOURCES = RUNTIME.parent / "multi-jvm-tests/src/test/java/dev/mesh/recorded
 PADDING = " " * 262_144
 PATIENCE_SECONDS = 120
 ENDS = ("result", "resultBase64", "error", "permanent", "wrongVersion", "waitFor", "continueAsNew")
-EFFECT = re.compile(r"reply:.*|note:key|note:counts|note:chunk:\d+:.+")
-OWN = re.compile(r"note:calls|note:types|(?!mesh\.(now|uuid|random)\.)[^:]+")
+EFFECT = re.compile(r"(reply|rejected|heard|aside|announced|undone|unwind|stop|send|note:untag):.*"
+                    r"|note:(key|counts|settled)|note:chunk:\d+:.+")
+OWN = re.compile(r"note:calls|note:types|unwind:|cancelled:|(?!mesh\.(now|uuid|random)\.)[^:]+")
 
 
 def wait_for(what: str, read: Callable[[], Any]) -> Any:
@@ -59,9 +60,9 @@ class Peer:
             answer = connection.getresponse()
             return answer.status, answer.getheaders(), answer.read()
 
-    def read(self, method: str, path: str, body: Any = None) -> bytes:
+    def read(self, method: str, path: str, body: Any = None, more_headers: dict[str, str] | None = None) -> bytes:
         data = b"" if body is None else json.dumps(body).encode()
-        headers = {"Content-Type": "application/json", "Mesh-Values": "references"}
+        headers = {"Content-Type": "application/json", "Mesh-Values": "references", **(more_headers or {})}
         status, _, answer = self.send(method, path, data, headers)
         if status >= 300:
             raise RuntimeError(f"{method} {path} is answered with {status}: {answer!r}")
@@ -72,7 +73,7 @@ class Peer:
 
     def is_ready(self) -> bool:
         with contextlib.suppress(OSError, RuntimeError):
-            return bool(self.call("GET", "/v1/ready") and self.call("GET", "/v1/upgrade")["level"] >= 3)
+            return bool(self.call("GET", "/v1/ready") and self.call("GET", "/v1/upgrade")["level"] >= 4)
         return False
 
 
@@ -120,6 +121,7 @@ class Notes:
         """Notes the history that a crash would leave now.
 
         The step "slow" first lets "quick" end. The step "once" leaves no history, because a crash changes its outcome.
+        A step with an undo leaves a history without the note, because a lost try would get a timer that this run lacks.
         """
         claim = self.runs[-1]["claim"]
         if step == "crash":
@@ -127,17 +129,24 @@ class Notes:
         if step == "slow":
             wait_for("the step 'quick'", lambda: any(it["name"] == "quick" for it in self.history(claim)))
         if step != "once" and (steps := self.history(claim)) != claim.get("steps", []):
+            names = {it["name"] for it in steps}
+            working = [word for it in steps if it["name"] == "note:" for word in it.get("value", "").split()]
+            if any(it.startswith("start:") and it.replace("start:", "announced:") in names for it in working):
+                steps = [it for it in steps if it["name"] != "note:"]
             self.begin({**claim, "steps": steps})
         for run in self.open_runs(claim["id"]):
             run["works"].append(step)
 
     def crash(self, claim: Json) -> None:
         """Takes a task from its worker in the middle of a step, and forgets its runs so far."""
-        self.runs = [it for it in self.runs if it["claim"]["id"] != claim["id"]]
-        self.stored = {it for it in self.stored if it[0] != claim["id"]}
+        self.forget(claim["id"])
         self.peer.read("POST", f"/v1/tasks/{claim['id']}/return", {"token": claim["token"]})
         # Until the next claim, the mesh would still take the step's result.
         wait_for("the next claim", lambda: self.runs[-1]["claim"]["id"] == claim["id"])
+
+    def forget(self, task_id: str) -> None:
+        self.runs = [it for it in self.runs if it["claim"]["id"] != task_id]
+        self.stored = {it for it in self.stored if it[0] != task_id}
 
     def text(self) -> str:
         assert all("end" in it for it in self.runs), "a run has not ended; record again"
@@ -167,7 +176,8 @@ class Proxy(BaseHTTPRequestHandler):
                 self.notes.report(it["id"], it)
         elif body and (route := re.fullmatch(r"/v1/tasks/(.+)/(steps|result)", unquote(path))):
             self.notes.report(route[1], json.loads(body))
-        headers = {name: it for name, it in self.headers.items() if name.lower() != "host"}
+        # Without Mesh-Types, values travel in their stored form.
+        headers = {name: it for name, it in self.headers.items() if name.lower() not in ("host", "mesh-types")}
         status, answer_headers, answer = self.notes.peer.send(self.command, self.path, body, headers)
         for claim in json.loads(answer) if path == "/v1/work" and status == 200 else ():
             self.notes.claim(claim)
@@ -281,6 +291,9 @@ class Caller:
 
     def signal(self, task_id: str, name: str, value: Any) -> None:
         self.await_wait(task_id, "signal:" + name)
+        self.send(task_id, name, value)
+
+    def send(self, task_id: str, name: str, value: Any) -> None:
         self.call("POST", f"/v1/tasks/{task_id}/signals/{name}?id=s{len(self.notes.runs)}", value)
 
     def await_result(self, task_id: str, status: str = "completed") -> None:
@@ -307,6 +320,105 @@ class Caller:
         self.call("DELETE", f"/v1/tasks/{task_id}")
         self.signal(task_id + ":cleanup", "undo", "now")
         self.await_result(task_id + ":cleanup")
+
+
+class ExactCaller(Caller):
+    """Leads the workflows of exact kinds. Its signals have a header, and no id."""
+
+    def play_06(self, language: str) -> None:
+        for prefix in ("exact-", "exact-async-") if language == "python" else ("exact-",):
+            self.run(prefix + "ids", "", "go")
+            self.run(prefix + "calls", "", "go", tags={"stage": "new"})
+            self.play_endings(prefix)
+            self.play_crashes(prefix + "crashed")
+            self.play_races(prefix + "races")
+            self.play_mailboxes(prefix)
+            self.keep_last_run(self.submit(prefix + "others", prefix + "other"), "go")  # a replay reaches no mesh
+        if branches := {"python": "exact-async-branches", "typescript": "exact-branches"}.get(language):
+            self.run(branches, "", ("add", 1), "undo", "go")
+        self.run("agent-exact", "", "approved", "go")
+        self.stop(self.submit("agent-exact", "", id="agent-exact-cancelled"), "approved")
+        self.run("agent-exact-guests", "", "go")
+        if language == "python":
+            self.run("agent-exact-handoff", "", "approved", "go")
+
+    def play_endings(self, prefix: str) -> None:
+        def saga(plan: str, kind: str = "saga") -> str:
+            return self.submit(prefix + kind, plan, id=plan, serialKey=prefix + plan)
+
+        for plan in ("return", "unwind"):
+            self.signal(task_id := saga(plan), "go", "now")
+            self.await_result(task_id)
+        self.await_result(saga("fail"), "failed")
+        self.await_result(saga("throw", "flaky"), "failed")
+        self.stop(saga("cancel"), "go", "undo")
+        self.stop(saga("shield"), "go", "go")
+        self.free(saga("stuck"), "retry")
+
+    def play_crashes(self, kind: str) -> None:
+        self.await_result(self.submit(kind, "again"), "failed")
+        supply = {"action": "supply", "entry": "pay", "result": '"by hand"'}
+        self.free(self.submit(kind, "once", id=kind + "-once"), "repairs", supply)
+
+    def play_races(self, kind: str) -> None:
+        self.await_wait(self.submit(kind, ""), "signal:go")
+        offers = [f"{kind}:offer~{it}" for it in range(4)]
+        for offer in offers:
+            self.await_wait(offer, "signal:go")
+        self.signal(kind, "go", "now")
+        self.await_wait(kind, "signal:go:2")
+        self.signal(offers[2], "go", "too late")
+        self.await_result(offers[2])
+        self.signal(kind, "go", "now")
+        self.await_result(kind)
+
+    def play_mailboxes(self, prefix: str) -> None:
+        def basket(task_id: str, *signals: tuple[str, Any]) -> str:
+            self.submit(prefix + "basket", "", id=task_id)
+            for name, value in signals:
+                self.await_wait(task_id, "signal:go")
+                self.send(task_id, name, value)
+            return task_id
+
+        full = basket(prefix + "basket", ("add", "many"), ("add", 1), ("put", -1), ("put", 2), ("go", "now"))
+        for number in (3, 4):
+            self.signal(full, "add", number)
+        self.await_result(full)
+        self.stop(basket(prefix + "basket-cancelled", ("put", 1)), "go")
+        self.run(prefix + "tally", "", ("put", "many"), ("put", 1), ("add", "many"), ("add", 2), ("put", 3), ("add", 4))
+
+        self.await_wait(drain := self.submit(prefix + "drain", ""), "signal:go")
+        for number in range(80):
+            self.send(drain, "add", number)
+        self.send(drain, "go", "second life")
+        self.keep_last_run(drain, "end")  # 0.6 misses signals here, and only its stored choices bind later releases
+
+    def send(self, task_id: str, name: str, value: Any) -> None:
+        headers = {"Mesh-Signal-Headers": '{"user":"bob"}'}
+        self.notes.peer.read("POST", f"/v1/tasks/{task_id}/signals/{name}", value, headers)
+
+    def keep_last_run(self, task_id: str, signal: str) -> None:
+        self.await_wait(task_id, "signal:" + signal)
+        self.notes.forget(task_id)
+        self.send(task_id, signal, "now")
+        self.await_result(task_id)
+
+    def stop(self, task_id: str, awaited: str, *signals: str) -> None:
+        """Cancels a task at its wait for a signal, and sends the signals that its ending needs."""
+        self.await_wait(task_id, "signal:" + awaited)
+        runs = len(self.notes.runs)
+        self.notes.peer.read("DELETE", f"/v1/tasks/{task_id}", None, {"Prefer": "respond-async"})
+        wait_for(f"the run of '{task_id}' after its cancel", lambda: len(self.notes.runs) > runs)
+        for name in signals:
+            self.signal(task_id, name, "now")
+        self.await_result(task_id, "cancelled")
+
+    def free(self, task_id: str, route: str, body: Json | None = None) -> None:
+        """Lets a stuck task finish its undos."""
+        wait_for(f"the failure of '{task_id}'", lambda: self.call("GET", f"/v1/tasks/{task_id}").get("stuck"))
+        self.call("POST", f"/v1/tasks/{task_id}/{route}", body)
+        self.await_result(task_id, "failed")
+        assert not self.call("GET", f"/v1/tasks/{task_id}").get("stuck"), f"'{task_id}' is still stuck"
 
 
 def free_port() -> int:
@@ -367,12 +479,14 @@ def record(checkout: Path, work: Path, language: str) -> str:
             f"--port={free_port()}", f"--http={notes.peer.port}"]
     with ThreadingHTTPServer(("127.0.0.1", 0), type("NotingProxy", (Proxy,), {"notes": notes})) as proxy, \
             running(peer, work, work / f"{language}-peer.log"):
+        proxy.socket.listen(socket.SOMAXCONN)  # the Java worker connects for all its kinds at once
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         wait_for("the start of the peer", notes.peer.is_ready)
         with running([*worker, f"http://127.0.0.1:{proxy.server_port}"], work, work / f"{language}.log"):
             caller = Caller(notes)
             caller.play_04()
             caller.play_05(language)
+            ExactCaller(notes).play_06(language)
         proxy.shutdown()
     # Stored failures have stack traces, which may be cut in the middle of a path.
     return re.sub(r"file:///(?!worker)[\w/.-]*", "file:///worker", notes.text().replace(str(work), "/worker"))

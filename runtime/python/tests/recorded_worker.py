@@ -18,10 +18,15 @@ from recorded_workflows import Workflows
 
 
 def handlers_of(group: str, witness: Callable[[str], object], is_new_code: bool) -> Handlers:
-    """group: "agent" or "model" for the kinds with that prefix, which need an optional package; or else empty"""
+    """group: "agent", "model" or "exact" for the kinds with that prefix, which not every Python can run; or empty"""
     if group == "agent":
         from recorded_agents import Agents
-        return Agents(witness, is_new_code).handlers()
+        from recorded_exact_agents import ExactAgents
+        return [it for part in (Agents, ExactAgents) for it in part(witness, is_new_code).handlers()]
+    if group == "exact":
+        from recorded_exact import ExactKinds
+        from recorded_exact_async import AsyncExactKinds
+        return [it for part in (ExactKinds, AsyncExactKinds) for it in part(witness, is_new_code).handlers()]
     if group == "model":
         from recorded_models import Models
         return Models(witness, is_new_code).handlers()
@@ -36,7 +41,7 @@ def work_at(url: str) -> None:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     worker = mesh.Worker(mesh.Client(url), name="python", lease_process=False)
     intercepted = mesh.Worker(mesh.Client(url, interceptors=[Users()]), name="intercepted", lease_process=False)
-    for group in ("", "model", "agent"):
+    for group in ("", "model", "agent", "exact"):
         for kind, handler in handlers_of(group, lambda step: opener.open(f"{url}/work/{step}").close(), False):
             (intercepted if interceptors_of(getattr(kind, "name", kind)) else worker).handle(kind)(handler)
     with intercepted:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib.util
 import json
 import re
+import sys
 import unittest
 from pathlib import Path
 from typing import Any, Callable
@@ -16,7 +17,9 @@ from recorded_worker import handlers_of, interceptors_of
 from test_histories import Json, Values
 
 RECORDINGS = Path(__file__).parents[2] / "conformance/recordings"
-EFFECT = re.compile(r"reply:.*|note:key|note:counts|note:chunk:\d+:.+")
+EFFECT = re.compile(r"(reply|rejected|heard|aside|announced|undone|unwind|stop|send|note:untag):.*"
+                    r"|note:(key|counts|settled)|note:chunk:\d+:.+")
+WORDED = re.compile(r"(aside|unwind):.*")  # the effects whose values have the words of an error
 
 
 def end_of(report: Json) -> Json:
@@ -26,18 +29,18 @@ def end_of(report: Json) -> Json:
 
 def value_of(request: Json) -> Any:
     """Unpacks the additions of a state, because their bytes depend on the build of zlib."""
-    value = request.get("value")
+    value = None if WORDED.fullmatch(request["name"]) else request.get("value")
     return internals._split_additions(value.encode()) if value and request["name"] == "note:key" else value
 
 
 def effects_of(requests: list[Json]) -> list[tuple[Any, ...]]:
-    return [(re.sub(r"chunk:\d+", "chunk", it["name"]), value_of(it),
+    return [(re.sub(r"chunk:\d+", "chunk", it["name"]), value_of(it), it.get("taskId"),
              *map(it.get("task", {}).get, ("kind", "payload")))
             for it in requests if "task" in it or "timerMillis" in it or EFFECT.fullmatch(it["name"])]
 
 
 def group_of(kind: str) -> str:
-    return next((it for it in ("agent", "model") if kind.startswith(it)), "")
+    return next((it for it in ("agent", "model", "exact") if kind.startswith(it)), "")
 
 
 def with_own_entries(run: Json, written: dict[str, Json]) -> Json:
@@ -85,6 +88,10 @@ class Recordings(unittest.TestCase):
 
     def test_each_history_goes_on_as_in_its_release(self) -> None:
         self.replay_group("")
+
+    @unittest.skipIf(sys.version_info < (3, 10), "exact kinds need Python 3.10")
+    def test_histories_of_exact_kinds_go_on(self) -> None:
+        self.replay_group("exact")
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs Pydantic")
     def test_histories_with_models_go_on(self) -> None:

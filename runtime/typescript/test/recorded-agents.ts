@@ -4,9 +4,10 @@ import { randomUUID } from "node:crypto";
 import { generateText, hasToolCall, isLoopFinished, isStepCount, simulateReadableStream, tool, ToolLoopAgent } from "ai";
 import { MockLanguageModelV4 } from "ai/test";
 import { z } from "zod";
-import { asStep, durable, inHandler, taskOf } from "../src/ai-sdk/index.js";
+import { asStep, durable, idOf, inHandler, stepOf, taskOf } from "../src/ai-sdk/index.js";
 import type { Worker } from "../src/index.js";
 import { end, named, working } from "./recorded-calls.js";
+import { exact, stepsFor } from "./recorded-exact.js";
 import type { Witness } from "./recorded-workflows.js";
 
 type Request = Parameters<MockLanguageModelV4["doGenerate"]>[0];
@@ -76,5 +77,35 @@ export function registerAgents(worker: Worker, witness: Witness): void {
     });
     const { input, output } = steps[0]!.staticToolResults[0]!;
     return end(task, steps.length, input.order, input.id === output, cache.hits);
+  });
+}
+
+export function registerExactAgents(worker: Worker, witness: Witness): void {
+  const { keyed, undo } = stepsFor(witness);
+  const shop = new ToolLoopAgent({
+    model: scripted(witness, "pay", "check", "ask"),
+    tools: {
+      pay: asStep(tool({ inputSchema, execute: (_, call) => keyed("pay")(stepOf(call)) }), { undo: (was, task) => undo(task, "pay")(was) }),
+      check: tool({ inputSchema, execute: (): Promise<string> => Promise.reject(new RangeError("no such card")) }),
+      ask: inHandler(tool({
+        inputSchema,
+        execute: async (_, call) => [await taskOf(call).step("mail", keyed("mail"), { id: idOf(call) }), await taskOf(call).signal("approved")],
+      })),
+    },
+    stopWhen: isStepCount(9),
+  });
+  worker.handle(exact("agent-exact"), async (_, task) => {
+    const result = await durable(task, shop).stream({ prompt: "Buy tea." });
+    return end(task, await result.text, (await result.totalUsage).totalTokens);
+  });
+
+  worker.handle(exact("agent-exact-guests"), async (_, task) => {
+    const seen = [];
+    for (const guest of ["ada", "bob"]) {
+      const find = asStep(tool({ inputSchema, execute: () => `the room of ${guest}` }), { atMostOnce: true });
+      const generate = durable(task, generateText, { name: "host", emit: false });
+      seen.push((await generate({ model: scripted(witness, "find"), prompt: "Greet.", tools: { find }, stopWhen: isStepCount(9) })).text);
+    }
+    return end(task, seen);
   });
 }

@@ -6,8 +6,9 @@
  */
 
 import { Client, Worker } from "../src/index.js";
-import { registerAgents } from "./recorded-agents.js";
+import { registerAgents, registerExactAgents } from "./recorded-agents.js";
 import { registerCalls, registerLimiters, registerNamesakes } from "./recorded-calls.js";
+import { registerEndings, registerExactCalls, registerMailboxes, registerRaces } from "./recorded-exact.js";
 import { registerStates, registerValues } from "./recorded-values.js";
 import { register, type Witness } from "./recorded-workflows.js";
 
@@ -15,6 +16,7 @@ export function registerAll(worker: Worker, witness: Witness, isNewCode: boolean
   for (const part of [register, registerCalls, registerNamesakes, registerLimiters, registerValues, registerStates, registerAgents]) {
     part(worker, witness, isNewCode);
   }
+  for (const part of [registerExactCalls, registerEndings, registerRaces, registerMailboxes, registerExactAgents]) part(worker, witness);
   return worker;
 }
 

@@ -12,6 +12,9 @@ import { registerAll } from "./recorded-worker.js";
 
 const RECORDINGS = new URL("../../../conformance/recordings/", import.meta.url);
 const PADDING = " ".repeat(262_144);
+const EFFECT = /^((reply|rejected|heard|aside|announced|undone|unwind|stop|send|note:untag):.*|note:(key|counts|settled)|note:chunk:\d+:.+)$/;
+/** The effects whose values have the words of an error. */
+const WORDED = /^(aside|unwind):/;
 /** One run stalls for 10 s, until the worker frees its limiters. */
 const PATIENCE_MILLIS = 60_000;
 
@@ -27,8 +30,8 @@ interface Recorded {
 function summary({ works, requests, end }: Recorded): object {
   const { result, resultBase64, error, permanent = false, wrongVersion = false, waitFor, continueAsNew } = end;
   const effects = requests
-    .filter((it) => it.task !== undefined || it.timerMillis !== undefined || /^(reply:.*|note:key|note:counts|note:chunk:\d+:.+)$/.test(it.name))
-    .map(({ name, value, task }) => [name.replace(/chunk:\d+/, "chunk"), value, task?.["kind"], task?.["payload"]]);
+    .filter((it) => it.task !== undefined || it.timerMillis !== undefined || EFFECT.test(it.name))
+    .map(({ name, value, task, taskId }) => [name.replace(/chunk:\d+/, "chunk"), WORDED.test(name) || value, taskId, task?.["kind"], task?.["payload"]]);
   return { works, effects, result, resultBase64, hasFailed: error !== undefined, permanent, wrongVersion, waitFor, continueAsNew };
 }
 

@@ -44,7 +44,7 @@ final class RecordedAgents {
   }
 
   /** Calls one tool after the other, and then answers with the question and all results. */
-  private record ScriptedModel(Witness witness, List<String> tools) implements ChatModel {
+  record ScriptedModel(Witness witness, List<String> tools) implements ChatModel {
     @Override
     public ChatResponse doChat(ChatRequest request) {
       try {

@@ -34,5 +34,7 @@ final class RecordedWorker {
     new RecordedNamesakes(witness).register(registry);
     RecordedValues.register(registry);
     new RecordedAgents(witness).register(registry);
+    new RecordedExactKinds(witness).register(registry);
+    new RecordedExactAgents(witness).register(registry);
   }
 }

@@ -43,9 +43,22 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RecordingsTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  private static final String EFFECT =
+      "(reply|rejected|heard|aside|announced|undone|unwind|stop|send|note:untag):.*"
+          + "|note:(key|counts|settled)|note:chunk:\\d+:.+";
+
+  /** The effects whose values have the words of an error. */
+  private static final String WORDED = "(aside|unwind):.*";
+
   /** The fields of a request that say what its effect is. */
   private static final List<String> CONTENTS =
-      List.of("/value", "/valueBase64", "/task/kind", "/task/payload", "/task/payloadBase64");
+      List.of(
+          "/value",
+          "/valueBase64",
+          "/taskId",
+          "/task/kind",
+          "/task/payload",
+          "/task/payloadBase64");
 
   static List<Path> releases() throws IOException {
     try (Stream<Path> all = Files.list(Path.of("../runtime/conformance/recordings"))) {
@@ -111,15 +124,13 @@ class RecordingsTest {
     return requests
         .filter(
             it ->
-                it.has("task")
-                    || it.has("timerMillis")
-                    || it.get("name")
-                        .asText()
-                        .matches("reply:.*|note:key|note:counts|note:chunk:\\d+:.+"))
+                it.has("task") || it.has("timerMillis") || it.get("name").asText().matches(EFFECT))
         .map(
             it ->
                 it.get("name").asText().replaceFirst("chunk:\\d+", "chunk")
-                    + CONTENTS.stream().map(it::at).toList())
+                    + (it.get("name").asText().matches(WORDED)
+                        ? ""
+                        : CONTENTS.stream().map(it::at).toList()))
         .toList();
   }
 
@@ -160,7 +171,12 @@ class RecordingsTest {
               task.deadline(),
               task.metadata(),
               history,
-              LargeValue.MAX_BYTES);
+              LargeValue.MAX_BYTES,
+              claim.batch(),
+              claim.seed(),
+              claim.failures().orElse(0),
+              claim.ownRetries(),
+              claim.needsPolicy());
       RunOutput output = new HandlerRun(input, this).run(handlers.get(task.kind()));
       store(output.requests());
       return Wire.write(ResultJson.of(task.token(), output));
