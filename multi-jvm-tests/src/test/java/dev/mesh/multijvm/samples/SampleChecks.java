@@ -95,6 +95,9 @@ final class SampleChecks {
       if (opened.sample().facts().containsKey(Sample.HAS_LEVEL_3)) {
         new Level3Checks(opened, client, round).finishesAll();
       }
+      if (opened.sample().facts().containsKey(Sample.HAS_LEVEL_4)) {
+        new Level4Checks(opened, client, round).finishesAll();
+      }
       finishesTheOpenTasks(round);
       runsTheSchedule(round);
       passesTheLockOn(round);

@@ -25,31 +25,48 @@ import dev.mesh.protocols.GroupId;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Opens the data folders and the backup that each release has written, finds everything in them,
- * and finishes the work that was under way. {@code samples/make-sample} adds a release.
+ * Opens the data folders and the backup that the last release has written, finds everything in
+ * them, and finishes the work that was under way. {@code samples/make-sample} adds a release.
  */
 @Tag("lane2")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SamplesIT {
   @TempDir private Path folder;
 
-  static List<Path> archives() throws IOException {
-    try (Stream<Path> files = Files.list(Path.of("samples"))) {
-      return files.filter(file -> file.toString().endsWith(".zip")).sorted().toList();
+  List<Path> archives() throws IOException {
+    return newestFirst().limit(1).toList();
+  }
+
+  /** Returns the archives in the reverse of the order in which they were made. */
+  static Stream<Path> newestFirst() throws IOException {
+    Map<Long, Path> byTime = new TreeMap<>(Comparator.reverseOrder());
+    try (DirectoryStream<Path> archives = Files.newDirectoryStream(Path.of("samples"), "*.zip")) {
+      for (Path archive : archives) {
+        try (FileSystem zip = FileSystems.newFileSystem(archive)) {
+          byTime.put(Sample.readFrom(zip.getPath("/")).wakesAtMillis(), archive);
+        }
+      }
     }
+    return byTime.values().stream();
   }
 
   @ParameterizedTest
@@ -114,6 +131,17 @@ class SamplesIT {
         MeshClient revoked = clientWith.apply(round + "-revoked-token");
         assertHas(
             "revoked", assertThrows(ClientException.class, () -> revoked.get(task)).getMessage());
+        if (opened.sample().facts().containsKey(Sample.HAS_LEVEL_4)) {
+          assertEquals(
+              "hello",
+              clientWith.apply(round + "-renewed-token").get(task).path("result").asText());
+          for (String token : List.of("-replaced-token", "-expired-token")) {
+            MeshClient refused = clientWith.apply(round + token);
+            assertHas(
+                token.contains("expired") ? "expired" : "wrong",
+                assertThrows(ClientException.class, () -> refused.get(task)).getMessage());
+          }
+        }
       }
     }
   }

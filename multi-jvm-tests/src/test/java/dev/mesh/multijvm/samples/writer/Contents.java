@@ -58,6 +58,10 @@ final class Contents {
         new Level3Data(client, recorder, facts, round, wakesAt).store();
       }
     }
+    if (Handlers.EXACT.isCompiled()) {
+      facts.put(Sample.HAS_LEVEL_4, "yes");
+      new Level4Data(client, recorder, facts, round, wakesAt).store();
+    }
     storeSchedules();
     storeDecisions();
     storeTokens();
@@ -196,7 +200,8 @@ final class Contents {
     remember("token", call(post("/v1/tokens", "{'name':'@-reader','role':'read'}")), "token");
     remember("revoked-token", call(post("/v1/tokens", "{'name':'@-revoked'}")), "token");
     call(delete("/v1/tokens/@-revoked"));
-    record(get("/v1/tokens"));
+    recorder.add(get("/v1/tokens"), "overlapEnds");
+    recorder.addUntil(Instant.now().plus(Duration.ofDays(29)), get("/v1/tokens"));
   }
 
   private void storeSwarm() {

@@ -193,8 +193,4 @@ final class Conversations extends RoundWriter {
     call(put("/v1/kinds/@-kept/retention", "{'retention':'3650d'}"));
     record("/v1/retentions");
   }
-
-  private void start(String id, String kind, String payload) {
-    submit(id, kind, ",'payload':'" + payload + "'");
-  }
 }

@@ -6,7 +6,8 @@ import java.util.function.BiConsumer;
 /** The classes with handlers that {@code make-sample} leaves out for an older release. */
 enum Handlers {
   UNTYPED("SampleWorkflows"),
-  TYPED("SampleTypedWorkflows");
+  TYPED("SampleTypedWorkflows"),
+  EXACT("SampleExactWorkflows");
 
   private final String className;
 

@@ -163,11 +163,8 @@ final class KeysAndTenants extends RoundWriter {
     submit("paced-2", "stamp", fields);
   }
 
-  /** Submits a task whose id and payload are the word, and returns its id without the round. */
   private String deposit(String key, String word, String fields) {
-    String task = "{'id':'%s','kind':'deposit','payload':'%<s','serialKey':'@-%s'%s}";
-    call(post("/v1/tasks", task.formatted(word, key, fields)));
-    return key + "~" + word;
+    return submitKeyed(key, "deposit", word, fields);
   }
 
   private void recordKey(String key) {

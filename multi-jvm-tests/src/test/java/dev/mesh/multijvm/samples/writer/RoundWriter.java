@@ -59,6 +59,17 @@ abstract class RoundWriter {
     call(post("/v1/tasks", "{'id':'@-%s','kind':'%s'%s}".formatted(id, kind, fields)));
   }
 
+  void start(String id, String kind, String payload) {
+    submit(id, kind, ",'payload':'" + payload + "'");
+  }
+
+  /** Submits a task whose id and payload are the word, and returns its id without the round. */
+  String submitKeyed(String key, String kind, String word, String fields) {
+    String task = "{'id':'%s','payload':'%<s','kind':'%s','serialKey':'@-%s'%s}";
+    call(post("/v1/tasks", task.formatted(word, kind, key, fields)));
+    return key + "~" + word;
+  }
+
   /** Queues a signal, whose id is made from its value. */
   void queue(String id, String name, String value) {
     String path = "/v1/tasks/@-%s/signals/%s?id=%s";

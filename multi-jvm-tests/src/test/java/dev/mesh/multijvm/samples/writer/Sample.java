@@ -2,6 +2,7 @@ package dev.mesh.multijvm.samples.writer;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,12 @@ public record Sample(long wakesAtMillis, List<Probe> probes, Map<String, String>
   /** The fact that exists if the sample has the {@link Level3Data}: from 62b0f2dd on. */
   public static final String HAS_LEVEL_3 = "has-level-3";
 
+  /** The fact that exists if the sample has the {@link Level4Data}: from 2161f865 on. */
+  public static final String HAS_LEVEL_4 = "has-level-4";
+
+  /** The length of a queue of which 2161f865 keeps most signals outside the history. */
+  public static final int QUEUED_SIGNALS = 150;
+
   private static final String FILE = "sample.json";
 
   /**
@@ -47,7 +54,7 @@ public record Sample(long wakesAtMillis, List<Probe> probes, Map<String, String>
   public record Probe(Request request, JsonNode answer, long validUntilMillis) {}
 
   public static Sample readFrom(Path folder) throws IOException {
-    return SampleClient.JSON.readValue(folder.resolve(FILE).toFile(), Sample.class);
+    return SampleClient.JSON.readValue(Files.readAllBytes(folder.resolve(FILE)), Sample.class);
   }
 
   void writeTo(Path folder) throws IOException {

@@ -10,12 +10,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /** The client of one peer and its {@link SampleApplication}. Thread-safe. */
-public record SampleClient(int httpPort, int applicationPort) {
+public record SampleClient(int httpPort, int applicationPort, Map<String, String> headers) {
   static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -29,16 +31,23 @@ public record SampleClient(int httpPort, int applicationPort) {
     }
   }
 
+  /** Returns a client that sends one more header. */
+  public SampleClient with(String header, String value) {
+    Map<String, String> all = new HashMap<>(headers);
+    all.put(header, value);
+    return new SampleClient(httpPort, applicationPort, all);
+  }
+
   /** Sends a request once. A broken connection is an answer with status 0. */
   public CompletableFuture<Answer> send(Request request) {
     int port = request.isForApplication() ? applicationPort : httpPort;
-    HttpRequest http =
+    HttpRequest.Builder http =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + request.path()))
             .header("Content-Type", "application/json")
             .method(request.method(), HttpRequest.BodyPublishers.ofString(request.body()))
-            .timeout(TIMEOUT)
-            .build();
-    return HTTP.sendAsync(http, HttpResponse.BodyHandlers.ofString())
+            .timeout(TIMEOUT);
+    headers.forEach(http::header);
+    return HTTP.sendAsync(http.build(), HttpResponse.BodyHandlers.ofString())
         .thenApply(response -> new Answer(response.statusCode(), parse(response.body())))
         .exceptionally(failure -> new Answer(0, TextNode.valueOf(failure.toString())));
   }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
@@ -43,7 +44,7 @@ public final class SampleMesh {
   }
 
   public SampleClient client(int peer) {
-    return new SampleClient(ports.get(peer).http(), ports.get(peer).application());
+    return new SampleClient(ports.get(peer).http(), ports.get(peer).application(), Map.of());
   }
 
   /**
