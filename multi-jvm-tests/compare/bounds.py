@@ -58,7 +58,7 @@ BOUNDS = {
     "calls": (
         Bound("segment of a history", 16, ("steps |", "timers |", "children |")),  # DataRows
         Bound("steps at a time", 32, STEPS),
-        Bound("children in a turn", 64, ("children |", "attach | cancel")),  # Children
+        Bound("children in a turn", 64, ("children |", "| attach sleep cancel")),  # Children
         Bound("entries of a wait", 100, ("timers |", "children |", "branches |")),
         Bound("outcomes in a first", 100, ("first |",), may_fail=True),
         Bound("lot of background work", 250, ("children |",)),  # LedgerBounds
