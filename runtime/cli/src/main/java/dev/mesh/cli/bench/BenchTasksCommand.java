@@ -96,21 +96,29 @@ public final class BenchTasksCommand implements Callable<Integer> {
           "Like --http, but the handler runs outside the mesh, in this process. It may have --steps.")
   private boolean remote;
 
+  @Option(
+      names = "--exact",
+      description =
+          "Like --remote, but with an exact kind: each step has an undo, a listener runs one more"
+              + " step, and every second task is cancelled.")
+  private boolean exact;
+
   @Option(names = "--secure", description = "Use mutual TLS between the peers, and for HTTP.")
   private boolean secure;
 
   @Override
   public Integer call() {
-    if (remote && (isSpread() || failover)) {
+    if ((remote || exact) && (isSpread() || failover)) {
       throw CliException.wrongUsage(
-          "--remote does not support --peers, --ledgers and --failover; leave them out");
+          "%s does not support --peers, --ledgers and --failover; leave them out"
+              .formatted(exact ? "--exact" : "--remote"));
     }
     if (isSpread() && (http || failover)) {
       throw CliException.wrongUsage(
           "%s does not support --peers and --ledgers; leave them out"
               .formatted(http ? "--http" : "--failover"));
     } else if (!failover) {
-      return measureRate();
+      return exact ? measureSagas() : measureRate();
     }
     if (http || options.warmUp.isPresent()) {
       throw CliException.wrongUsage(
@@ -178,6 +186,19 @@ public final class BenchTasksCommand implements Callable<Integer> {
       report.print(outcome);
       return outcome.exitCode();
     }
+  }
+
+  private int measureSagas() {
+    options.check(spec);
+    checkRange(spec, "--steps", steps, 0, BenchSaga.MAX_STEPS);
+    String durability = "each step, signal and undo on disk at a majority of " + BenchMesh.REPLICAS;
+    BenchReport report =
+        new BenchReport(Console.of(spec), "tasks-exact", true, options, durability);
+    return new HttpRun(report, secure)
+        .measure(
+            worker -> BenchSaga.handleAt(worker, steps),
+            client -> new HttpScripts.Sagas(client, options.payload, steps),
+            report::print);
   }
 
   private void handleOutside(Workflows worker) {

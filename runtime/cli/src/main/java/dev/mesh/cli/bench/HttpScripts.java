@@ -52,6 +52,93 @@ final class HttpScripts {
     }
   }
 
+  /**
+   * Starts a {@link BenchSaga}, asks its listener, and confirms or cancels it in turns. Checks the
+   * reply, the end and the number of undos. After a failed request, it begins the next saga.
+   */
+  static final class Sagas implements HttpScript {
+    private static final String WAITING = "wait=" + WAIT.toSeconds() + "s";
+
+    private enum Step {
+      START,
+      ASK,
+      DECIDE,
+      AWAIT
+    }
+
+    private final int client;
+    private final String payload;
+    private final String allSteps;
+    private Step sent = Step.START;
+    private Step due = Step.START;
+    private long started;
+
+    Sagas(int client, int payloadBytes, int steps) {
+      this.client = client;
+      this.payload = (client + "x".repeat(payloadBytes)).substring(0, payloadBytes);
+      this.allSteps = Integer.toString(steps + 1);
+    }
+
+    private boolean cancels() {
+      return started % 2 == 0;
+    }
+
+    @Override
+    public Request next() {
+      sent = due;
+      due = Step.START;
+      if (sent == Step.START) {
+        started++;
+      }
+      String id = "saga-" + client + "-" + started;
+      String task = "/v1/tasks/" + id;
+      return switch (sent) {
+        case START -> {
+          String body =
+              "{\"id\":\"%s\",\"kind\":\"%s\",\"payload\":\"%s\"}"
+                  .formatted(id, BenchSaga.KIND.name(), payload);
+          yield new Request(HttpMethod.POST, "/v1/tasks", body, 202);
+        }
+        case ASK ->
+            new Request(
+                HttpMethod.POST, task + "/signals/" + BenchSaga.ADD + "?id=1&" + WAITING, "", 200);
+        case DECIDE ->
+            cancels()
+                ? new Request(HttpMethod.DELETE, task, "", 200)
+                : new Request(HttpMethod.POST, task + "/signals/" + BenchSaga.CONFIRM, "", 200);
+        case AWAIT -> new Request(HttpMethod.GET, task + "?" + WAITING, "", 200);
+      };
+    }
+
+    @Override
+    public boolean accept(byte[] body) throws IOException {
+      due =
+          switch (sent) {
+            case START -> Step.ASK;
+            case ASK -> {
+              expect(body, "reply", allSteps);
+              yield Step.DECIDE;
+            }
+            case DECIDE -> Step.AWAIT;
+            case AWAIT -> {
+              expect(body, "status", cancels() ? "cancelled" : "completed");
+              expect(body, "result", cancels() ? "" : payload);
+              expect(body, "state", cancels() ? allSteps : "");
+              yield Step.START;
+            }
+          };
+      return sent == Step.AWAIT;
+    }
+
+    private static void expect(byte[] body, String name, String expected) throws IOException {
+      String found = field(body, name).orElse("");
+      if (!found.equals(expected)) {
+        throw new IOException(
+            "the %s is '%.40s' instead of '%.40s'".formatted(name, found, expected));
+      }
+    }
+  }
+
   /** Writes values to the shared memory, and checks that their versions rise. */
   static final class Puts implements HttpScript {
     private final int client;

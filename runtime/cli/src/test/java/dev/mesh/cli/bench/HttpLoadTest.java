@@ -12,9 +12,14 @@ import dev.mesh.cli.bench.load.HttpLoad;
 import dev.mesh.cli.bench.load.HttpScript;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
+import dev.mesh.cli.node.TestNode;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.http.FakePeer;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
+import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -22,6 +27,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,8 +37,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -130,6 +139,56 @@ class HttpLoadTest {
     assertThrows(IOException.class, () -> script.accept(bytes("{\"token\":7}")));
   }
 
+  @Test
+  @Tag("lane2")
+  @Timeout(180)
+  void completesAndCancelsSagasAtARealPeer(@TempDir Path folder) {
+    try (TestNode peer = TestNode.start(folder, "")) {
+      peer.mesh();
+      List<HttpScript> scripts = List.of(new HttpScripts.Sagas(0, 16, 2));
+      try (Workflows worker =
+              RemoteWorkflows.of(RemoteMesh.at(peer.node().url()), WorkerOptions.DEFAULT);
+          HttpLoad load =
+              new HttpLoad(
+                  List.of(URI.create(peer.node().url())),
+                  Optional.empty(),
+                  scripts,
+                  HttpScripts.WAIT)) {
+        BenchSaga.handleAt(worker, 2);
+        await(load, all -> all.errors() > 0 || all.operations() >= 2);
+        assertEquals(Optional.empty(), load.firstFailure());
+        assertEquals(Optional.of(3), worker.task(BenchSaga.KIND, "saga-0-2").state(Integer.class));
+      }
+    }
+  }
+
+  @Test
+  void refusesASagaWithAWrongReplyResultOrNumberOfUndos() {
+    HttpScript script = new HttpScripts.Sagas(0, 2, 2);
+    assertEquals("the reply is '2' instead of '3'", failureOf(script, 2, ""));
+    assertEquals(
+        "the state is '2' instead of '3'",
+        failureOf(script, 3, "{'status':'cancelled','state':2}"));
+    assertEquals(
+        "the result is '1x' instead of '0x'",
+        failureOf(script, 3, "{'status':'completed','result':'1x'}"));
+    assertEquals(
+        "the status is 'failed' instead of 'cancelled'",
+        failureOf(script, 3, "{'status':'failed'}"));
+  }
+
+  /** Answers the requests of one saga, and returns why the script has refused an answer. */
+  private static String failureOf(HttpScript script, int reply, String end) {
+    Executable saga =
+        () -> {
+          for (String answer : List.of("{}", "{'reply':" + reply + "}", "{}", end)) {
+            script.next();
+            script.accept(bytes(answer.replace('\'', '"')));
+          }
+        };
+    return assertThrows(IOException.class, saga).getMessage();
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -141,6 +200,8 @@ class HttpLoadTest {
         "restart --http | bench restart has no --http",
         "tasks --http --failover | --failover does not support --http",
         "tasks --http --steps 2 | leave out --http or --steps 2",
+        "tasks --exact --failover | --exact does not support",
+        "tasks --exact --steps 1001 | --steps 1001",
         "locks --http --follower | leave out --http or --follower",
         "memory --http --warm-up 9s | --warm-up 9s is not in 10s to 10m"
       })
