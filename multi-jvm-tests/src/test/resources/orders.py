@@ -1,6 +1,7 @@
 """Handles orders like the class OrderHandler: python3 orders.py BOOKS URL..."""
 import sys
 import time
+from typing import Any
 
 import mesh
 
@@ -43,4 +44,28 @@ def order(task: mesh.Task) -> str:
     return "shipped"
 
 
+def exact_order(task: mesh.Task, payload: dict[str, Any]) -> str:
+    shipped: list[bool] = []
+
+    def step(effect: str, field: str) -> None:
+        task.step(effect, book, task, effect, payload[field])
+
+    def ship(approved: bool) -> None:
+        step("ship", "items")
+        shipped.append(approved)
+
+    task.step("reserve", book, task, "reserve", payload["items"], undo=lambda was: step("release", "items"))
+    try:
+        task.step("charge", charge, task, undo=lambda was: step("refund", "cents") if payload["covered"] else None)
+    except mesh.PermanentFailure:
+        task.sleep(0.1)
+        task.unwind()
+        return "declined"
+    task.listen(mesh.Signal("approved", bool), ship)
+    task.until(lambda: bool(shipped))
+    return "shipped"
+
+
+if sys.version_info >= (3, 10):
+    worker.handle(mesh.Kind("exact-python-order", dict[str, Any], str, exact=True))(exact_order)
 worker.run()

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs 1,000 orders with compensation at three embedded peers, and at workers in Java, Python and
  * TypeScript. Meanwhile one peer is frozen, each peer is killed, and all workers are killed twice.
+ * Exact kinds need Python 3.10.
  */
 @Tag("long")
 @Timeout(600)
@@ -97,6 +98,7 @@ class OrdersIT {
   private final ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
   private Books books;
   private RemoteMesh mesh;
+  private boolean isExact;
 
   @BeforeEach
   void open() throws Exception {
@@ -163,6 +165,16 @@ class OrdersIT {
 
   @Test
   void theBooksBalance() throws Exception {
+    runOrders();
+  }
+
+  @Test
+  void theBooksBalanceWithExactKinds() throws Exception {
+    isExact = true;
+    runOrders();
+  }
+
+  private void runOrders() throws Exception {
     List<Future<?>> calls = forOrders(0, ORDERS, this::submit);
     awaitEntries(ORDERS / 2, it -> true);
     awaitEntries(10, it -> it.worker().equals("java"));
@@ -226,7 +238,8 @@ class OrdersIT {
 
   private void submit(int order) {
     Order payload = new Order(1 + order % 4, cents(order), Fate.of(order) != Fate.DECLINED);
-    mesh.submit(Task.of(KINDS.get(order % KINDS.size()), payload).id(id(order)).retries(10));
+    String kind = (isExact ? "exact-" : "") + KINDS.get(order % KINDS.size());
+    mesh.submit(Task.of(kind, payload).id(id(order)).retries(10));
   }
 
   private void decide(int order) {
@@ -242,7 +255,7 @@ class OrdersIT {
     String end =
         task.result().map(it -> it.asUtf8().replace("\"", "")).orElse(task.status().text());
     assertEquals(Fate.of(order).name().toLowerCase(Locale.ROOT), end, task::toString);
-    if (Fate.of(order) == Fate.CANCELLED) {
+    if (Fate.of(order) == Fate.CANCELLED && !isExact) {
       TaskView cleanup = mesh.await(id(order) + ":cleanup", PATIENCE);
       assertEquals(TaskStatus.COMPLETED, cleanup.status(), cleanup::toString);
     }

@@ -14,6 +14,7 @@ import dev.mesh.multijvm.bank.Bank;
 import dev.mesh.multijvm.bank.Bank.Move;
 import dev.mesh.multijvm.bank.Bank.Outcome;
 import dev.mesh.multijvm.support.Application;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
@@ -71,6 +72,8 @@ class TransfersIT {
   private final List<Outcome> outcomes = new CopyOnWriteArrayList<>();
   private final ExecutorService client = Executors.newSingleThreadExecutor();
   private RemoteMesh mesh;
+  private boolean isExact;
+  private int refunds;
 
   @BeforeEach
   void open() throws IOException {
@@ -126,6 +129,17 @@ class TransfersIT {
 
   @Test
   void everyAccountHasEachOfItsMovesOnceAndInOrder() throws Exception {
+    moveUnderFaults();
+  }
+
+  @Test
+  void exactKindsAlsoRefundEachCancelledTransferOnce() throws Exception {
+    isExact = true;
+    moveUnderFaults();
+    assertTrue(refunds > 0, "no cancel has met a withdrawal");
+  }
+
+  private void moveUnderFaults() throws Exception {
     Future<?> all = client.submit(this::runMoves);
     for (int i = 0; i < PEERS; i++) {
       int due = (i + 1) * MOVES / (PEERS + 2);
@@ -172,8 +186,13 @@ class TransfersIT {
     return "account-" + number;
   }
 
-  private static Task taskOf(Move move) {
-    Bank bank = move.number() % 3 == 0 ? Bank.OUTSIDE : Bank.SHARED;
+  private boolean isCancelled(Move move) {
+    return isExact && move.number() % 10 == 9;
+  }
+
+  private Task taskOf(Move move) {
+    Bank plain = move.number() % 3 == 0 ? Bank.OUTSIDE : Bank.SHARED;
+    Bank bank = isExact ? plain.exact() : plain;
     return (isPayment(move.number()) ? bank.payment(move) : bank.transfer(move))
         .id("move-" + move.number())
         .untyped();
@@ -181,7 +200,7 @@ class TransfersIT {
 
   private void runMoves() {
     for (int first = 0; first < MOVES; first += BATCH) {
-      List<Task> batch = moves.stream().skip(first).limit(BATCH).map(TransfersIT::taskOf).toList();
+      List<Task> batch = moves.stream().skip(first).limit(BATCH).map(this::taskOf).toList();
       await()
           .pollDelay(Duration.ZERO)
           .atMost(PATIENCE)
@@ -193,11 +212,36 @@ class TransfersIT {
   }
 
   private void awaitOutcomes(int count) {
-    for (Move move : moves.subList(outcomes.size(), count)) {
-      TaskView task = mesh.await(taskOf(move).id(), PATIENCE);
-      assertEquals(TaskStatus.COMPLETED, task.status(), task::toString);
-      outcomes.add(MeshJson.read(task.result().orElseThrow().toArray(), Outcome.class));
+    List<Move> due = moves.subList(outcomes.size(), count);
+    due.stream().filter(it -> isExact && !isPayment(it.number())).forEach(this::decide);
+    due.forEach(it -> outcomes.add(awaitOutcome(it)));
+  }
+
+  /** Approves a transfer, or cancels it once its listener has told of the withdrawal. */
+  private void decide(Move move) {
+    String id = taskOf(move).id();
+    String approve = Bank.APPROVE.signal().name();
+    if (isCancelled(move)) {
+      Bytes withdrawal =
+          mesh.request(id, approve, "no", MeshJson.write(false), PATIENCE).orElseThrow();
+      refunds += outcomeIn(withdrawal) == Outcome.DONE ? 1 : 0;
+      mesh.cancelIfOpen(id);
+    } else {
+      mesh.queueSignal(id, approve, "yes", MeshJson.write(true));
     }
+  }
+
+  private Outcome awaitOutcome(Move move) {
+    TaskView task = mesh.await(taskOf(move).id(), PATIENCE);
+    assertEquals(
+        isCancelled(move) ? TaskStatus.CANCELLED : TaskStatus.COMPLETED,
+        task.status(),
+        task::toString);
+    return isCancelled(move) ? Outcome.CANCELLED : outcomeIn(task.result().orElseThrow());
+  }
+
+  private static Outcome outcomeIn(Bytes json) {
+    return MeshJson.read(json.toArray(), Outcome.class);
   }
 
   // ---- the accounts

@@ -16,6 +16,11 @@ public record Account(long balance, int bookings, List<Integer> payments) {
     return new Account(balance + amount, bookings + 1, payments);
   }
 
+  /** Takes back a withdrawal. */
+  Account refund(int amount) {
+    return new Account(balance + amount, bookings - 1, payments);
+  }
+
   public Account withPayment(int number) {
     return new Account(
         balance, bookings, Stream.concat(payments.stream(), Stream.of(number)).toList());

@@ -3,6 +3,7 @@ package dev.mesh.multijvm.bank;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
+import dev.mesh.workflow.Workflows;
 import java.io.File;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -17,6 +18,8 @@ final class BankPeer {
             .withFallback(ConfigFactory.parseResources("tally.conf"))
             .withFallback(ConfigFactory.load());
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "bank", config);
-    Bank.SHARED.handleAt(Mesh.get(system).ready().toCompletableFuture().join().workflows());
+    Workflows workflows = Mesh.get(system).ready().toCompletableFuture().join().workflows();
+    Bank.SHARED.handleAt(workflows);
+    Bank.SHARED.exact().handleAt(workflows);
   }
 }

@@ -16,5 +16,7 @@ final class BankWorker {
     Workflows workflows = RemoteWorkflows.of(RemoteMesh.at(args), options);
     Bank.SHARED.handleAt(workflows);
     Bank.OUTSIDE.handleAt(workflows);
+    Bank.SHARED.exact().handleAt(workflows);
+    Bank.OUTSIDE.exact().handleAt(workflows);
   }
 }

@@ -4,10 +4,16 @@ import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TypedHandler;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Reserves the items of an order, charges for them, and ships them after the signal "approved". A
@@ -40,6 +46,40 @@ record OrderHandler(Books books, String worker) implements TypedHandler<Order> {
     }
     step(task, "ship", order.items());
     return CompletableFuture.completedStage("shipped");
+  }
+
+  /** Handles the same orders with an exact kind, whose name is {@code exact-} and this one. */
+  void handleExact(Workflows workflows, String kind) {
+    workflows.handle(Kind.of("exact-" + kind, Order.class, String.class).exact(), this::runExact);
+  }
+
+  /** Leaves the compensation to undos, and the shipping to a listener. */
+  private String runExact(Order order, Steps task) throws Exception {
+    task.step(
+        Step.of("reserve", () -> book(task, "reserve", order.items()))
+            .undo(was -> step(task, "release", order.items())));
+    try {
+      task.step(Step.of("charge", () -> charge(task, order)).undo(was -> refund(task, order)));
+    } catch (PermanentFailure declined) {
+      task.sleep(Duration.ofMillis(100));
+      task.unwind();
+      return "declined";
+    }
+    AtomicBoolean isShipped = new AtomicBoolean();
+    task.listen(
+        Signal.of("approved", Boolean.class),
+        approved -> {
+          step(task, "ship", order.items());
+          isShipped.set(true);
+        });
+    task.until(isShipped::get);
+    return "shipped";
+  }
+
+  private void refund(TaskContext task, Order order) throws Exception {
+    if (order.covered()) {
+      step(task, "refund", order.cents());
+    }
   }
 
   private void charge(TaskContext task, Order order) throws IOException, InterruptedException {

@@ -2,7 +2,9 @@ package dev.mesh.multijvm.orders;
 
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorker;
+import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.client.worker.WorkerOptions;
+import dev.mesh.workflow.Workflows;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -19,5 +21,8 @@ final class OrderWorker {
     OrderHandler handler = new OrderHandler(new Books(Path.of(args[0])), "java");
     worker.handle(OrderHandler.KIND, Order.class, handler);
     worker.handle("java-order", Order.class, handler);
+    Workflows workflows = RemoteWorkflows.of(mesh, options);
+    handler.handleExact(workflows, OrderHandler.KIND);
+    handler.handleExact(workflows, "java-order");
   }
 }

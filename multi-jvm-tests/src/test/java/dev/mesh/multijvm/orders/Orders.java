@@ -43,7 +43,9 @@ final class Orders {
 
   private static CompletionStage<?> start(Mesh mesh, Config settings) {
     Books books = new Books(Path.of(settings.getString("books")));
-    mesh.tasks().handle(OrderHandler.KIND, Order.class, new OrderHandler(books, WORKER));
+    OrderHandler handler = new OrderHandler(books, WORKER);
+    mesh.tasks().handle(OrderHandler.KIND, Order.class, handler);
+    handler.handleExact(mesh.workflows(), OrderHandler.KIND);
     mesh.tasks()
         .handle(
             REPORT,
