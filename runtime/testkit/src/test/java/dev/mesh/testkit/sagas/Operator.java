@@ -28,6 +28,8 @@ public final class Operator {
   /** The terminated orders, whose items the mesh no longer answers for. */
   private final List<String> writtenOff = new ArrayList<>();
 
+  private List<String> audited = List.of();
+
   public Operator(Workflows workflows, Bank bank, Order order) {
     this.workflows = workflows;
     this.bank = bank;
@@ -138,7 +140,8 @@ public final class Operator {
     if (task(id).view().status() == TaskStatus.COMPLETED) {
       accounted.addAll(OrderRun.itemsIn(task(id).result()));
     }
-    assertEquals(counted(accounted), counted(bank.standing()), "the books do not balance");
+    audited = counted(accounted);
+    assertEquals(audited, counted(bank.standing()), "the books do not balance");
 
     List<String> noted =
         order.allKeys().stream()
@@ -149,6 +152,12 @@ public final class Operator {
         counted(standing(Way.PAYOUT, Way.CREDIT)),
         counted(noted),
         "the keys' states differ from the books");
+  }
+
+  /** Checks that no late request has changed the books since the audit. Does not call the mesh. */
+  public void auditAgain() {
+    assertEquals(List.of(), bank.breaches());
+    assertEquals(audited, counted(bank.standing()), () -> "the books have changed:\n" + bank);
   }
 
   private List<String> standing(Way... ways) {

@@ -48,7 +48,9 @@ public record Order(String name, Sort sort, String key, List<Leg> legs, List<Str
     UNWIND,
     SLEEP,
     CONTINUE,
-    FAIL
+    FAIL,
+    /** Runs its parts while a listener books the extras, and then waits for the last extra. */
+    LISTEN
   }
 
   enum UndoBy {
@@ -61,6 +63,11 @@ public record Order(String name, Sort sort, String key, List<Leg> legs, List<Str
   record Leg(Way way, String item, int ticks, UndoBy undoBy, List<Leg> parts, List<Order> child) {
     Leg part() {
       return parts.get(0);
+    }
+
+    /** Returns the step that a {@code LISTEN} runs for a signal. */
+    Leg extra(int number) {
+      return new Leg(Way.STEP, item + "x" + number, ticks, undoBy, List.of(), List.of());
     }
 
     private Stream<Leg> withInner() {
@@ -89,6 +96,14 @@ public record Order(String name, Sort sort, String key, List<Leg> legs, List<Str
         .map(Order::key)
         .filter(it -> !it.isEmpty())
         .distinct()
+        .toList();
+  }
+
+  /** Returns the items that the listener books, by the values of {@link Shop#EXTRA}. */
+  public List<String> extras() {
+    return legs.stream()
+        .filter(it -> it.way() == Way.LISTEN)
+        .flatMap(it -> Stream.of(it.extra(0).item(), it.extra(1).item()))
         .toList();
   }
 

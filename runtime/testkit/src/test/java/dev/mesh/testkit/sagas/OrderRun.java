@@ -100,8 +100,9 @@ final class OrderRun {
       case CANCEL_CHILD -> cancelChild(leg);
       case SIGNAL_CHILD -> signalChild(leg);
       case TAKE_SIGNALS -> takeSignals();
+      case LISTEN -> listen(leg);
       case UNCANCELLABLE -> steps.uncancellable(() -> block(leg.parts()));
-      case OPTIONAL -> attempt(leg);
+      case OPTIONAL -> attempt(leg.parts());
       case UNWIND -> unwind(leg);
       case SLEEP -> sleep(leg);
       case CONTINUE ->
@@ -177,16 +178,31 @@ final class OrderRun {
     }
   }
 
-  private void attempt(Leg leg) throws Exception {
+  private void listen(Leg leg) throws Exception {
+    List<Integer> heard = new ArrayList<>();
+    steps.listen(
+        Shop.EXTRA,
+        number -> {
+          attempt(List.of(leg.extra(number)));
+          heard.add(number);
+        });
+    block(leg.parts());
+    steps.until(() -> heard.contains(1));
+    if (!heard.equals(List.of(0, 1))) {
+      kept.add("a-lost-or-repeated-signal");
+    }
+  }
+
+  private void attempt(List<Leg> legs) throws Exception {
     try {
-      block(leg.parts());
+      block(legs);
     } catch (Declined declined) {
       // The mesh undoes the failed step when the task ends.
     }
   }
 
   private void unwind(Leg leg) throws Exception {
-    attempt(leg);
+    attempt(leg.parts());
     steps.unwind();
     kept.clear();
     unwinds++;

@@ -7,12 +7,17 @@ import dev.mesh.testkit.sagas.Order.Way;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Draws an order. Only tasks of the same depth share a key, so that none waits for an ancestor. */
 public final class Orders {
   private static final int MAX_DEPTH = 2;
+
+  /** The ways that need no signal from a client. */
+  private static final List<Way> WAYS =
+      Stream.of(Way.values()).filter(it -> it != Way.LISTEN).toList();
 
   private final SplittableRandom random;
   private final String root;
@@ -31,6 +36,21 @@ public final class Orders {
 
   public static Order draw(SplittableRandom random, String name) {
     return new Orders(random, name, name, 0).order(false);
+  }
+
+  /** Draws an order that cannot complete before a client has sent its {@link Order#extras}. */
+  public static Order drawListening(SplittableRandom random, String name) {
+    Orders orders = new Orders(random, name, name, 0);
+    Leg listening = orders.leg(Way.LISTEN, orders.some(3, orders::statement));
+    return orders.order(Sort.PLAIN, List.of(listening, orders.statement()));
+  }
+
+  /** Draws a listening order with one step and one child, which only the bank can make fail. */
+  public static Order drawSafe(SplittableRandom random, String name) {
+    Orders orders = new Orders(random, name, name, 0);
+    Leg child = orders.child(it -> it.order(Sort.PLAIN, List.of(it.leg(Way.STEP))));
+    return orders.order(
+        Sort.PLAIN, List.of(orders.leg(Way.LISTEN, List.of(orders.leg(Way.STEP), child))));
   }
 
   private Order order(boolean takesSignals) {
@@ -58,7 +78,7 @@ public final class Orders {
   }
 
   private Leg simple() {
-    Way way = oneOf(List.of(Way.values()));
+    Way way = oneOf(WAYS);
     return switch (way) {
       case CREDIT, PAYOUT -> leg(hasKey ? way : Way.STEP);
       case ALL, RACE -> leg(way, some(3, this::call));
@@ -81,8 +101,12 @@ public final class Orders {
   }
 
   private Leg child(boolean takesSignals) {
+    return child(it -> it.order(takesSignals));
+  }
+
+  private Leg child(Function<Orders, Order> draw) {
     Leg leg = leg(Way.CHILD);
-    Order child = new Orders(random, root, leg.item(), depth + 1).order(takesSignals);
+    Order child = draw.apply(new Orders(random, root, leg.item(), depth + 1));
     return new Leg(Way.CHILD, leg.item(), leg.ticks(), leg.undoBy(), List.of(), List.of(child));
   }
 

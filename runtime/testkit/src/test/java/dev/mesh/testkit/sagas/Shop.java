@@ -2,6 +2,7 @@ package dev.mesh.testkit.sagas;
 
 import dev.mesh.testkit.sagas.Order.Sort;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TypedTask;
 import dev.mesh.workflow.Workflows;
@@ -16,8 +17,10 @@ import java.util.List;
 public record Shop(Outside outside, Duration tick) {
   public static final Duration RUN_TIME_OUT = Duration.ofMinutes(10);
 
-  static final Kind<Order, String> EXACT =
-      Kind.of("exact-order", Order.class, String.class).exact().retries(1).timeout(RUN_TIME_OUT);
+  /** Makes a listening order book one of its {@link Order#extras}: first 0, then 1. */
+  public static final Signal<Integer> EXTRA = Signal.of("extra", Integer.class);
+
+  public static final Kind<Order, String> EXACT = exactKind("exact-order");
 
   /** Never runs out of attempts, because nothing would compensate then. */
   static final Kind<Order, String> OLD =
@@ -25,6 +28,11 @@ public record Shop(Outside outside, Duration tick) {
 
   static final Kind<Transfer, Void> UNDO =
       Kind.of("undo-transfer", Transfer.class, Void.class).exact().retries(100);
+
+  /** Returns a kind for {@link #runExact}. */
+  public static Kind<Order, String> exactKind(String name) {
+    return Kind.of(name, Order.class, String.class).exact().retries(1).timeout(RUN_TIME_OUT);
+  }
 
   public static TypedTask<String> taskOf(Order order) {
     TypedTask<String> task = (order.sort() == Sort.OLD ? OLD : EXACT).task(order);
@@ -40,8 +48,7 @@ public record Shop(Outside outside, Duration tick) {
   }
 
   public void handleAt(Workflows workflows, int keptRuns) {
-    workflows.handle(
-        EXACT.keepAlive(keptRuns), (order, steps) -> new OrderRun(this, order, steps).run());
+    workflows.handle(EXACT.keepAlive(keptRuns), this::runExact);
     workflows.handle(OLD, this::runOld);
     workflows.handle(
         UNDO,
@@ -49,6 +56,10 @@ public record Shop(Outside outside, Duration tick) {
           steps.step("send", () -> outside.send(transfer));
           return null;
         });
+  }
+
+  public String runExact(Order order, Steps steps) throws Exception {
+    return new OrderRun(this, order, steps).run();
   }
 
   private String runOld(Order order, Steps steps) throws Exception {
