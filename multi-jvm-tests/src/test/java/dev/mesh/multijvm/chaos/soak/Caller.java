@@ -19,8 +19,8 @@ import java.util.Random;
  */
 final class Caller {
   static final Duration TIMEOUT = Duration.ofSeconds(5);
+  static final Duration PATIENCE = Duration.ofMinutes(4);
 
-  private static final Duration PATIENCE = Duration.ofMinutes(4);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   private static final int CALLS_PER_PEER = 30;
   private static final ObjectMapper JSON = new ObjectMapper();

@@ -8,6 +8,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.multijvm.sagas.ShopAtPeer;
 import dev.mesh.multijvm.support.TestFolders;
 import dev.mesh.testkit.ApplicationStarter;
 import dev.mesh.testkit.LinkQuality;
@@ -109,7 +110,8 @@ final class SoakMesh implements AutoCloseable {
   /** Starts a peer, with the present addresses of all peers as its seeds. */
   void start(Peer peer) throws IOException {
     Map<String, Object> own =
-        new HashMap<>(ApplicationStarter.settings(List.of(SoakApplication.class)));
+        new HashMap<>(
+            ApplicationStarter.settings(List.of(SoakApplication.class, ShopAtPeer.class)));
     own.put(SoakApplication.EFFECTS, effects.toAbsolutePath().toString());
     own.put("mesh.peer-name", peer.name());
     own.put("mesh.expect", peer.expect());
