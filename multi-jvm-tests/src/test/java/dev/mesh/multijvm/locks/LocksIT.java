@@ -19,10 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Eight processes compete for one lock and write to one {@link FencedFile}, while peers are killed,
- * frozen and cut off.
+ * Several processes compete for one lock and write to one {@link FencedFile}, while peers are
+ * killed, frozen and cut off.
  */
-@Tag("long")
+@Tag("lane2")
 class LocksIT {
   private static final int CLIENTS = 8;
 
@@ -47,17 +47,29 @@ class LocksIT {
 
   @MeshTest
   void onlyTheHolderOfTheLockWrites(MeshCluster mesh) throws IOException {
-    for (int i = 0; i < CLIENTS; i++) {
+    startClients(mesh, 3);
+    disturb(mesh, 15);
+  }
+
+  @MeshTest
+  @Tag("long")
+  void onlyTheHolderAmongManyClientsWrites(MeshCluster mesh) throws IOException {
+    startClients(mesh, CLIENTS);
+    disturb(mesh, 60);
+  }
+
+  private void startClients(MeshCluster mesh, int count) {
+    for (int i = 0; i < count; i++) {
       List<String> arguments = List.of(mesh.urls(), file.path().toString(), Integer.toString(i));
       ChildJvm client =
           PeerProcess.startApplication(
               "LocksIT", "client-" + i, LockClient.class.getName(), arguments);
       clients.add(ProcessHandle.of(client.pid()).orElseThrow());
     }
-    disturb(mesh, 60);
   }
 
   @MeshTest
+  @Tag("long")
   void onlyTheScriptThatHoldsTheLockWrites(MeshCluster mesh) throws IOException {
     List<String> command =
         new ArrayList<>(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Operators change the replicas and keys of pBFT with {@code mesh trust}, while requests run. */
-@Tag("long")
+@Tag("lane2")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class TrustChangeIT {
   @TempDir private Path folder;
@@ -49,12 +50,24 @@ class TrustChangeIT {
   }
 
   @Test
+  void replacesAReplicaUnderLoadAndRunsEachRequestOnce() throws IOException {
+    replaceUnderLoad(1);
+    assertHas("[p2, p3, p4, p5] in place of [p1, p2, p3, p4]", client.mesh(0, "events"));
+  }
+
+  @Test
+  @Tag("long")
   void replacesAllFourReplicasUnderLoadAndRunsEachRequestOnce() throws IOException {
+    replaceUnderLoad(4);
+    assertHas("[p5, p6, p7, p8] in place of [p4, p5, p6, p7]", client.mesh(0, "events"));
+  }
+
+  private void replaceUnderLoad(int count) throws IOException {
     String decision =
         client.mesh(0, "propose", "deploy", "--protocol=pbft", "--deadline=1h").strip();
     replicas.subList(0, 3).forEach(it -> it.mesh(0, "vote", decision, "yes"));
     List<Long> waits = new ArrayList<>();
-    for (int epoch = 1; epoch <= 4; epoch++) {
+    for (int epoch = 1; epoch <= count; epoch++) {
       replaceOldest(epoch);
       waits.add(longestWaitMillis());
     }
@@ -64,10 +77,13 @@ class TrustChangeIT {
         requests, Collections.max(waits), waits);
 
     assertHas("approved", client.mesh(0, "decision", decision));
-    assertEquals(
-        List.of(1, 2, 3, 4),
-        client.events("replicas-changed").stream().map(it -> it.path("epoch").asInt()).toList());
-    assertHas("[p5, p6, p7, p8] in place of [p4, p5, p6, p7]", client.mesh(0, "events"));
+    client.eventually(
+        () ->
+            assertEquals(
+                IntStream.rangeClosed(1, count).boxed().toList(),
+                client.events("replicas-changed").stream()
+                    .map(it -> it.path("epoch").asInt())
+                    .toList()));
   }
 
   private void replaceOldest(int epoch) throws IOException {
@@ -90,6 +106,7 @@ class TrustChangeIT {
   }
 
   @Test
+  @Tag("long")
   void rotatesAKeyAndTakesBackAReplicaThatHasLostItsKey() throws IOException {
     Party rotating = replicas.get(1);
     sendAt(client);
