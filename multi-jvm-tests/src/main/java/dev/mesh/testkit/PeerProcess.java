@@ -65,11 +65,14 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
    * @param application classes whose jars or folders the peer needs, too
    */
   public void startBuild(Path jar, Class<?>... application) {
-    start(
-        Stream.concat(Stream.of(jar), Stream.of(application).map(PeerProcess::locationOf))
-            .map(Path::toString)
-            .collect(Collectors.joining(File.pathSeparator)),
-        List.of());
+    start(classPathOf(jar, application), List.of());
+  }
+
+  /** Returns a class path with the jar of a build, and the jars or folders of these classes. */
+  public static String classPathOf(Path jar, Class<?>... application) {
+    return Stream.concat(Stream.of(jar), Stream.of(application).map(PeerProcess::locationOf))
+        .map(Path::toString)
+        .collect(Collectors.joining(File.pathSeparator));
   }
 
   /** Returns the jar or the folder from which a class was loaded. */

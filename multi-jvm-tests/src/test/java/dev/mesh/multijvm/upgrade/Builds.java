@@ -22,6 +22,7 @@ public final class Builds {
   static final String RELEASE_0_3 = "9199b788";
   static final String RELEASE_0_4 = "dc99c2f7";
   static final String RELEASE_0_5 = "62b0f2dd";
+  static final String RELEASE_0_6 = "2161f865";
 
   private static final Path RELEASES = Path.of("target", "releases").toAbsolutePath();
 
@@ -56,6 +57,11 @@ public final class Builds {
           .findFirst()
           .orElseThrow();
     }
+  }
+
+  /** Returns whether a jar is of 0.6 or later. */
+  static boolean hasExactKinds(Path jar) {
+    return !jar.getFileName().toString().matches(".*-0\\.[1-5]\\..*");
   }
 
   private static void build(String commit, Path checkout) throws IOException, InterruptedException {

@@ -11,14 +11,18 @@ import dev.mesh.multijvm.support.TestFolders;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.testkit.TestPeer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,12 +30,13 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Upgrades three peers of a release one by one, as the manual says, while a client runs one {@link
- * Job} after another. After each change, both builds lead the ledgers in turn. Further jobs stay
- * open from each stage to the next, and until the level has risen. During the hold, all peers go
- * back once, and the release alone finishes a job that only this build has begun.
+ * Upgrades three peers of a release one by one, as the manual says. Both builds lead the ledgers in
+ * turn. {@link Job}s, and from 0.6 on {@link Sagas}, stay open from each stage to the next, and
+ * until the level has risen. During the hold, the peers go back once, and the release alone
+ * finishes work that this build has begun.
  */
-@Tag("long")
+@Tag("lane2")
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
 class ReleaseUpgradeIT {
   @TempDir private Path folder;
 
@@ -39,54 +44,102 @@ class ReleaseUpgradeIT {
   private final List<Job> openUntilTheEnd = new ArrayList<>();
   private final List<Job> openForOneStage = new ArrayList<>();
   private volatile boolean isLoaded = true;
-  private CompletableFuture<Void> load;
+  private CompletableFuture<Void> load = CompletableFuture.completedFuture(null);
+  private Optional<Sagas> sagas = Optional.empty();
   private UpgradedMesh mesh;
+  private Path release;
+  private int heldLevel;
 
   /** A named jar takes the place of all releases. */
   static Stream<Arguments> releasesAndLedgers() {
     Stream<String> releases =
         Builds.NAMED.isPresent()
             ? Stream.of("named")
-            : Stream.of(Builds.RELEASE_0_3, Builds.RELEASE_0_4, Builds.RELEASE_0_5);
+            : Stream.of(
+                Builds.RELEASE_0_3, Builds.RELEASE_0_4, Builds.RELEASE_0_5, Builds.RELEASE_0_6);
     return releases.flatMap(it -> Stream.of(Arguments.of(it, 1), Arguments.of(it, 3)));
   }
 
+  @AfterEach
+  void close() {
+    isLoaded = false;
+    try {
+      sagas.ifPresent(Sagas::close);
+    } finally {
+      Optional.ofNullable(mesh).ifPresent(UpgradedMesh::close);
+    }
+  }
+
+  /** Takes the short way: only the first peer goes back, after it has led the ledger. */
+  @Test
+  void losesNothingFromTheLastRelease() throws Exception {
+    startAndHold(Builds.RELEASE_0_6, 1);
+    mesh.restart(0, Builds.current());
+    workWithLeaders(0);
+    mesh.restart(0, release);
+    mesh.leadLedgersAt(0);
+    endStage();
+    mesh.restart(1, Builds.current());
+    mesh.restart(2, Builds.current());
+    workWithLeaders(0);
+    mesh.restart(0, Builds.current());
+    raiseLevel();
+    finishAll();
+    begin("compared");
+    assertThatTheReplicasAgree(1);
+  }
+
+  /** All peers go forth, back and forth, while a client runs one job after another. */
+  @Tag("long")
   @ParameterizedTest(name = "{0} with {1} ledgers")
   @MethodSource("releasesAndLedgers")
-  @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void losesNothingWithAHoldAWayBackAndTheRelease(String commit, int ledgers) throws Exception {
-    Path release = Builds.release(commit);
+    startAndHold(commit, ledgers);
+    load = CompletableFuture.runAsync(this::runJobs, job -> new Thread(job).start());
+    upgrade();
+    assertHeldWithThisBuildEverywhere();
+    goBack();
+    restartAll(Builds.current());
+    workWithLeaders(2);
+    raiseLevel();
+
+    isLoaded = false;
+    load.join();
+    assertThatTheReplicasAgree(ledgers);
+    mesh.startAll(Builds.current());
+    finishAll();
+  }
+
+  private void startAndHold(String commit, int ledgers) throws IOException, InterruptedException {
+    release = Builds.release(commit);
+    boolean hasShop = Builds.hasExactKinds(release);
     String settings = "mesh.replication { ledgers = %d, groups = 2 }".formatted(ledgers);
-    try (UpgradedMesh peers =
-        new UpgradedMesh("ReleaseUpgradeIT-" + commit + "-" + ledgers, folder, 3, settings)) {
-      mesh = peers;
-      mesh.startAll(release);
-      load = CompletableFuture.runAsync(this::runJobs, job -> new Thread(job).start());
-      int heldLevel = mesh.call(post("/v1/upgrade/hold", "")).path("level").asInt();
-      workWithLeaders(0);
-
-      upgrade();
-      assertHeldWithThisBuildEverywhere(heldLevel);
-      goBackTo(release);
-      restartAll(Builds.current());
-      workWithLeaders(2);
-      assertHeldWithThisBuildEverywhere(heldLevel);
-      mesh.call(delete("/v1/upgrade/hold"));
-      mesh.awaitLevel(FeatureGate.THIS_BUILD.maxLevel());
-      workWithLeaders(1);
-
-      isLoaded = false;
-      load.join();
-      assertThatTheReplicasAgree(ledgers);
-      mesh.startAll(Builds.current());
-      openForOneStage.forEach(Job::finish);
-      openUntilTheEnd.forEach(Job::finish);
-      finished.forEach(Job::check);
-      mesh.until(get("/v1/tasks?status=queued"), JsonNode::isEmpty);
-      mesh.assertThatNoFinishedStepRanAgain();
-    } finally {
-      isLoaded = false;
+    mesh =
+        new UpgradedMesh(
+            "ReleaseUpgradeIT-" + commit + "-" + ledgers, folder, 3, settings, hasShop);
+    mesh.startAll(release);
+    if (hasShop) {
+      sagas = Optional.of(new Sagas(mesh, release));
     }
+    heldLevel = mesh.call(post("/v1/upgrade/hold", "")).path("level").asInt();
+    workWithLeaders(0);
+  }
+
+  private void raiseLevel() {
+    assertHeldWithThisBuildEverywhere();
+    mesh.call(delete("/v1/upgrade/hold"));
+    mesh.awaitLevel(FeatureGate.THIS_BUILD.maxLevel());
+    workWithLeaders(1);
+    sagas.ifPresent(Sagas::endLasting);
+  }
+
+  private void finishAll() throws IOException {
+    endStage();
+    sagas.ifPresent(Sagas::closeBooks);
+    openUntilTheEnd.forEach(Job::finish);
+    finished.forEach(Job::check);
+    mesh.until(get("/v1/tasks?status=queued"), JsonNode::isEmpty);
+    mesh.assertThatNoFinishedStepRanAgain();
   }
 
   private void upgrade() {
@@ -98,13 +151,15 @@ class ReleaseUpgradeIT {
     workWithLeaders(2);
   }
 
-  private void goBackTo(Path release) {
+  private void goBack() {
     Job ofThisBuild = begin("returning");
+    Optional<Runnable> endOfSagas = sagas.map(Sagas::begin);
     mesh.restart(0, release);
     workWithLeaders(1, 0);
     mesh.restart(1, release);
     mesh.restart(2, release);
     finish(ofThisBuild);
+    endOfSagas.ifPresent(Runnable::run);
   }
 
   private void restartAll(Path build) {
@@ -118,8 +173,7 @@ class ReleaseUpgradeIT {
     for (int leader : leaders) {
       mesh.leadLedgersAt(leader);
       int before = finished.size();
-      openForOneStage.forEach(this::finish);
-      openForOneStage.clear();
+      endStage();
       int stage = openUntilTheEnd.size();
       openForOneStage.add(begin("brief" + stage));
       openUntilTheEnd.add(begin("lasting" + stage));
@@ -127,7 +181,14 @@ class ReleaseUpgradeIT {
           .atMost(TestPeer.TIMEOUT)
           .until(() -> load.isDone() || finished.size() > before + 2);
       load.getNow(null);
+      sagas.ifPresent(Sagas::beginStage);
     }
+  }
+
+  private void endStage() {
+    sagas.ifPresent(Sagas::endStage);
+    openForOneStage.forEach(this::finish);
+    openForOneStage.clear();
   }
 
   private void runJobs() {
@@ -147,7 +208,7 @@ class ReleaseUpgradeIT {
     finished.add(job);
   }
 
-  private void assertHeldWithThisBuildEverywhere(int level) {
+  private void assertHeldWithThisBuildEverywhere() {
     JsonNode upgrade =
         mesh.until(
             get("/v1/upgrade"),
@@ -155,7 +216,7 @@ class ReleaseUpgradeIT {
                 it.findValue("maxLevel") != null
                     && it.findValues("maxLevel").stream()
                         .allMatch(max -> max.asInt() >= FeatureGate.THIS_BUILD.maxLevel()));
-    assertEquals(level, upgrade.path("level").asInt(), upgrade::toString);
+    assertEquals(heldLevel, upgrade.path("level").asInt(), upgrade::toString);
   }
 
   /** Kills the peers, and compares copies of their folders. */

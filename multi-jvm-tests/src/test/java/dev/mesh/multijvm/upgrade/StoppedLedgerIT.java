@@ -81,7 +81,7 @@ class StoppedLedgerIT {
 
   private UpgradedMesh startRelease(String name, int peers, String settings) throws Exception {
     Path release = Builds.release(Builds.RELEASE_0_3);
-    UpgradedMesh mesh = new UpgradedMesh("StoppedLedgerIT-" + name, folder, peers, settings);
+    UpgradedMesh mesh = new UpgradedMesh("StoppedLedgerIT-" + name, folder, peers, settings, false);
     try {
       mesh.startAll(release);
     } catch (RuntimeException | AssertionError e) {

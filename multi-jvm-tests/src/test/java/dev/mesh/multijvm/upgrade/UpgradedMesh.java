@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
+import dev.mesh.multijvm.sagas.Branch;
+import dev.mesh.multijvm.sagas.ShopAtPeer;
 import dev.mesh.multijvm.samples.writer.Request;
 import dev.mesh.multijvm.samples.writer.SampleClient;
 import dev.mesh.multijvm.samples.writer.SampleClient.Answer;
@@ -15,19 +17,31 @@ import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.testkit.ApplicationStarter;
+import dev.mesh.testkit.ChildJvm;
+import dev.mesh.testkit.PeerLogs;
 import dev.mesh.testkit.PeerProcess;
 import dev.mesh.testkit.TestPeer;
+import dev.mesh.testkit.sagas.Shop;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.hamcrest.Matcher;
 
 /**
  * Peers with the {@link Handlers}, each of which runs the release or this build, and their client.
  * One thread starts and stops the peers; any thread may call them.
  */
 final class UpgradedMesh implements AutoCloseable {
+  /** A class of each jar or folder that the applications need beside a build. */
+  private static final Class<?>[] APPLICATION = {
+    ApplicationStarter.class, Handlers.class, Shop.class, Awaitility.class, Matcher.class
+  };
+
+  private final String test;
   private final Path folder;
   private final Journal journal;
   private final TestMesh mesh;
@@ -36,11 +50,14 @@ final class UpgradedMesh implements AutoCloseable {
   private volatile PeerProcess target;
 
   /** Prepares the peers, and does not start them. */
-  UpgradedMesh(String test, Path folder, int count, String settings) {
+  UpgradedMesh(String test, Path folder, int count, String settings, boolean hasShop) {
+    this.test = test;
     this.folder = folder;
     this.journal = new Journal(folder.resolve("journal"));
     String application =
-        ConfigFactory.parseMap(ApplicationStarter.settings(List.of(Handlers.class)))
+        ConfigFactory.parseMap(
+                ApplicationStarter.settings(
+                    hasShop ? List.of(Handlers.class, ShopAtPeer.class) : List.of(Handlers.class)))
             .root()
             .render(ConfigRenderOptions.concise().setJson(false));
     this.mesh =
@@ -67,7 +84,23 @@ final class UpgradedMesh implements AutoCloseable {
   }
 
   private static void start(PeerProcess peer, Path build) {
-    peer.startBuild(build, ApplicationStarter.class, Handlers.class);
+    peer.startBuild(build, APPLICATION);
+  }
+
+  /** Starts a branch of the shop in a JVM with the library of a build. */
+  ChildJvm start(Branch branch, Path build) {
+    return ChildJvm.start(
+        branch.name(),
+        PeerLogs.of(test, branch.name()),
+        List.of(),
+        PeerProcess.classPathOf(build, APPLICATION),
+        List.of(),
+        Branch.class.getName(),
+        Stream.concat(Stream.of(branch.name()), urls().stream()).toList());
+  }
+
+  List<String> urls() {
+    return mesh.peers().stream().map(peer -> peer.address().base().toString()).toList();
   }
 
   /** Restarts one peer with a build, as the manual says. The client turns to the next peer. */
