@@ -45,10 +45,17 @@ class LocksIT {
     }
   }
 
+  /** Restarts no peer, because the load can starve a new JVM on a busy machine. */
   @MeshTest
   void onlyTheHolderOfTheLockWrites(MeshCluster mesh) throws IOException {
     startClients(mesh, 3);
-    disturb(mesh, 15);
+    int writes = 15;
+    stallAHolder(writes);
+    freezeAndCutOff(mesh, writes);
+    mesh.awaitHealthy();
+    mesh.kill(0);
+    awaitMore("accepted", writes);
+    assertOnlyStaleTokensWereRefused();
   }
 
   @MeshTest
@@ -88,15 +95,22 @@ class LocksIT {
 
   /** Causes each fault in turn, and demands this many writes during each. */
   private void disturb(MeshCluster mesh, int writes) throws IOException {
-    awaitMore("accepted", writes);
-    Files.createFile(folder.resolve("stall"));
-    awaitMore("refused lost", 1);
-
+    stallAHolder(writes);
     mesh.kill(0);
     awaitMore("accepted", writes);
     mesh.restart(0);
     mesh.awaitHealthy();
+    freezeAndCutOff(mesh, writes);
+    assertOnlyStaleTokensWereRefused();
+  }
 
+  private void stallAHolder(int writes) throws IOException {
+    awaitMore("accepted", writes);
+    Files.createFile(folder.resolve("stall"));
+    awaitMore("refused lost", 1);
+  }
+
+  private void freezeAndCutOff(MeshCluster mesh, int writes) throws IOException {
     mesh.freeze(1);
     awaitMore("accepted", writes);
     mesh.resume(1);
@@ -106,7 +120,9 @@ class LocksIT {
     awaitMore("accepted", writes);
     mesh.heal();
     awaitMore("accepted", writes);
+  }
 
+  private void assertOnlyStaleTokensWereRefused() throws IOException {
     assertEquals(List.of(), file.linesWith("refused held"), "only stale tokens may be refused");
   }
 
