@@ -136,6 +136,8 @@ class ReleaseUpgradeIT {
   private void finishAll() throws IOException {
     endStage();
     sagas.ifPresent(Sagas::closeBooks);
+    sagas.ifPresent(Sagas::close); // without peers, a worker would take long to stop
+    sagas = Optional.empty();
     openUntilTheEnd.forEach(Job::finish);
     finished.forEach(Job::check);
     mesh.until(get("/v1/tasks?status=queued"), JsonNode::isEmpty);
