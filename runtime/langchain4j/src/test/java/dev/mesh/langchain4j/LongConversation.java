@@ -1,5 +1,6 @@
 package dev.mesh.langchain4j;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.langchain4j.agent.tool.Tool;
@@ -119,7 +120,7 @@ final class LongConversation {
   public static void main(String[] args) throws IOException {
     ChatModel model = ScriptedProvider.blocking(args[1]);
     StreamingChatModel streaming = ScriptedProvider.streaming(args[1]);
-    WorkerOptions options = WorkerOptions.DEFAULT.sessionTimeout(Duration.ofSeconds(2));
+    WorkerOptions options = WorkerOptions.DEFAULT.sessionTimeout(scaledSeconds(2));
     try (Workflows workflows = RemoteWorkflows.of(RemoteMesh.at(args[0]), options)) {
       workflows.handle(
           kind(Boolean.parseBoolean(args[2])),

@@ -1,5 +1,6 @@
 package dev.mesh.langchain4j;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -134,7 +135,7 @@ class ModelCallsTest extends AgentFixture {
     task.cancel();
 
     await()
-        .atMost(Duration.ofSeconds(30))
+        .atMost(scaledSeconds(30))
         .untilAsserted(() -> assertThrows(IOException.class, () -> request.write("\n")));
     assertEquals(1, provider.requests.size());
   }

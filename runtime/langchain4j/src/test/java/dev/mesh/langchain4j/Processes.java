@@ -1,5 +1,6 @@
 package dev.mesh.langchain4j;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
@@ -19,7 +20,7 @@ import java.util.stream.Collectors;
 
 /** Starts the JVMs of the tests, and one peer that all tests share. Logs go to {@code target}. */
 final class Processes {
-  static final Duration TIMEOUT = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = scaledSeconds(120);
 
   private static Optional<String> peer = Optional.empty();
 

@@ -1,5 +1,6 @@
 package dev.mesh.langchain4j;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -209,7 +210,7 @@ class ToolCallsTest extends AgentFixture {
     }
     task.cancel();
 
-    caught.get(1, TimeUnit.MINUTES);
+    caught.get(SOON.toSeconds(), TimeUnit.SECONDS);
     assertEquals(List.of(), told);
     assertEquals(1, provider.requests.size());
   }

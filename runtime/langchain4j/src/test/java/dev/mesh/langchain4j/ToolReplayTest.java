@@ -1,5 +1,6 @@
 package dev.mesh.langchain4j;
 
+import static dev.mesh.testing.Patience.SOON;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -321,7 +322,7 @@ class ToolReplayTest extends AgentFixture {
               return askAndReplay(steps, shared, false);
             });
 
-    String message = caught.get(1, TimeUnit.MINUTES).getMessage();
+    String message = caught.get(SOON.toSeconds(), TimeUnit.SECONDS).getMessage();
     assertTrue(message.contains("would get the result"), message);
     assertEquals(List.of("item 3"), shared.items);
     task.cancel();

@@ -1,5 +1,6 @@
 package dev.mesh.spring;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -59,7 +60,7 @@ import reactor.core.publisher.Mono;
 /** Handlers under retry advice, on executors and in transactions, at a peer with one slot. */
 @Tag("lane2")
 class AdviceAndThreadsTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = scaledSeconds(120);
   private static final DriverManagerDataSource SOURCE =
       new DriverManagerDataSource("jdbc:h2:mem:advice;DB_CLOSE_DELAY=-1");
   private static final JdbcTemplate DATABASE = new JdbcTemplate(SOURCE);
@@ -161,7 +162,7 @@ class AdviceAndThreadsTest {
     @MeshHandler("timed")
     public String timed(Steps steps) throws Exception {
       Bank bank = context.getBean(Bank.class);
-      return steps.step(Step.of("move", String.class, bank::move).timeout(Duration.ofSeconds(2)));
+      return steps.step(Step.of("move", String.class, bank::move).timeout(scaledSeconds(2)));
     }
 
     @Async

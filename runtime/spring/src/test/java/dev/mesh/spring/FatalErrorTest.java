@@ -1,11 +1,11 @@
 package dev.mesh.spring;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.Mesh;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +33,7 @@ class FatalErrorTest {
 
       HealthIndicator health = context.getBean(HealthIndicator.class);
       await()
-          .atMost(Duration.ofMinutes(2))
+          .atMost(scaledSeconds(120))
           .until(() -> health.health().getStatus(), Status.DOWN::equals);
       assertTrue(context.isActive());
     }

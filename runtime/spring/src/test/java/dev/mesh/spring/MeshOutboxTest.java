@@ -29,7 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -47,7 +46,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -74,10 +72,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The outbox in a Spring application. Most tests share one, which has just been restarted. */
-@Timeout(180)
 @Tag("lane2")
 class MeshOutboxTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Kind<String, String> SHIP = Kind.of("ship", String.class, String.class);
   private static final DataSource SHOP = database("shop");
   private static final DataSource OTHER = database("other");
@@ -256,8 +252,8 @@ class MeshOutboxTest {
         programs.run(name, seed);
       }
       Set<String> expected = programs.check(warned);
-      await().atMost(TIMEOUT).until(() -> own.backlog().waiting() == 0);
-      await().atMost(TIMEOUT).untilAsserted(() -> assertEquals(expected, new TreeSet<>(ran)));
+      await().until(() -> own.backlog().waiting() == 0);
+      await().untilAsserted(() -> assertEquals(expected, new TreeSet<>(ran)));
       assertTrue(autoCommit.equals("ON") ? warned.size() == 1 : warned.size() > 1, name);
     } finally {
       LATE_WARNINGS.setFilter(null);
@@ -307,7 +303,7 @@ class MeshOutboxTest {
       guest.setUrl("jdbc:h2:mem:gone;IFEXISTS=TRUE");
       route.accept(Map.of("stays", stays));
       assertEquals(0, own.backlog().waiting());
-      await().atMost(TIMEOUT).until(() -> List.copyOf(warned).equals(List.of("GUEST.PUBLIC")));
+      await().until(() -> List.copyOf(warned).equals(List.of("GUEST.PUBLIC")));
     }
   }
 
@@ -370,15 +366,14 @@ class MeshOutboxTest {
       ROUTE.set(unlisted);
       await()
           .pollInSameThread()
-          .atMost(TIMEOUT)
           .until(() -> own.enqueue(SHIP.task("unlisted").id("unlisted")), any -> !warned.isEmpty());
       assertEquals(List.of("UNLISTED.PUBLIC"), List.copyOf(warned));
       try (MeshOutbox reader = new MeshOutbox(workflows, unlisted)) {
-        await().atMost(TIMEOUT).until(() -> reader.backlog().waiting() == 0);
+        await().until(() -> reader.backlog().waiting() == 0);
         assertEquals("shipped unlisted", resultOf(workflows.task(SHIP, "unlisted")));
       }
       ROUTE.set(acme);
-      await().atMost(TIMEOUT).until(() -> own.backlog().waiting() == 0);
+      await().until(() -> own.backlog().waiting() == 0);
     }
     own.enqueue(SHIP.task("waiting"));
     ROUTE.remove();
@@ -544,10 +539,7 @@ class MeshOutboxTest {
   }
 
   private static String resultOf(TaskHandle<String> task) {
-    return await()
-        .atMost(TIMEOUT)
-        .ignoreException(TasksException.class)
-        .until(task::result, any -> true);
+    return await().ignoreException(TasksException.class).until(task::result, any -> true);
   }
 
   private static void assertUnknown(String id) {

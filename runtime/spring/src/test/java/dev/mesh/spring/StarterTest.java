@@ -1,5 +1,6 @@
 package dev.mesh.spring;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -78,7 +79,7 @@ import reactor.core.publisher.Mono;
 
 @Tag("lane2")
 class StarterTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = scaledSeconds(120);
 
   private static final InMemorySpanExporter SPANS = InMemorySpanExporter.create();
 

@@ -1,5 +1,6 @@
 package dev.mesh.spring.client;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -62,7 +63,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 @Tag("lane2")
 class ClientStarterTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = scaledSeconds(120);
   private static final InMemorySpanExporter SPANS = InMemorySpanExporter.create();
   private static final Set<String> INTERCEPTED = ConcurrentHashMap.newKeySet();
   private static final Kind<String, String> ORDER = Kind.of("order", String.class, String.class);

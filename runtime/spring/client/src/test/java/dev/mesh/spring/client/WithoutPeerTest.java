@@ -1,5 +1,6 @@
 package dev.mesh.spring.client;
 
+import static dev.mesh.testing.Patience.scaledSeconds;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -34,7 +35,7 @@ import org.springframework.core.NestedExceptionUtils;
 
 /** Uses only the libraries that Maven gives to an application with this starter. */
 class WithoutPeerTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = scaledSeconds(120);
   private static final String TOKEN = "a-token-of-this-test-0123456789abcdef";
 
   @TempDir Path folder;
