@@ -59,6 +59,7 @@
         <configuration>
           <argLine>-Xmx1g -XX:+UseSerialGC ${mesh.test.jit}</argLine>
           <systemPropertyVariables>
+            <mesh.sim.factor>${mesh.sim.factor}</mesh.sim.factor>
             <!-- Pekko's multi-node testkit has another version than the peers in this JVM. -->
             <pekko.fail-mixed-versions>off</pekko.fail-mixed-versions>
             <!-- JUnit adds a thread for each one that blocks. Too many meshes at once starve each other's heartbeats. -->
