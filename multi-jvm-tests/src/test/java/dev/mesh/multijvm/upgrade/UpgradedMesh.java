@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -152,7 +153,7 @@ final class UpgradedMesh implements AutoCloseable {
 
   /** Sends a request once. */
   Answer send(Request request) {
-    return new SampleClient(target.address().base().getPort(), 0).send(request).join();
+    return new SampleClient(target.address().base().getPort(), 0, Map.of()).send(request).join();
   }
 
   /** Repeats a request until a peer answers it, with whatever status below 500. */

@@ -53,6 +53,8 @@ class EntryKindTest {
           EntryKind.DROPPED,
           EntryKind.CLEARED,
           EntryKind.BACKLOG,
+          EntryKind.ARRIVAL,
+          EntryKind.PARALLELISM,
           EntryKind.CLEANUP,
           EntryKind.AWAITED,
           EntryKind.RETRY_REFUSAL,

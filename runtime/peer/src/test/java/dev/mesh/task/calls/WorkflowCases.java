@@ -27,6 +27,7 @@ import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import java.time.Duration;
 import java.util.List;
@@ -89,6 +90,38 @@ abstract class WorkflowCases {
       assertArrayEquals(value, resultOf(task.id()));
       assertArrayEquals(value, get(at(0).enqueue(task)).view().result().orElseThrow().toArray());
     }
+  }
+
+  @Test
+  void aLongQueueOfSignalsComesBeforeALaterStep() throws Exception {
+    List<String> effects = new CopyOnWriteArrayList<>();
+    at(1)
+        .handle(
+            "account",
+            task -> {
+              if (task.payload().length == 0) {
+                task.signal("next-month");
+                return task.continueAsNew("closing");
+              }
+              Pending<?> close = task.start(Step.of("close", () -> effects.add("closed")));
+              close.get();
+              int items = 0;
+              while (!task.first("next-" + items, List.of(task.nextSignal("item"), close))
+                  .equals(close)) {
+                items++;
+              }
+              String bill = "billed " + items;
+              task.step("bill", () -> effects.add(bill));
+              return CompletableFuture.completedStage(new byte[0]);
+            });
+    Task task = Task.of("account");
+    get(at(0).enqueue(task));
+    for (int item = 0; item < 80; item++) {
+      get(at(2).queueSignal(task.id(), "item", "i" + item, new byte[0]));
+    }
+    get(at(2).signal(task.id(), "next-month", new byte[0]));
+    resultOf(task.id());
+    assertEquals(List.of("closed", "billed 80"), effects);
   }
 
   @Test
