@@ -204,8 +204,9 @@ final class RecordedExactKinds {
       steps.continueAsNew(steps.signal(GO));
     }
     List<Integer> seen = new ArrayList<>();
-    Optional<Integer> next;
-    while ((next = steps.signal(ADD, Duration.ZERO)).isPresent()) {
+    for (Optional<Integer> next = steps.signal(ADD, Duration.ZERO);
+        next.isPresent();
+        next = steps.signal(ADD, Duration.ZERO)) {
       seen.add(next.get());
     }
     steps.signal("end");

@@ -123,8 +123,9 @@ public final class SampleExactWorkflows implements BiConsumer<Mesh, String> {
     steps.start("gate", Task.of("gate")).get();
     List<Integer> items = new ArrayList<>();
     if (way.equals("poll")) {
-      Optional<Integer> item;
-      while ((item = steps.signal(ITEM, Duration.ZERO)).isPresent()) {
+      for (Optional<Integer> item = steps.signal(ITEM, Duration.ZERO);
+          item.isPresent();
+          item = steps.signal(ITEM, Duration.ZERO)) {
         items.add(item.get());
       }
     } else {

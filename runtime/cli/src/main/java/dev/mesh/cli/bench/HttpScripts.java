@@ -59,7 +59,7 @@ final class HttpScripts {
   static final class Sagas implements HttpScript {
     private static final String WAITING = "wait=" + WAIT.toSeconds() + "s";
 
-    private enum Step {
+    private enum Phase {
       START,
       ASK,
       DECIDE,
@@ -69,8 +69,8 @@ final class HttpScripts {
     private final int client;
     private final String payload;
     private final String allSteps;
-    private Step sent = Step.START;
-    private Step due = Step.START;
+    private Phase sent = Phase.START;
+    private Phase due = Phase.START;
     private long started;
 
     Sagas(int client, int payloadBytes, int steps) {
@@ -86,8 +86,8 @@ final class HttpScripts {
     @Override
     public Request next() {
       sent = due;
-      due = Step.START;
-      if (sent == Step.START) {
+      due = Phase.START;
+      if (sent == Phase.START) {
         started++;
       }
       String id = "saga-" + client + "-" + started;
@@ -114,20 +114,20 @@ final class HttpScripts {
     public boolean accept(byte[] body) throws IOException {
       due =
           switch (sent) {
-            case START -> Step.ASK;
+            case START -> Phase.ASK;
             case ASK -> {
               expect(body, "reply", allSteps);
-              yield Step.DECIDE;
+              yield Phase.DECIDE;
             }
-            case DECIDE -> Step.AWAIT;
+            case DECIDE -> Phase.AWAIT;
             case AWAIT -> {
               expect(body, "status", cancels() ? "cancelled" : "completed");
               expect(body, "result", cancels() ? "" : payload);
               expect(body, "state", cancels() ? allSteps : "");
-              yield Step.START;
+              yield Phase.START;
             }
           };
-      return sent == Step.AWAIT;
+      return sent == Phase.AWAIT;
     }
 
     private static void expect(byte[] body, String name, String expected) throws IOException {

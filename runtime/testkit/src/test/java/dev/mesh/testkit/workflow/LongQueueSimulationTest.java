@@ -91,7 +91,7 @@ class LongQueueSimulationTest {
 
     private Phase drawPhase() {
       return new Phase(
-          Drain.values()[random.nextInt(Drain.values().length - (isExact ? 0 : 1))],
+          pick(Stream.of(Drain.values()).filter(it -> isExact || it != Drain.LISTENER).toList()),
           pick(List.of(1, 33, 34, 35, 1_000, 1_000)),
           random.nextBoolean(),
           pick(List.of(Work.values())),
