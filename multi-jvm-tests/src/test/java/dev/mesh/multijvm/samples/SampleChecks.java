@@ -53,6 +53,12 @@ final class SampleChecks {
         ((ObjectNode) expected)
             .remove("time"); // a warning about successors has the time of the read
       }
+      if (where.contains("/presence/")) {
+        ((ObjectNode) expected).remove("lastSeen"); // each call of an agent renews it
+      }
+      if (expected.path("whyCode").asText().equals("busy-workers")) {
+        ((ObjectNode) expected).remove(List.of("why", "whyCode")); // those workers are gone
+      }
       expected.forEachEntry(
           (name, value) -> assertContains(value, found.path(name), where + "/" + name));
     } else if (expected.isArray() && found.isArray() && expected.size() == found.size()) {
