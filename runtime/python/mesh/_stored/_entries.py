@@ -84,6 +84,7 @@ class _EntryKind(enum.Enum):
     RUN = "run:", _REPLAYED  # a child that only the Java library starts
     SIGNAL = "signal:", _EVENT
     SENT = "sent:"
+    BACKLOG = "backlog:"
     ENDED = "ended:", _EVENT
     AFTER = "after:"
     CAUSE = "cause:"

@@ -25,7 +25,7 @@ from ..history._rules import _HandlerRules
 from ..history._stacks import _Stacks
 from ..host._run import _Run
 from ._lost import _LostTries
-from ._pending import _Effect
+from ._pending import Pending, _Effect
 from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
 
 
@@ -239,6 +239,11 @@ class _Steps:
 
     def is_idle(self) -> bool:
         return not (self.running or self._queued)
+
+    def are_all_steps(self, awaited: list[Pending[Any]]) -> bool:
+        """Returns whether a list has only steps, and each one that works, is due or is paused."""
+        unfinished = {*self.running, *self._queued, *self.paused}
+        return all(isinstance(it, _Step) for it in awaited) and unfinished.issubset(awaited)
 
     def has_ends(self) -> bool:
         return not self._done.empty()

@@ -11,7 +11,7 @@ from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _kind_of, _turn_entry
 from ..._stored._old_releases import _Feature
 from ..history._history import _Entry, _History
-from ..host._run import _BEGUN
+from ..host._run import _BEGUN, _storing
 from ._cancellation import _Cancellation
 from ._pending import Pending, _Effect, _entries_of
 from ._signals import _Signal, _Signals
@@ -300,6 +300,8 @@ class _Turns:
             return await self.wait_for(events + retries + [it._entry() for it in listened])
         if due or (oldest.call, self._contested) != self._noted:
             steps.goes_ahead = awaited == due and due[0].is_repeatable and self._may_go_ahead()
+            if due and not (steps.goes_ahead or listened) and self._can_keep_window(oldest):
+                self._history.unsent.add(_storing(_EntryKind.WORKING.entry(), b"all"))
             self.announce(due, _entries_of(awaited))
             self._noted = oldest.call, self._contested
         for step in due:
@@ -311,6 +313,11 @@ class _Turns:
             await host.await_work(poll if events or listened or steps.paused else None)
         self._run.check_goes_on()
         await self._read_cancel()
+
+    def _can_keep_window(self, wait: _Wait) -> bool:
+        """Returns whether signals wait outside the history, and the only open wait is an all() of all steps."""
+        return (wait.needs_all and len(self.open) == 1 and len(wait.sources) > 1
+                and bool(self._history.text(_EntryKind.BACKLOG.entry())) and self.steps.are_all_steps(wait.sources))
 
     def _may_go_ahead(self) -> bool:
         """Returns whether a repeatable step is alone, follows another step of this claim, and needs no commit."""

@@ -5,7 +5,7 @@ import { isPermanent, type Kind } from "../../workflow/kinds.js";
 import { freeze, freezeUnknown, thaw, unknownOutcome } from "../history/failures.js";
 import type { HandlerValues } from "../history/handler-values.js";
 import type { Entry, History } from "../history/history.js";
-import type { Failure, Step } from "../history/sources.js";
+import { type Failure, isStep, type Source, type Step } from "../history/sources.js";
 import { stackOf } from "../history/stacks.js";
 import { unsent } from "../history/unsent-requests.js";
 import type { Host } from "../host/host.js";
@@ -166,6 +166,12 @@ export class Steps implements TryListener {
   /** The running steps, without those that a failed report has kept from beginning. Their calls may follow a child that the history lacks. */
   get working(): Step[] {
     return [...this.running].filter((it) => this.begun.has(it));
+  }
+
+  /** Returns whether a list has only steps, and each one that works, is due or is paused. */
+  areAllSteps(awaited: readonly Source[]): boolean {
+    const listed = new Set(awaited);
+    return awaited.every(isStep) && [...this.running, ...this.queued, ...this.paused].every((it) => listed.has(it));
   }
 
   want(step: Step): void {

@@ -79,6 +79,7 @@ export class Waiting {
     const goesAhead = due.length === 1 && listened.length === 0 && this.mayGoAhead(due[0] as Step, awaited);
     const stand = `${call} ${turn}`;
     if (due.length > 0 || stand !== this.noted) {
+      if (due.length > 0 && !goesAhead && listened.length === 0 && this.canKeepWindow()) history.requests.add(storing("note:working", "all"));
       this.noted = stand;
       history.awaited = words();
       if (goesAhead) history.requests.replaceStart([history.noteOf(due)]);
@@ -86,6 +87,13 @@ export class Waiting {
     }
     if (due.length > 0) await steps.start(due, (it) => it.isShielded || this.spared().includes(it), goesAhead);
     await steps.awaitWork(events.length + listened.length + steps.paused.size > 0 ? pollMillis : undefined, goesAhead);
+  }
+
+  /** Returns whether signals wait outside the history, and the only open wait is an `all` of all steps. */
+  private canKeepWindow(): boolean {
+    const { wait } = this.open[0] as Open;
+    if (this.open.length > 1 || !(wait instanceof AllWait) || wait.sources.length < 2) return false;
+    return sizeOf(this.flow.history.value("backlog:")) > 0 && this.flow.steps.areAllSteps(wait.sources);
   }
 
   /** Returns whether this is a lone repeatable step that needs no commit before its work. */

@@ -208,7 +208,6 @@ public final class Results {
       return false;
     }
     WindowCheck check = new WindowCheck(history, result);
-    check.nextParallelism().ifPresent(it -> record(task, result, List.of(it), verdict -> {}));
     Optional<Change.WidenWindow> widening = check.widening();
     if (widening.isPresent()) {
       writeWithCommands(task, check.finishedWork(), verdict -> {});

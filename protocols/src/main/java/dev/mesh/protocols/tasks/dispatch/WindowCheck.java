@@ -4,7 +4,6 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
-import dev.mesh.protocols.tasks.history.Parallelism;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.history.SignalMarks;
@@ -28,6 +27,9 @@ import java.util.stream.Stream;
  * no effect yet, because a step begins only when all earlier calls are stored. So the ledger keeps
  * only the outcomes of steps from such a report, and runs the task again with more signals. This
  * needs nothing from a worker, and so holds for those of any release.
+ *
+ * <p>Such a stop would interrupt working steps. So a run gets all signals before it starts a step
+ * beside which its handler can go on.
  */
 final class WindowCheck {
   private final History history;
@@ -49,15 +51,12 @@ final class WindowCheck {
   }
 
   static boolean appliesTo(History history) {
-    return history.hasSignals()
-        && (history.has(EntryKind.BACKLOG) || history.has(EntryKind.PARALLELISM));
+    return !SignalBacklog.of(history).isEmpty();
   }
 
   /** Returns the change that stops the run; empty if its report can count. */
   Optional<Change.WidenWindow> widening() {
-    if (backlog.isEmpty()) {
-      return Optional.empty();
-    } else if (needsAllForParallelSteps()) {
+    if (canGoOnBesideSteps() && stillWorking().isEmpty()) {
       return Optional.of(new Change.WidenWindow(report.id(), report.token(), Optional.empty()));
     }
     return Stream.concat(awaited(), behindUsedUpWindows())
@@ -96,51 +95,23 @@ final class WindowCheck {
 
   // ---- steps that work while the handler goes on
 
-  /** This report may be the last one at which a stop of the run interrupts no step. */
-  private boolean needsAllForParallelSteps() {
-    return startsParallelSteps()
-        && stillWorking().isEmpty()
-        && (Parallelism.of(history) != Parallelism.BETWEEN_SIGNALS
-            || startsAtMostOnce()
-            || SignalWindows.runsLow(history));
-  }
-
-  private boolean startsParallelSteps() {
+  private boolean canGoOnBesideSteps() {
     return report.outcome() == Outcome.STEP
+        && !report.commands().contains(StepCommand.Store.AWAITS_ALL)
         && notes()
             .filter(it -> !it.working().isEmpty())
             .anyMatch(it -> it.working().size() > 1 || !it.working().containsAll(it.awaited()));
   }
 
-  private boolean startsAtMostOnce() {
-    Set<String> started = notes().flatMap(it -> it.working().stream()).collect(Collectors.toSet());
-    return stores(EntryKind.UNSEEN).anyMatch(it -> started.contains(EntryNames.stepOf(it.name())));
-  }
-
+  /** Returns the earlier steps that still work. An interrupted step ends without an outcome. */
   private List<String> stillWorking() {
     Set<String> ended =
         report.commands().stream().flatMap(WindowCheck::stepEndedBy).collect(Collectors.toSet());
     return stored.working().stream()
+        .filter(it -> notes().allMatch(note -> note.working().contains(it)))
         .filter(it -> !ended.contains(it) && !history.has(it))
         .filter(it -> !history.has(EntryKind.FAILED.entry(it)))
         .toList();
-  }
-
-  /** Returns the command that stores the task's {@link Parallelism}, if this report changes it. */
-  Optional<StepCommand> nextParallelism() {
-    Parallelism known = Parallelism.of(history);
-    if (known == Parallelism.NONE && !backlog.isEmpty() && startsParallelSteps()) {
-      return Optional.of(Parallelism.BETWEEN_SIGNALS.toCommand());
-    }
-    boolean overlaps =
-        known == Parallelism.BETWEEN_SIGNALS
-            && !stillWorking().isEmpty()
-            && usedSignals().anyMatch(it -> backlog.mayHave(it) || hasLongQueue(it));
-    return overlaps ? Optional.of(Parallelism.DURING_SIGNALS.toCommand()) : Optional.empty();
-  }
-
-  private boolean hasLongQueue(String signal) {
-    return QueuedSignals.count(history, EntryNames.signalOf(signal)) > SignalWindows.MIN_WINDOW;
   }
 
   // ---- what stays of a stopped run

@@ -242,8 +242,8 @@ public enum EntryKind {
   BACKLOG("backlog:", LEDGER, EXACT, REPLACING, OUTLIVES_RUNS),
   /** Marks where such signals have come, see {@link Arrivals}. Their bound covers these marks. */
   ARRIVAL("arrival:", Author.NOTE),
-  /** The {@link Parallelism} of a task with a long queue of signals. */
-  PARALLELISM("parallelism:", LEDGER, EXACT, REPLACING),
+  /** The number of further fresh starts that keep the whole queue of signals in the history. */
+  WHOLE_QUEUE("whole:", LEDGER, EXACT, REPLACING),
   /**
    * The digest and the spec of the task that untaken signals start, see {@link StartingSignals}.
    */

@@ -42,6 +42,9 @@ public sealed interface StepCommand {
     /** Says that steps of the run may still work. From level 2 on. */
     public static final Store WORKING = new Store(EntryKind.WORKING.entry(), Bytes.EMPTY);
 
+    /** Says that the handler stands still until all steps of the next note have ended. */
+    public static final Store AWAITS_ALL = WORKING.withValue(Bytes.utf8("all"));
+
     /** Ends the last report of an exact task that has failed, and has left nothing behind. */
     public static final Store SETTLED = new Store(EntryKind.SETTLED.entry(), Bytes.EMPTY);
 

@@ -1,11 +1,12 @@
 package dev.mesh.protocols.tasks.workflows;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
-import dev.mesh.protocols.tasks.history.Parallelism;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.SignalBacklog;
@@ -41,7 +42,13 @@ import java.util.stream.Stream;
  * <p>So only an open task has a backlog, and its history has a waiting signal of each name in it.
  */
 public final class SignalWindows {
-  public static final int MIN_WINDOW = 32;
+  private static final int MIN_WINDOW = 32;
+
+  /**
+   * So many fresh starts keep the whole queue after a run has needed it. Moving the queue out and
+   * in again costs several times as much as copying it. No result depends on this number.
+   */
+  private static final int WHOLE_STARTS = 16;
 
   /** The most names in a backlog, which bounds the work for each change of its task. */
   private static final int MAX_NAMES = 100;
@@ -69,14 +76,16 @@ public final class SignalWindows {
     if (!entry.has(Behaviour.SIGNAL_BACKLOGS)) {
       return fresh;
     }
-    History next =
-        Parallelism.of(last) == Parallelism.DURING_SIGNALS
-            ? withAll(task, fresh)
-            : withWindow(task, last, fresh);
-    return last.find(EntryKind.PARALLELISM)
-        .filter(any -> signalsIn(next).length >= MIN_WINDOW)
-        .map(next::plus)
-        .orElse(next);
+    int starts =
+        last.find(EntryKind.WHOLE_QUEUE)
+            .map(it -> Integer.parseInt(it.result().asUtf8()))
+            .orElse(0);
+    return starts > 0 ? keptWhole(fresh, starts - 1) : withWindow(task, last, fresh);
+  }
+
+  private static History keptWhole(History history, int starts) {
+    return history.replacing(
+        new HistoryEntry(EntryKind.WHOLE_QUEUE, 0, Bytes.utf8(Integer.toString(starts))));
   }
 
   private History withWindow(TaskRow task, History last, History fresh) {
@@ -125,7 +134,7 @@ public final class SignalWindows {
   /**
    * Returns whether the handler has used most signals of a name, or waits for one of the backlog.
    */
-  public static boolean runsLow(History history) {
+  private static boolean runsLow(History history) {
     Set<String> names = SignalBacklog.of(history).counts().keySet();
     Stream<String> awaited =
         Stream.concat(
@@ -147,7 +156,7 @@ public final class SignalWindows {
   public History widened(TaskRow task, Optional<String> signal) {
     History history = task.record().history();
     if (signal.isEmpty()) {
-      return withAll(task, history);
+      return keptWhole(withAll(task, history), WHOLE_STARTS);
     }
     while (!history.has(signal.get()) && SignalBacklog.of(history).mayHave(signal.get())) {
       history = doubled(task, history);

@@ -26,6 +26,7 @@ class SignalBacklogTest {
   private static final int SIGNALS = 200;
   private static final StepCommand TAKEN = store("taken:signal:a", "");
   private static final StepCommand PARALLEL = store("note:", "start:x start:y y");
+  private static final StepCommand AWAITS_ALL = store("note:working", "all");
 
   private final DeskFixture desk = new DeskFixture(DeskFixture.settings(1 << 30));
   private final MailDesk task = MailDesk.at(desk, "t");
@@ -120,35 +121,57 @@ class SignalBacklogTest {
     assertEquals("close", history.find("note:").orElseThrow().result().asUtf8());
   }
 
-  @Test
-  void onlyTheFirstRunWithParallelStepsGetsAllSignals() {
-    takeOne(runWithParallelSteps(store("x", "1"), store("y", "1")), false);
-    Run run = task.run();
-    assertTrue(run.values().size() < 40);
-    assertTrue(goesOn(run, TAKEN, PARALLEL));
-  }
-
-  @Test
-  void aStepThatStartsAtMostOnceNeverWorksBesideAWindow() {
-    takeOne(runWithParallelSteps(store("x", "1"), store("y", "1")), false);
-    assertFalse(goesOn(task.run(), PARALLEL, store("unseen:x:1", "unknown")));
-    assertEquals(SIGNALS - 2, task.run().values().size());
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aWorkingStepIsNeverStoppedWhateverEarlierRunsHaveDone(boolean isNextTask) {
+    Run run = withParallelSteps(secondRun(isNextTask));
+    assertTrue(goesOn(run, store("x", "1"), store("y", "1")));
+    takeOne(run, isNextTask);
+    run = withParallelSteps(task.run());
+    assertTrue(goesOn(run, store("y", "1"), store("taken:signal:a:" + run.values().size(), "")));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aHandlerThatTakesSignalsBesideStepsAlwaysGetsAll(boolean isNextTask) {
-    takeOne(runWithParallelSteps(store("y", "1")), isNextTask);
-    takeOne(task.run(), isNextTask);
-    assertEquals(SIGNALS - 3, task.run().values().size());
+  void aWaitForAllStepsKeepsTheWindowEvenIfTheyStartAtMostOnce(boolean isNextTask) {
+    Run run = secondRun(isNextTask);
+    for (int round = 0; round < 3; round++) {
+      assertTrue(goesOn(run, TAKEN, AWAITS_ALL, PARALLEL, store("unseen:x:1", "unknown")));
+      assertTrue(goesOn(run, store("x", "1"), store("y", "1")));
+      takeOne(run, isNextTask);
+      run = task.run();
+      assertTrue(run.values().size() < 40);
+    }
   }
 
-  private Run runWithParallelSteps(StepCommand... results) {
-    assertFalse(goesOn(secondRun(false), PARALLEL));
-    Run run = task.run();
-    assertEquals(SIGNALS - 1, run.values().size());
-    assertTrue(goesOn(run, PARALLEL) && goesOn(run, results));
-    return run;
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theWindowComesBackAfterAHandlerHasTakenSignalsBesideSteps(boolean isNextTask) {
+    Run run = withParallelSteps(secondRun(isNextTask));
+    for (int taken = 1; taken <= 17; taken++) {
+      assertEquals(SIGNALS - taken, run.values().size());
+      takeOne(run, isNextTask);
+      run = task.run();
+    }
+    assertTrue(run.values().size() < 40);
+  }
+
+  @Test
+  void aStepThatHasEndedWithoutAnOutcomeDoesNotCountAsWorking() {
+    Run run = secondRun(false);
+    assertTrue(goesOn(run, store("note:", "start:interrupted interrupted")));
+    assertFalse(goesOn(run, PARALLEL));
+    assertEquals("interrupted", task.run().history().find("note:").orElseThrow().result().asUtf8());
+  }
+
+  /** Starts two steps, in the next run if the ledger stops this one. */
+  private Run withParallelSteps(Run run) {
+    if (goesOn(run, PARALLEL)) {
+      return run;
+    }
+    Run next = task.run();
+    assertTrue(goesOn(next, PARALLEL));
+    return next;
   }
 
   private boolean goesOn(Run run, StepCommand... commands) {

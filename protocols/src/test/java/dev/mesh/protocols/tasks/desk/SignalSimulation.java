@@ -202,7 +202,8 @@ public final class SignalSimulation {
       if (random.chance(20)) {
         send(1 + random.below(3));
       }
-      run = take(run) ? task.read(run.award()) : task.run();
+      boolean goesOn = random.chance(15) ? takeBesideStep(run) : take(run);
+      run = goesOn ? task.read(run.award()) : task.run();
     }
     int draw = random.below(100);
     if (draw < 40) {
@@ -221,6 +222,18 @@ public final class SignalSimulation {
           store("work", "1"));
       mesh.pass(1);
     }
+  }
+
+  /** Starts a step, and may take signals while it works. Only its start may stop the run. */
+  private boolean takeBesideStep(Run run) {
+    String step = "s" + ++ids;
+    StepCommand note = store("note:", "start:" + step + " timer:limit");
+    if (task.report(run, Outcome.STEP, StepCommand.Store.EXACT, note) instanceof Answer.Refused) {
+      return false;
+    }
+    assertTrue(random.chance(50) || take(run), "the ledger has interrupted a step");
+    assertInstanceOf(Answer.Taken.class, task.report(run, Outcome.STEP, store(step, "1")));
+    return true;
   }
 
   /** Takes the oldest signals that a run sees. Returns false if the ledger stops the run. */

@@ -114,14 +114,60 @@ abstract class WorkflowCases {
               task.step("bill", () -> effects.add(bill));
               return CompletableFuture.completedStage(new byte[0]);
             });
-    Task task = Task.of("account");
+    runWithItems(Task.of("account"));
+    assertEquals(List.of("closed", "billed 80"), effects);
+  }
+
+  @Test
+  void aStepWorksOnceWhileItsHandlerDrainsALongQueue() throws Exception {
+    AtomicInteger audits = new AtomicInteger();
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    CompletableFuture<Boolean> drained = new CompletableFuture<>();
+    at(1)
+        .handle(
+            "audited",
+            task -> {
+              if (task.payload().length == 0) {
+                task.signal("next-month");
+                return task.continueAsNew("opening");
+              } else if (new String(task.payload(), UTF_8).contains("opening")) {
+                task.all(
+                    List.of(
+                        task.start(Step.of("a", () -> {})), task.start(Step.of("b", () -> {}))));
+                return task.continueAsNew("closing");
+              }
+              Pending<?> audit =
+                  task.start(
+                      Step.of(
+                          "audit",
+                          () -> {
+                            audits.incrementAndGet();
+                            begun.complete(true);
+                            drained.get();
+                          }));
+              task.step(
+                  "close",
+                  () -> {
+                    begun.get();
+                  });
+              for (int item = 0; item < 80; item++) {
+                task.signal("item");
+              }
+              drained.complete(true);
+              audit.get();
+              return CompletableFuture.completedStage(new byte[0]);
+            });
+    runWithItems(Task.of("audited"));
+    assertEquals(1, audits.get());
+  }
+
+  private void runWithItems(Task task) throws Exception {
     get(at(0).enqueue(task));
     for (int item = 0; item < 80; item++) {
       get(at(2).queueSignal(task.id(), "item", "i" + item, new byte[0]));
     }
     get(at(2).signal(task.id(), "next-month", new byte[0]));
     resultOf(task.id());
-    assertEquals(List.of("closed", "billed 80"), effects);
   }
 
   @Test

@@ -51,6 +51,7 @@ class LongQueueSimulationTest {
     STEP_AT_MOST_ONCE,
     STEP_WITH_DEADLINE,
     PARALLEL_STEPS,
+    PARALLEL_PAYMENTS,
     CLOCK
   }
 
@@ -209,16 +210,17 @@ class LongQueueSimulationTest {
       switch (items.size() % phase.every() == 0 ? phase.work() : Work.NOTHING) {
         case NOTHING -> {}
         case STEP -> steps.step(step("file " + item));
-        case FAILING_STEP -> decline();
+        case FAILING_STEP -> decline(List.of());
         case STEP_AT_MOST_ONCE -> steps.step(step("pay " + item).atMostOnce());
         case STEP_WITH_DEADLINE ->
             steps.first(name(), List.of(steps.start(step("ask")), steps.timer(name(), MINUTE)));
         case PARALLEL_STEPS -> steps.all(List.of(steps.start(step("a")), steps.start(step("b"))));
+        case PARALLEL_PAYMENTS -> decline(List.of(step("pay " + item).atMostOnce()));
         case CLOCK -> steps.now();
       }
     }
 
-    private void decline() throws Exception {
+    private void decline(List<Step<Boolean>> others) throws Exception {
       Step<Boolean> step =
           Step.of(
               name(),
@@ -228,7 +230,11 @@ class LongQueueSimulationTest {
                 throw new IOException("declined");
               });
       try {
-        steps.step(step.retries(0));
+        List<Pending<Boolean>> started = new ArrayList<>(List.of(steps.start(step.retries(0))));
+        for (Step<Boolean> other : others) {
+          started.add(steps.start(other));
+        }
+        steps.all(started);
       } catch (IOException expected) {
         // the handler goes on with the next signal
       }

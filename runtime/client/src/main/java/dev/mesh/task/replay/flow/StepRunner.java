@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.history.Announcement;
+import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.FailureLog;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
@@ -301,6 +302,15 @@ public final class StepRunner {
   /** Returns whether a step that was taken is the only one that has anything to do. */
   boolean hasOneStep() {
     return running.size() == 1 && paused.isEmpty();
+  }
+
+  /** Returns whether a list has only steps, and each one that works, is due or is paused. */
+  boolean areAllSteps(List<Awaitable> awaited) {
+    Set<Awaitable> listed = new HashSet<>(awaited);
+    return awaited.stream().allMatch(StepWork.class::isInstance)
+        && listed.containsAll(running)
+        && listed.containsAll(queued)
+        && listed.containsAll(paused);
   }
 
   /** Does the work of a step on this thread. */

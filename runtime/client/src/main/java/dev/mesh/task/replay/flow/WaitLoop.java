@@ -188,7 +188,7 @@ public record WaitLoop(
           "the handler waits at '%s' for a condition that nothing can change; open a listener first, or give until() a time-out"
               .formatted(wait.call()));
     }
-    waits.advance(wait.call(), awaited, listened, round);
+    waits.advance(wait, awaited, listened, round);
   }
 
   private boolean setAsideIfUnfit(Awaitable awaited) {

@@ -5,6 +5,7 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
@@ -15,6 +16,7 @@ import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.task.replay.host.StepRequest;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -117,7 +119,7 @@ public final class Waits {
    * @param listened the next signals of the listeners
    * @param round how often the call has come here before
    */
-  void advance(String call, List<Awaitable> awaited, List<Awaitable> listened, int round)
+  void advance(OpenWait wait, List<Awaitable> awaited, List<Awaitable> listened, int round)
       throws InterruptedException {
     List<Awaitable> all = Stream.concat(awaited.stream(), listened.stream()).toList();
     boolean awaitsLedger = false;
@@ -136,8 +138,11 @@ public final class Waits {
     if (!steps.isWorking()) {
       suspend(eventsOf(awaited, listened));
       return;
-    } else if (!due.isEmpty() || !call.equals(noted)) {
-      noted = call;
+    } else if (!due.isEmpty() || !wait.call().equals(noted)) {
+      if (!due.isEmpty() && !goesAhead && listened.isEmpty() && canKeepWindow(wait)) {
+        unsent.add(new StepRequest.Plain(StepCommand.Store.AWAITS_ALL));
+      }
+      noted = wait.call();
       history.awaits(all);
       note(goesAhead);
     }
@@ -200,6 +205,14 @@ public final class Waits {
     history.note(history.noteWith(List.of()));
     history.flush();
     throw end.leave(Outcome.STEP, Bytes.EMPTY);
+  }
+
+  /** Returns whether signals wait outside the history, and this is an {@code all} of all steps. */
+  private boolean canKeepWindow(OpenWait wait) {
+    return wait.sort() == OpenWait.Sort.GET
+        && wait.outcomes().size() > 1
+        && history.find(EntryKind.BACKLOG).filter(it -> !it.value().isEmpty()).isPresent()
+        && steps.areAllSteps(wait.outcomes());
   }
 
   /** Returns whether this is a lone repeatable step that needs no commit before its work. */
