@@ -359,6 +359,11 @@
     <!-- Error Prone and the check of the format. Together they take longer than the rest of the build. -->
     <profile>
       <id>lint</id>
+      <properties>
+        <!-- A pattern for the paths of the files to check. -->
+        <mesh.lint.files>.*</mesh.lint.files>
+        <spotlessFiles>${mesh.lint.files}</spotlessFiles>
+      </properties>
       <build>
         <plugins>
           <!-- Error Prone sees only what is compiled again. -->
@@ -387,7 +392,7 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:(?!${mesh.lint.files}).*</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
