@@ -170,6 +170,7 @@ class OrdersIT {
 
   @Test
   void theBooksBalanceWithExactKinds() throws Exception {
+    Languages.assumeExactPython();
     isExact = true;
     runOrders();
   }

@@ -27,6 +27,12 @@ public final class Languages {
     }
   }
 
+  public static void assumeExactPython() throws IOException, InterruptedException {
+    assumeTrue(
+        succeeds("python3", "-c", "import sys; assert sys.version_info >= (3, 10)"),
+        "exact kinds need Python 3.10 or later");
+  }
+
   public static void assumeNode() throws IOException, InterruptedException {
     String check =
         "assert(process.versions.node.localeCompare('20.5', 'en', {numeric: true}) >= 0)";

@@ -23,10 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Runs the demo with fake peers, or with real ones where it breaks a handler. */
-@ResourceLock("mesh.launcher")
+@Isolated("its peers have a fixed time to start, and it sets mesh.launcher")
 @Tag("lane2")
 class DemoCommandTest {
   private static final Pattern KEPT = Pattern.compile("files are kept in (\\S+)");
