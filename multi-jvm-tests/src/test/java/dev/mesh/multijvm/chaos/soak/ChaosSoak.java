@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mesh.multijvm.support.Languages;
 import dev.mesh.multijvm.support.VirtualNetwork;
 import dev.mesh.testkit.ChildJvm;
 import dev.mesh.testkit.PeerLogs;
@@ -29,7 +30,9 @@ final class ChaosSoak {
   private static final Duration EXTRA_TIME = Duration.ofMinutes(40);
 
   @Test
-  void losesNothingAndStaysLevel(@TempDir Path folder) throws IOException {
+  void losesNothingAndStaysLevel(@TempDir Path folder) throws IOException, InterruptedException {
+    Languages.assumeExactPython();
+    Languages.buildTypeScript();
     long minutes = Long.getLong("mesh.chaos.minutes", 60);
     long seed = Long.getLong("mesh.chaos.seed", ThreadLocalRandom.current().nextLong(1_000_000));
     List<String> isolation =

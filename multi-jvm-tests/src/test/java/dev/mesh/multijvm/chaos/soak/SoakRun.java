@@ -15,10 +15,10 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * Runs tasks, workflows, sagas, schedules, locks and writes while one fault follows another. During
- * a fault, the healthy peers must accept writes. After its repair, the mesh must become healthy,
- * and everything so far is checked. A violation is recorded, and the run goes on as long as the
- * mesh recovers. Used by one thread.
+ * Runs tasks, workflows, sagas, drawn programs, schedules, locks and writes while one fault follows
+ * another. During a fault, the healthy peers must accept writes. After its repair, the mesh must
+ * become healthy, and everything so far is checked. A violation is recorded, and the run goes on as
+ * long as the mesh recovers. Used by one thread.
  */
 final class SoakRun {
   /** A shorter run ends before its warm-up does, so its resources are not judged. */
@@ -37,6 +37,7 @@ final class SoakRun {
   private final Backlog backlog;
   private final TaskLoad tasks;
   private final SagaLoad sagas;
+  private final ProgramLoad programs;
   private final LockLoad locks;
   private final List<Resources> resources;
   private final List<MemoryRound> rounds = new ArrayList<>();
@@ -50,6 +51,7 @@ final class SoakRun {
     this.tasks = new TaskLoad(mesh, findings, effects, random.nextLong());
     this.locks = new LockLoad(mesh, findings, random.nextLong());
     this.sagas = new SagaLoad(mesh, findings, seed);
+    this.programs = new ProgramLoad(mesh, findings, seed);
     this.resources =
         mesh.peers().stream()
             .limit(SoakMesh.ELDERS)
@@ -100,6 +102,7 @@ final class SoakRun {
     findings.attempt("the locks", locks::finish);
     findings.attempt("the tasks", tasks::finish);
     findings.attempt("the sagas", sagas::finish);
+    findings.attempt("the programs", programs::finish);
     if (hasRecovered) {
       findings.attempt("the backlog", backlog::check);
       rounds.forEach(round -> findings.attempt("the old writes", () -> checkAgain(round)));

@@ -1,0 +1,70 @@
+package dev.mesh.multijvm.judge;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.multijvm.judge.oracle.Oracle;
+import dev.mesh.multijvm.judge.programs.Dialect;
+import dev.mesh.multijvm.judge.programs.Json;
+import dev.mesh.multijvm.judge.programs.Node;
+import dev.mesh.multijvm.judge.stages.Kits;
+import dev.mesh.multijvm.judge.world.Log;
+import dev.mesh.multijvm.judge.world.Run;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Test;
+
+/** Forges the log of a right play, to see that the oracle notices each sort of wrong one. */
+class OracleTest {
+  private static final String PROGRAM =
+      """
+      {"during": ["signal", "signal"], "body": [
+        {"call": "step", "name": "n1", "undo": [{"call": "step", "name": "n2", "releases": true}]},
+        {"call": "unwind", "name": "n3"},
+        {"call": "signal", "name": "n4", "on": "a", "ticks": 2},
+        {"call": "listen", "name": "n5", "on": "a", "answer": "reply", "body": [
+          {"call": "step", "name": "n6", "guard": "at_most_once"}]},
+        {"call": "sleep", "name": "n7"}]}
+      """;
+
+  @Test
+  void noticesWrongBooks() {
+    assertNotices("a step is not undone", (log, run) -> log.effects.remove(1));
+    assertNotices("a step that stands has no effect", (log, run) -> log.effects.remove(2));
+    assertNotices("an effect happens twice", (log, run) -> log.effects.add(log.effects.get(2)));
+    assertNotices("a step that stands is undone", (log, run) -> run.entries.remove("n0/n3"));
+    assertNotices("a step starts more than once", (log, run) -> log.orders.add(log.orders.get(2)));
+  }
+
+  @Test
+  void noticesWrongMail() {
+    assertNotices("a signal is lost", (log, run) -> run.heard.remove(0));
+    assertNotices("a listener misses a signal", (log, run) -> run.heard.remove(1));
+    assertNotices("a signal is heard twice", (log, run) -> run.heard.add(run.heard.get(0)));
+    assertNotices("signals change places", (log, run) -> Collections.reverse(log.letters));
+    assertNotices("a caller gets a wrong reply", (log, run) -> run.answers.put("s2", "rejected"));
+    assertNotices("a wait times out past its signal", (log, run) -> tell(run, "n0/n4", "timeout"));
+  }
+
+  @Test
+  void noticesWrongOutcomes() {
+    assertNotices("a replay differs", (log, run) -> tell(run, "n0/n4", "s2"));
+    assertNotices("a result is wrong", (log, run) -> tell(run, "n0/n6", "n0/n1"));
+    assertNotices("a call throws without a cause", (log, run) -> tell(run, "n0/n7", "!?a bug"));
+  }
+
+  private static void tell(Run run, String address, String outcome) {
+    run.told.compute(address, (at, it) -> new Run.Told(it.time(), at, it.node(), outcome));
+  }
+
+  private static void assertNotices(String sign, BiConsumer<Log, Run> forgery) {
+    try (Kits kits = new Kits()) {
+      Log log = kits.play(Node.root(Json.read(PROGRAM)), Dialect.JAVA);
+      assertEquals(List.of(), log.breaches());
+      forgery.accept(log, log.lastRuns().get(0));
+      Oracle.judge(log);
+      assertTrue(log.breaches().stream().anyMatch(it -> it.sign().equals(sign)), sign);
+    }
+  }
+}

@@ -1,0 +1,13 @@
+package dev.mesh.multijvm.judge.interpreter;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+/** The world, as an interpreter sees it. */
+public interface Outside {
+  void note(JsonNode note);
+
+  /** Sends the partner a request, and returns its answer. */
+  String order(JsonNode request, boolean isDeaf) throws InterruptedException;
+
+  boolean isDeployed(String play);
+}

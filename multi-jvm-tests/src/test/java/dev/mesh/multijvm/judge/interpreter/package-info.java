@@ -1,0 +1,2 @@
+/** Java's handler for programs. Begin at {@code Interpreter}. */
+package dev.mesh.multijvm.judge.interpreter;

@@ -1,0 +1,80 @@
+package dev.mesh.multijvm.judge.oracle;
+
+import dev.mesh.multijvm.judge.programs.Call;
+import dev.mesh.multijvm.judge.world.Log;
+import dev.mesh.multijvm.judge.world.Run;
+import dev.mesh.multijvm.judge.world.Stage;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Looks for the drawn cause of each failure, cancel and warning. */
+record Causes(Log log) {
+  /** A pattern of errors or warnings, and the words of which one must be in the program. */
+  private static final Map<String, String> CAUSES =
+      Map.ofEntries(
+          Map.entry("drawn", "step child throw show"),
+          Map.entry("StepStopped|cancelled by its handler", "cancel cancel_and_get"),
+          Map.entry(
+              "[Cc]ancelled|expired|deadline|unwind",
+              "cancel cancel_root at_root cancel_and_get expires unwind"),
+          Map.entry("Time(d?Out|out)|timed out|time-out", "timeout freeze"),
+          Map.entry(
+              "OutcomeUnknown|is unknown|terminated|suppl(y|ied)",
+              "at_most_once undo terminate_root"),
+          Map.entry("repeats all steps", "retried undo"),
+          Map.entry("RetryAfter", "later"),
+          Map.entry("has gone on without", "child"),
+          Map.entry("has not reached", "tells"),
+          Map.entry("by its own id", "keyed own_id"),
+          Map.entry("may still|lost", "timeout kill freeze"));
+
+  void check() {
+    Set<String> words = log.words();
+    Predicate<String> isDrawn =
+        text ->
+            CAUSES.entrySet().stream()
+                .filter(it -> Stream.of(it.getValue().split(" ", -1)).anyMatch(words::contains))
+                .anyMatch(it -> Pattern.compile(it.getKey()).matcher(text).find());
+    log.stuck.forEach(
+        it -> log.require(isDrawn.test(it.error()), "a task is stuck without a cause", it));
+    for (Stage.View task : log.views.values()) {
+      log.require(
+          !task.is("failed") || isDrawn.test(task.error()), "a task fails without a cause", task);
+      for (String warning : task.warnings()) {
+        boolean isOfUnread = task.unread() > 0 && warning.contains("signal");
+        log.require(isOfUnread || isDrawn.test(warning), "a warning has no cause", warning);
+      }
+    }
+    log.lastRuns().stream().filter(it -> !Excuses.isTerminated(log, it)).forEach(this::checkEnd);
+  }
+
+  private void checkEnd(Run run) {
+    Stage.View task = log.viewsOf(run.task).get(0);
+    for (Run.Told call : run.told.values()) {
+      boolean isOdd = call.outcome().startsWith("!?") && !Excuses.mayHaveLostRun(log);
+      log.require(!isOdd, "a call throws without a cause", call.outcome());
+      boolean hasResult = call.node().is(Call.STEP, Call.CHILD) && call.outcome().startsWith("n0");
+      log.require(!hasResult || run.hasResult(call.address()), "a result is wrong", call.address());
+    }
+    if (run.frame.equals("n0")) {
+      log.require(
+          !task.is("cancelled", "expired") || mayBeCancelled(log, run),
+          "a task is cancelled without a cause",
+          task);
+    }
+    log.require(
+        !task.is("completed") || log.hasContinued(run) || !run.outcome(run.frame).startsWith("!"),
+        "a task completes although its handler throws",
+        task);
+  }
+
+  static boolean mayBeCancelled(Log log, Run run) {
+    List<String> causes = List.of("cancel", "cancel_root", "at_root", "expires");
+    return !run.frame.equals("n0") || !Collections.disjoint(log.program.words(), causes);
+  }
+}

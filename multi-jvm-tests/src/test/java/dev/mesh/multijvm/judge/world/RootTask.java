@@ -1,0 +1,66 @@
+package dev.mesh.multijvm.judge.world;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.multijvm.judge.programs.Dialect;
+import dev.mesh.multijvm.judge.programs.Json;
+import dev.mesh.multijvm.judge.programs.Node;
+import dev.mesh.multijvm.judge.programs.Option;
+
+/** The tasks that callers start for a program. {@code Kinds.task} reads their fields. */
+record RootTask(String play, Node program, Dialect dialect, Stage stage) {
+  static final int DEADLINE_TICKS = 20;
+
+  String id() {
+    return (program.has(Option.KEYED) ? play + "k~" : "") + play + "r";
+  }
+
+  void start() {
+    if (program.words().contains(Option.FOLLOWS.word())) {
+      stage.start(task(Json.of("at", "n0ip")).put("id", play + "p"));
+    }
+    ObjectNode task =
+        underRootId(Json.of("at", "n0", "body", program.json().deepCopy().withArray("body")));
+    if (program.has(Option.FOLLOWS)) {
+      task.put("after", play + "p");
+    }
+    try {
+      stage.start(
+          program.has(Option.EXPIRES) ? task.deepCopy().put("deadline", deadlineMillis()) : task);
+    } catch (Stage.Refusal refusal) {
+      if (!refusal.getMessage().endsWith("has passed")) {
+        throw refusal;
+      }
+      stage.start(task); // the way to a busy peer has taken longer than the deadline
+    }
+  }
+
+  /** Returns the task that takes one signal which the root has left. */
+  JsonNode successor() {
+    return underRootId(Json.of("at", "n0is", "takes", "a"));
+  }
+
+  private ObjectNode underRootId(ObjectNode frame) {
+    ObjectNode task = task(frame).put("id", play + "r");
+    return program.has(Option.KEYED) ? task.put("key", play + "k") : task;
+  }
+
+  private ObjectNode task(ObjectNode frame) {
+    boolean isKept = program.has(Option.KEEP_ALIVE);
+    ObjectNode setup =
+        Json.of("play", play, "root", id())
+            .put("tick", stage.pace().tick().toMillis())
+            .put("timeout", stage.pace().stepTimeout().toMillis())
+            .put("deadline", deadlineMillis());
+    ArrayNode kinds = setup.putArray("kinds");
+    stage.otherDialects().forEach(it -> kinds.add(it.kind(isKept)));
+    frame.put("key", play + "k").set("setup", setup);
+    return Json.of("kind", dialect.kind(isKept), "frame", frame)
+        .set("headers", Json.of(program.has(Option.INTERCEPTED) ? "tenant" : "customer", "acme"));
+  }
+
+  private long deadlineMillis() {
+    return DEADLINE_TICKS * stage.pace().tick().toMillis();
+  }
+}

@@ -1,0 +1,97 @@
+package dev.mesh.multijvm.judge.world;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.multijvm.judge.programs.Dialect;
+import dev.mesh.multijvm.judge.programs.Event;
+import java.time.Duration;
+import java.util.List;
+
+/** A test kit or a mesh, as its callers see it. Each call may throw {@link Refusal}. */
+public interface Stage {
+  /** The mesh has refused a call. */
+  final class Refusal extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    public Refusal(String message) {
+      super(message);
+    }
+  }
+
+  /** The public view of a task. Absent texts are empty. */
+  record View(
+      String id,
+      String status,
+      boolean stopping,
+      boolean stuck,
+      String error,
+      String state,
+      List<String> warnings,
+      int unread) {
+    public boolean is(String... statuses) {
+      return List.of(statuses).contains(status);
+    }
+
+    public boolean isOver() {
+      return !stuck && is("completed", "failed", "cancelled", "expired");
+    }
+  }
+
+  /** The calls whose undos a termination skips, and the warnings of its plan. */
+  record Termination(List<String> skips, List<String> warnings) {}
+
+  /**
+   * The times of a stage.
+   *
+   * @param tick the unit of a program's durations
+   * @param stepTimeout the time-out of a step that has one
+   * @param patience the time without progress after which a task hangs
+   */
+  record Pace(boolean skipsTime, Duration tick, Duration stepTimeout, Duration patience) {}
+
+  Pace pace();
+
+  /** Returns the dialects to which a child can go. */
+  default List<Dialect> otherDialects() {
+    return List.of();
+  }
+
+  /** Starts a task from the fields that the interpreters also use for children. */
+  void start(JsonNode task);
+
+  /** Sends a signal, whose id may be empty. An empty value stands for one that is no text. */
+  void signal(String task, String name, String value, String id);
+
+  void signalOrStart(JsonNode task, String name, String value);
+
+  /** Repeats a request. Returns its reply, "rejected", "no reply" or "not yet". */
+  String ask(String task, String name, String value);
+
+  void cancel(String task);
+
+  void retry(String task);
+
+  void skip(String task);
+
+  /** Supplies a result, or a failure if the result is empty. */
+  void supply(String task, String call, String result);
+
+  Termination terminate(String task);
+
+  List<View> views(String idPrefix);
+
+  String keyState(String key);
+
+  void deploy(String play);
+
+  /** Lets time pass. */
+  void pass(Duration time);
+
+  /** Tells whether an event can happen here. */
+  boolean can(Event event);
+
+  /** Stops, kills or freezes the worker, or changes the leader. */
+  void disturb(Event event);
+
+  /** Tells whether a kit has interrupted the step that is calling the partner. */
+  boolean isCallerInterrupted();
+}
