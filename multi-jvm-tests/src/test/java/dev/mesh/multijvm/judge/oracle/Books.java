@@ -174,7 +174,8 @@ final class Books {
           end.plan().skips().stream().anyMatch(it -> Log.isNamed(call.address(), it));
       boolean goesOn =
           effectsOf(call.address(), true).stream()
-              .anyMatch(it -> it.order().run().time > end.time());
+              .anyMatch(
+                  it -> it.order().time() > end.time() && !it.order().run().task.equals(run.task));
       boolean isWarned = end.plan().warnings().stream().anyMatch(it -> it.contains(run.task + ":"));
       log.require(!isListed || !goesOn || isWarned, "a skipped undo goes on", call.address());
     }

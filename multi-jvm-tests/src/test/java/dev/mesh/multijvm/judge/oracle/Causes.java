@@ -22,7 +22,7 @@ record Causes(Log log) {
           Map.entry(
               "[Cc]ancelled|expired|deadline|unwind",
               "cancel cancel_root at_root cancel_and_get expires unwind"),
-          Map.entry("Time(d?Out|out)|timed out|time-out", "timeout freeze"),
+          Map.entry("Time(d?Out|out)|timed out|time-out|no heartbeat", "timeout freeze"),
           Map.entry(
               "OutcomeUnknown|is unknown|terminated|suppl(y|ied)",
               "at_most_once undo terminate_root"),

@@ -47,7 +47,8 @@ final class Operator {
     log.stuck.add(task);
     partner.mend();
     Matcher call = CALL.matcher(task.error());
-    boolean isUnknown = task.error().matches("(?s).*(OutcomeUnknown|supply).*") && call.find();
+    boolean isUnknown =
+        task.error().matches("(?s).*(OutcomeUnknown|supply|find out).*") && call.find();
     boolean isMendable = isUnknown || task.error().matches("(?s).*drawn (outage|busy|later).*");
     try {
       if (tries.merge(task.id() + task.error(), 1, Integer::sum) > MAX_TRIES) {

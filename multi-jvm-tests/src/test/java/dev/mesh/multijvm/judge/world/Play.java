@@ -27,6 +27,8 @@ public final class Play {
   /** The children that were seen open before a cancel of their parents. */
   private final Set<String> startedInTime = new HashSet<>();
 
+  private List<Stage.View> lastViews = List.of();
+
   public Play(String name, Node program, Dialect dialect, Stage stage) {
     this.stage = stage;
     log = new Log(name, program, stage.pace().skipsTime());
@@ -96,9 +98,16 @@ public final class Play {
   private boolean look() {
     List<Stage.View> views = stage.views(log.play);
     synchronized (log) {
-      boolean isAtRest = stage.pace().skipsTime() || views.equals(List.copyOf(log.views.values()));
+      boolean isAtRest = stage.pace().skipsTime() || views.equals(lastViews);
+      lastViews = views;
       log.views.clear();
       views.forEach(it -> log.views.put(it.id(), it));
+      views.stream()
+          .filter(it -> it.id().endsWith(":cleanup"))
+          .forEach(
+              it ->
+                  log.views.computeIfPresent(
+                      it.id().replaceFirst(":cleanup$", ""), (id, task) -> task.with(it)));
       return isAtRest
           && views.stream().noneMatch(it -> it.is("awarded", "running"))
           && log.lastRuns().stream().allMatch(it -> log.views.containsKey(it.task));
@@ -139,7 +148,10 @@ public final class Play {
         if (!own.stopping()) {
           startedInTime.add(call.address());
         }
-        log.require(isSpared || !own.isOver(), "a task ends before its child", call.address());
+        log.require(
+            isSpared || !own.isOver() || log.program.has(Option.RETRIED),
+            "a task ends before its child",
+            call.address());
         log.require(
             isSpared || isNewer || !own.stopping() || child.get().stopping(),
             "a cancel does not reach a child",

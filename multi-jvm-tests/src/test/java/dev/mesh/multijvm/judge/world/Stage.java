@@ -5,6 +5,7 @@ import dev.mesh.multijvm.judge.programs.Dialect;
 import dev.mesh.multijvm.judge.programs.Event;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A test kit or a mesh, as its callers see it. Each call may throw {@link Refusal}. */
 public interface Stage {
@@ -29,6 +30,20 @@ public interface Stage {
       int unread) {
     public boolean is(String... statuses) {
       return List.of(statuses).contains(status);
+    }
+
+    /** A cancel that overtakes a task's first report leaves the ending to a task of its own. */
+    View with(View cleanup) {
+      boolean isOpen = !cleanup.isOver();
+      return new View(
+          id,
+          isOpen ? cleanup.status : status,
+          isOpen,
+          cleanup.stuck,
+          cleanup.error,
+          state,
+          Stream.concat(warnings.stream(), cleanup.warnings.stream()).toList(),
+          unread + cleanup.unread);
     }
 
     public boolean isOver() {
