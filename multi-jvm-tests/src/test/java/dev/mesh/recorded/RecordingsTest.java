@@ -162,21 +162,7 @@ class RecordingsTest {
       handlers.put("plain", new RecordedWorkflows(works::add, true).plain());
       TaskClaims.Claimed task = claim.task();
       RunInput input =
-          new RunInput(
-              task.id(),
-              task.kind(),
-              task.payload(),
-              task.attempt(),
-              task.token(),
-              task.deadline(),
-              task.metadata(),
-              history,
-              LargeValue.MAX_BYTES,
-              claim.batch(),
-              claim.seed(),
-              claim.failures().orElse(0),
-              claim.ownRetries(),
-              claim.needsPolicy());
+          RunInput.of(task, history, LargeValue.MAX_BYTES, claim.batch(), claim.attempt());
       RunOutput output = new HandlerRun(input, this).run(handlers.get(task.kind()));
       store(output.requests());
       return Wire.write(ResultJson.of(task.token(), output));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -13,6 +14,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -113,7 +115,9 @@ class FingerprintTest {
             Optional.empty(),
             TaskMetadata.NONE,
             HistoryPage.EMPTY,
-            1_000);
+            1_000,
+            List.of(),
+            Attempt.UNKNOWN);
     Object host =
         Proxy.newProxyInstance(
             RunHost.class.getClassLoader(),

@@ -16,6 +16,7 @@ import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.json.runs.Claiming;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
 import java.io.IOException;
@@ -159,10 +160,8 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
             Optional.of(level),
             List.of(),
             // A replay runs no step, so a stand-in serves, as for the token.
-            Optional.of("export:" + claimed.id()).filter(any -> Behaviour.SEEDS.isAt(level)),
-            Optional.empty(),
-            Optional.empty(),
-            false);
+            Attempt.first(
+                Optional.of("export:" + claimed.id()).filter(any -> Behaviour.SEEDS.isAt(level))));
     ObjectNode line = Console.MAPPER.createObjectNode();
     line.set("claim", Wire.write(claim));
     line.put("begun", history.hasBegun());

@@ -7,7 +7,6 @@ import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Reply;
 import dev.mesh.client.lock.RemoteSession;
-import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.json.runs.Claiming;
@@ -257,22 +256,12 @@ final class Claims {
   }
 
   private static RunInput input(Claiming.Run run) {
-    TaskClaims.Claimed task = run.task();
-    return new RunInput(
-        task.id(),
-        task.kind(),
-        task.payload(),
-        task.attempt(),
-        task.token(),
-        task.deadline(),
-        task.metadata(),
+    return RunInput.of(
+        run.task(),
         new Claiming.History(run.steps(), run.moreSteps()).toPage(),
         Integer.MAX_VALUE, // only the peers know the largest result, and they refuse a larger one
         run.batch(),
-        run.seed(),
-        run.failures().orElse(0),
-        run.ownRetries(),
-        run.needsPolicy());
+        run.attempt());
   }
 
   private void deliverSingly(List<Slots.Result> results) {

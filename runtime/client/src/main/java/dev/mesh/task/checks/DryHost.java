@@ -9,6 +9,7 @@ import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -50,16 +51,12 @@ public class DryHost implements RunHost {
   }
 
   protected static RunInput inputOf(TaskClaims.Claimed task, List<Claiming.Entry> history) {
-    return new RunInput(
-        task.id(),
-        task.kind(),
-        task.payload(),
-        task.attempt(),
-        task.token(),
-        task.deadline(),
-        task.metadata(),
+    return RunInput.of(
+        task,
         new Claiming.History(history, false).toPage(),
-        LargeValue.MAX_BYTES);
+        LargeValue.MAX_BYTES,
+        List.of(),
+        Attempt.UNKNOWN);
   }
 
   final Trace trace(RunInput task, TaskHandler handler) {

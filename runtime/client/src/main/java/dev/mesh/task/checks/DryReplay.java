@@ -50,19 +50,7 @@ public final class DryReplay {
    * show any of them.
    */
   public void begin(RunInput it) {
-    awards.addFirst(
-        new RunInput(
-                it.id(),
-                it.kind(),
-                it.payload(),
-                it.attempt(),
-                it.token(),
-                it.deadline(),
-                it.metadata(),
-                HistoryPage.EMPTY,
-                it.maxResult())
-            .withSeed(it.seed())
-            .withAttempts(it.failures(), it.ownRetries())); // without its batch
+    awards.addFirst(it.with(HistoryPage.EMPTY).withoutBatch());
     calls.replaceAll(call -> new Trace.Call(call.entry(), Map.of()));
   }
 

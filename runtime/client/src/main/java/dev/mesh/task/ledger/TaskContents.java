@@ -26,6 +26,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims.Claimed;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.Turns;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.StepClaims;
@@ -176,20 +177,17 @@ public final class TaskContents {
         new HistoryPage(award.history(), award.isCut()),
         maxResult,
         batchOf(award),
+        attemptOf(award));
+  }
+
+  /** Returns the facts of an award. An award without a seed is from below feature level 4. */
+  public static Attempt attemptOf(AwardedTask award) {
+    Optional<Attempts> policy = award.seed().map(any -> award.content().readSpec().attempts());
+    return new Attempt(
         award.seed().map(Seed::text),
         award.failures(),
-        ownRetriesOf(award),
-        needsPolicy(award));
-  }
-
-  /** Returns the retries that the submitter has chosen; empty below feature level 4. */
-  public static Optional<Integer> ownRetriesOf(AwardedTask award) {
-    return award.seed().flatMap(any -> award.content().readSpec().attempts().ownRetries());
-  }
-
-  /** Returns {@link RunInput#needsPolicy}, which is false below feature level 4. */
-  public static boolean needsPolicy(AwardedTask award) {
-    return award.seed().isPresent() && award.content().readSpec().attempts().needsPolicy();
+        policy.flatMap(Attempts::ownRetries),
+        policy.filter(Attempts::needsPolicy).isPresent());
   }
 
   /** Returns the tasks that the worker of an award may run behind it. */

@@ -6,9 +6,9 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
-import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.history.UnsentRequests;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -116,7 +116,7 @@ final class KeyBatch {
   private void runAll(Bytes first) {
     Bytes state = first;
     for (StepClaims.Batched next : head.batch()) {
-      RunInput task = inputOf(next.task(), state).withSeed(next.seed());
+      RunInput task = inputOf(next, state);
       HandlerRun run = new BatchHost(host, task).run();
       if (!mayBegin() || !begin(run)) {
         return;
@@ -136,17 +136,13 @@ final class KeyBatch {
     }
   }
 
-  private RunInput inputOf(TaskClaims.Claimed task, Bytes state) {
-    return new RunInput(
-        task.id(),
-        task.kind(),
-        task.payload(),
-        task.attempt(),
-        task.token(),
-        task.deadline(),
-        task.metadata(),
+  private RunInput inputOf(StepClaims.Batched next, Bytes state) {
+    return RunInput.of(
+        next.task(),
         new HistoryPage(List.of(new HistoryEntry(EntryKind.KEY, 0, state)), false),
-        head.maxResult());
+        head.maxResult(),
+        List.of(),
+        Attempt.first(next.seed()));
   }
 
   private synchronized boolean begin(HandlerRun run) {

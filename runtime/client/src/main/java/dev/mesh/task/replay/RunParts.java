@@ -168,7 +168,7 @@ final class RunParts {
             values,
             log,
             threads,
-            new StepTries(end, task.seed()),
+            new StepTries(end, task.facts().seed()),
             present);
     notices = new Notices(history, steps, present);
     started = new StartedCalls(history);

@@ -165,9 +165,9 @@ final class RunReport {
   /** Returns whether no retry follows this failure of a typed kind. */
   boolean endsTask(Throwable failure) {
     int retries =
-        task.get().ownRetries().orElse(rules.get().policy().orElseThrow().kind().retries());
+        task.get().facts().ownRetries().orElse(rules.get().policy().orElseThrow().kind().retries());
     boolean isLastAttempt =
-        Behaviour.ENDINGS.isAt(host.level()) && task.get().failures() >= retries;
+        Behaviour.ENDINGS.isAt(host.level()) && task.get().facts().failures() >= retries;
     return !isWrongVersion(failure)
         && (isLastAttempt || isPermanent(failure) || holdsForGood(failure) || isLastWord(failure));
   }

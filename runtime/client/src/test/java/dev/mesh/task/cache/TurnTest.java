@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -104,7 +105,17 @@ class TurnTest {
     HistoryPage page = new HistoryPage(List.of(entries), false);
     RunInput task =
         new RunInput(
-            id, "loop", Bytes.EMPTY, token, token, Optional.empty(), TaskMetadata.NONE, page, 1000);
+            id,
+            "loop",
+            Bytes.EMPTY,
+            token,
+            token,
+            Optional.empty(),
+            TaskMetadata.NONE,
+            page,
+            1000,
+            List.of(),
+            Attempt.UNKNOWN);
     return new Turn(task, new Host(), cache);
   }
 

@@ -16,6 +16,7 @@ import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -81,7 +82,9 @@ class HandlerRunTest {
             Optional.empty(),
             TaskMetadata.NONE,
             new HistoryPage(List.copyOf(history), false),
-            1_000),
+            1_000,
+            List.of(),
+            Attempt.UNKNOWN),
         new Host());
   }
 

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -106,10 +107,7 @@ class KeyBatchTest {
             new HistoryPage(List.of(new HistoryEntry(EntryKind.KEY, 0, Bytes.EMPTY)), false),
             Integer.MAX_VALUE,
             Stream.of(batch).map(KeyBatchTest::batched).toList(),
-            Optional.empty(),
-            0,
-            Optional.empty(),
-            false);
+            Attempt.UNKNOWN);
     RunOutput end = new HandlerRun(head, host).run(new KindHandler<>(KIND, handler));
     return end.requests().stream().map(StepRequest::entry).toList();
   }

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -58,7 +59,9 @@ abstract class ThreadedRunFixture {
               Optional.empty(),
               TaskMetadata.NONE,
               HistoryPage.EMPTY,
-              1_000),
+              1_000,
+              List.of(),
+              Attempt.UNKNOWN),
           new Host());
 
   /** Lets nothing leave by itself. */

@@ -17,7 +17,6 @@ import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
-import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
@@ -196,10 +195,7 @@ final class MeshClaims implements StepClaims {
         new HistoryPage(award.history(), award.isCut()),
         ledgers.level(),
         TaskContents.batchOf(award),
-        award.seed().map(Seed::text),
-        award.failures(),
-        TaskContents.ownRetriesOf(award),
-        TaskContents.needsPolicy(award));
+        TaskContents.attemptOf(award));
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {

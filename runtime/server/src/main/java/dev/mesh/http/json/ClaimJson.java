@@ -99,10 +99,7 @@ public final class ClaimJson {
             Behaviour.NOTES.isAt(run.level()),
             Optional.of(run.level()),
             run.batch(),
-            run.seed(),
-            Optional.of(run.failures()).filter(it -> it > 0),
-            run.ownRetries(),
-            run.needsPolicy()));
+            run.attempt()));
   }
 
   /** Predecessors end before the first run, so they come before every entry of the handler. */

@@ -5,6 +5,7 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -96,7 +97,9 @@ final class Journey {
             Optional.empty(),
             TaskMetadata.NONE,
             new HistoryPage(history, false),
-            1 << 20);
+            1 << 20,
+            List.of(),
+            Attempt.UNKNOWN);
     new HandlerRun(task, new Host()).run(new KindHandler<>(journey.kind, journey::run));
     return journey.describeSeen();
   }

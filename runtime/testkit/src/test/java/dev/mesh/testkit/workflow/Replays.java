@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.json.runs.Claiming;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.testkit.workflow.DryRun.Finding;
 import dev.mesh.testkit.workflow.Story.End;
@@ -165,7 +166,9 @@ final class Replays {
         List.of(),
         false,
         Behaviour.NOTES.isAt(level),
-        Optional.of(level));
+        Optional.of(level),
+        List.of(),
+        Attempt.UNKNOWN);
   }
 
   private TaskHandler handlerOf(List<Op> program, List<Exception> failures) {

@@ -17,6 +17,7 @@ import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -80,18 +81,19 @@ record SuiteRun(
     Host host = new Host();
     RunInput input =
         new RunInput(
-                cleanup ? Play.TASK + ":cleanup" : Play.TASK,
-                Interpreter.KIND,
-                Bytes.wrap(MeshJson.write(part)),
-                1,
-                1,
-                Optional.empty(),
-                TaskMetadata.NONE,
-                new HistoryPage(host.entries.subList(0, history.size()), false),
-                LargeValue.MAX_BYTES)
-            .withAttempts(failures, Optional.ofNullable(ownRetries));
-    RunOutput output =
-        new HandlerRun(input.withSeed(Optional.ofNullable(seed)), host).run(handlerOf(ops, host));
+            cleanup ? Play.TASK + ":cleanup" : Play.TASK,
+            Interpreter.KIND,
+            Bytes.wrap(MeshJson.write(part)),
+            1,
+            1,
+            Optional.empty(),
+            TaskMetadata.NONE,
+            new HistoryPage(host.entries.subList(0, history.size()), false),
+            LargeValue.MAX_BYTES,
+            List.of(),
+            new Attempt(
+                Optional.ofNullable(seed), failures, Optional.ofNullable(ownRetries), false));
+    RunOutput output = new HandlerRun(input, host).run(handlerOf(ops, host));
     host.store(output.requests());
     return new SuiteRun(
         program,

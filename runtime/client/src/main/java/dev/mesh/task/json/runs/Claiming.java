@@ -6,6 +6,7 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.wire.Wire;
@@ -60,33 +61,7 @@ public final class Claiming {
       boolean notes,
       Optional<Integer> level,
       List<StepClaims.Batched> batch,
-      Optional<String> seed,
-      Optional<Integer> failures,
-      Optional<Integer> ownRetries,
-      boolean needsPolicy) {
-    /** Creates a task without a batch and without a seed. */
-    public Run(
-        TaskClaims.Claimed task,
-        List<Entry> steps,
-        boolean moreSteps,
-        List<Predecessor> predecessors,
-        boolean morePredecessors,
-        boolean notes,
-        Optional<Integer> level) {
-      this(
-          task,
-          steps,
-          moreSteps,
-          predecessors,
-          morePredecessors,
-          notes,
-          level,
-          List.of(),
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          false);
-    }
+      @Wire.Flat Attempt attempt) {
 
     /** Returns the level of the mesh. Peers before 0.5 tell only whether it takes notes. */
     public int featureLevel() {

@@ -69,7 +69,7 @@ public record KindPolicy(Kind<?, ?> kind) {
     Optional<Bytes> noted = history.find(EntryKind.POLICY).map(RunHistory.Entry::value);
     if (noted
         .map(it -> !it.equals(policy()))
-        .orElse(kind.timeout().isPresent() || task.needsPolicy())) {
+        .orElse(kind.timeout().isPresent() || task.facts().needsPolicy())) {
       unsent.addLater(EntryKind.POLICY.entry(), policy(), POLICY_LINGER_MILLIS);
     }
   }

@@ -15,17 +15,8 @@ public interface StepClaims extends TaskClaims {
    * A claimed task with the beginning of its history.
    *
    * @param level the feature level of the mesh
-   * @param seed see {@link RunInput#seed}
    */
-  record Run(
-      Claimed task,
-      HistoryPage history,
-      int level,
-      List<Batched> batch,
-      Optional<String> seed,
-      int failures,
-      Optional<Integer> ownRetries,
-      boolean needsPolicy) {}
+  record Run(Claimed task, HistoryPage history, int level, List<Batched> batch, Attempt attempt) {}
 
   /**
    * A queued task that a worker may run behind the head of its key, see {@code KeyBatch}.
