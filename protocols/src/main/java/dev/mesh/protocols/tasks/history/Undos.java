@@ -2,22 +2,23 @@ package dev.mesh.protocols.tasks.history;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Reads from an exact history which calls have undos, and which of these have run. */
 public final class Undos {
   private Undos() {}
 
-  private static Stream<String> announced(History history, String word) {
+  private static Stream<String> announced(History history, Predicate<Announcement> counts) {
     return history.entries().stream()
         .filter(it -> it.kind() == EntryKind.ANNOUNCED)
-        .filter(it -> Stream.of(it.result().asUtf8().split(" ")).skip(1).anyMatch(word::equals))
+        .filter(it -> counts.test(Announcement.of(it.result())))
         .map(it -> EntryKind.ANNOUNCED.subjectOf(it.name()));
   }
 
   /** Returns the calls whose undos may still be due, oldest first. */
   public static List<String> pending(History history) {
-    return announced(history, "undo")
+    return announced(history, Announcement::hasUndo)
         .filter(it -> !history.has(EntryKind.UNDONE.entry(it)))
         .filter(it -> !hasUndoneItself(history, it))
         .toList();
@@ -33,7 +34,7 @@ public final class Undos {
 
   /** Returns a step that starts at most once, and may have begun. */
   public static Optional<String> firstAtMostOnce(History history) {
-    return announced(history, "once").findFirst();
+    return announced(history, Announcement::isAtMostOnce).findFirst();
   }
 
   /** Returns whether an ending or a call of {@code unwind} has begun from a position on. */

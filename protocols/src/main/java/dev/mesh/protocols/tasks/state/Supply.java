@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.CallName;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -88,7 +89,7 @@ record Supply(History history, Repair repair) {
     return history.has(EntryKind.UNKNOWN_OUTCOME.entry(call))
         || history
             .find(EntryKind.ANNOUNCED.entry(call))
-            .filter(it -> it.result().asUtf8().endsWith(" once"))
+            .filter(it -> Announcement.of(it.result()).isAtMostOnce())
             .isPresent();
   }
 

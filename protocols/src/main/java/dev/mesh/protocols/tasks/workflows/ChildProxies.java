@@ -7,6 +7,7 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.FailureNote;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
@@ -319,7 +320,7 @@ public final class ChildProxies {
                     letter.end().status() == Status.CANCELLED
                         ? new HistoryEntry(EntryKind.SUPERSEDED, entry.wall(), it)
                         : new HistoryEntry(
-                            EntryKind.FAILURE, entry.wall(), Bytes.utf8("0 " + it.asUtf8())));
+                            EntryKind.FAILURE, entry.wall(), FailureNote.write(0, it.asUtf8())));
     return proxy.with(cause.map(history::plus).orElse(history)).at(Seat.Stage.RETURNED);
   }
 

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
+import dev.mesh.protocols.tasks.history.FailureNote;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
@@ -163,12 +164,12 @@ public final class Outcomes {
   }
 
   public static Optional<Bytes> causeOf(TaskRecord task, End end) {
-    String token = task.award().map(Award::token).orElse(0L) + " ";
+    long token = task.award().map(Award::token).orElse(0L);
     return task.history()
         .find(EntryKind.FAILURE)
-        .map(note -> note.result().asUtf8())
-        .filter(it -> end.status() == Status.FAILED && it.startsWith(token))
-        .map(it -> Bytes.utf8(it.substring(token.length())));
+        .filter(any -> end.status() == Status.FAILED)
+        .flatMap(note -> FailureNote.read(note.result(), token))
+        .map(Bytes::utf8);
   }
 
   private History withResult(History history, String task, HistoryEntry result) {

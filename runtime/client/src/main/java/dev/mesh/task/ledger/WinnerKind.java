@@ -3,6 +3,7 @@ package dev.mesh.task.ledger;
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.FailureNote;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
@@ -130,12 +131,11 @@ public final class WinnerKind implements Handler<byte[], byte[]> {
 
   /** Returns the exception that the last run of a failed task has noted. */
   private Optional<String> causeOf(TaskView task) throws Exception {
-    String token = task.token() + " ";
     for (Optional<Integer> next = Optional.of(0); next.isPresent(); ) {
       TaskHistory page = read(histories.apply(task.id(), next.get()));
       for (TaskHistory.Entry it : page.entries()) {
-        if (EntryKind.FAILURE.matches(it.name()) && it.value().asUtf8().startsWith(token)) {
-          return Optional.of(it.value().asUtf8().substring(token.length()));
+        if (EntryKind.FAILURE.matches(it.name())) {
+          return FailureNote.read(it.value(), task.token());
         }
       }
       next = page.next();

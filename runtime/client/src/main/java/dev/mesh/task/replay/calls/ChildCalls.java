@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.flow.Cancellation;
-import dev.mesh.task.replay.history.Announcement;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.ChildChecks;
 import dev.mesh.task.replay.history.RunHistory;
@@ -85,7 +85,7 @@ public final class ChildCalls {
             () -> {
               String entry = calls.names().ofChild(name, id, child);
               if (request(entry, child.kind(), false, child) && history.isExact()) {
-                Announcement.OF_CHILD.store(entry, history);
+                history.announce(entry, Announcement.OF_CHILD);
               }
               StartedCall started = new StartedCall.Child(entry, cancels.isShielded());
               Handles.Handle<R> handle = calls.handles().typed(started.outcome(), type);

@@ -2,10 +2,10 @@ package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.replay.history.Announcement;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.FailureLog;
 import dev.mesh.task.replay.history.HandlerRules;
@@ -150,7 +150,7 @@ public final class StepRunner {
     unseen.replay(step);
     if (rules.get().isExact()) {
       lost.replay(step);
-      step.announcedKey = Announcement.of(step.name, history).map(Announcement::key);
+      step.announcedKey = history.announcementOf(step.name).map(Announcement::key);
     }
     want(step);
   }
@@ -283,8 +283,8 @@ public final class StepRunner {
           && (step.hasUndo || step.isAtMostOnce)
           && step.announcedKey.isEmpty()) {
         step.announcedKey = Optional.of(tries.keyToAnnounce(step));
-        new Announcement(step.announcedKey.get(), step.hasUndo, step.isAtMostOnce)
-            .store(step.name, history);
+        history.announce(
+            step.name, new Announcement(step.announcedKey.get(), step.hasUndo, step.isAtMostOnce));
       }
     }
   }

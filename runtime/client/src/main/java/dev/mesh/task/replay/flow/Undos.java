@@ -1,9 +1,9 @@
 package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
-import dev.mesh.task.replay.history.Announcement;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
@@ -97,7 +97,7 @@ public final class Undos {
   }
 
   public void checkNoneIsAnnounced(String call) {
-    if (Announcement.of(call, history).filter(Announcement::hasUndo).isPresent()) {
+    if (history.announcementOf(call).filter(Announcement::hasUndo).isPresent()) {
       throw end.wrongVersion(
           "an earlier run has started '%s' with an undo, which this code lacks; keep the undo for older tasks, and retry this task"
               .formatted(call));

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.FailureNote;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.task.failure.ErrorSummary;
@@ -86,7 +87,7 @@ public record KindPolicy(Kind<?, ?> kind) {
             .filter(it -> it instanceof Exception && (isForAll || mayHaveParent))
             .flatMap(
                 it -> entriesOf(it, isForAll && kind.isExact(), mayHaveParent && !kind.isExact()))
-            .map(it -> Bytes.utf8(task.token() + " " + it))
+            .map(it -> FailureNote.write(task.token(), it))
             .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
             .limit(1)
             .map(it -> UnsentRequests.store(EntryKind.FAILURE.entry(), it));

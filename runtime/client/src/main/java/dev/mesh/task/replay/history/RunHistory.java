@@ -3,6 +3,7 @@ package dev.mesh.task.replay.history;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -223,6 +224,10 @@ public final class RunHistory {
         || entries.keySet().stream().anyMatch(it -> EntryKind.of(it).has(Trait.REPLAYED));
   }
 
+  public Optional<Announcement> announcementOf(String call) {
+    return find(EntryKind.ANNOUNCED.entry(call)).map(it -> Announcement.of(it.value()));
+  }
+
   /** Returns the position of an entry; -1 if there is none. */
   public int positionOf(String name) {
     return find(name).map(Entry::position).orElse(-1);
@@ -386,6 +391,10 @@ public final class RunHistory {
       entries.put(EntryNames.EXACT, next(Bytes.EMPTY));
       unsent.addExactMark();
     }
+  }
+
+  public void announce(String call, Announcement announcement) throws InterruptedException {
+    store(EntryKind.ANNOUNCED.entry(call), announcement.toBytes());
   }
 
   public void store(String name, Bytes value) throws InterruptedException {

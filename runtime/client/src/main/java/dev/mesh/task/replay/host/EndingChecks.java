@@ -4,6 +4,7 @@ import static dev.mesh.task.replay.host.ReportChecks.checkName;
 import static dev.mesh.task.replay.host.ReportChecks.require;
 
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.StepCommand.Store;
@@ -25,7 +26,6 @@ final class EndingChecks {
           EntryKind.SEND,
           EntryKind.SETTLED);
 
-  private static final Pattern ANNOUNCEMENT = Pattern.compile("[!-~]{1,64} (undo|once|undo once)");
   private static final Pattern REASON = Pattern.compile("(?s)cancel|return|failure .*");
   private static final Pattern NUMBER = Pattern.compile("[1-9][0-9]{0,8}");
 
@@ -75,7 +75,7 @@ final class EndingChecks {
   private static void checkValue(Store request, RunOutput report) {
     switch (request.kind()) {
       case ANNOUNCED ->
-          checkText(request, ANNOUNCEMENT, "'KEY undo', 'KEY once' or 'KEY undo once'");
+          checkText(request, Announcement.FORM, "'KEY undo', 'KEY once' or 'KEY undo once'");
       case UNWIND -> checkText(request, REASON, "'cancel', 'return' or 'failure ERROR'");
       case SETTLED ->
           require(

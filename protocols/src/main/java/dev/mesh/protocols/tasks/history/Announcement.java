@@ -1,0 +1,26 @@
+package dev.mesh.protocols.tasks.history;
+
+import dev.mesh.protocols.Bytes;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * The value of an entry {@link EntryKind#ANNOUNCED}: {@code KEY}, and then {@code undo}, {@code
+ * once} or both.
+ */
+public record Announcement(String key, boolean hasUndo, boolean isAtMostOnce) {
+  public static final Announcement OF_CHILD = new Announcement("-", true, false);
+
+  /** The values that a worker may send. */
+  public static final Pattern FORM = Pattern.compile("[!-~]{1,64} (undo|once|undo once)");
+
+  public static Announcement of(Bytes value) {
+    List<String> words = List.of(value.asUtf8().split(" ", -1));
+    List<String> marks = words.subList(1, words.size());
+    return new Announcement(words.get(0), marks.contains("undo"), marks.contains("once"));
+  }
+
+  public Bytes toBytes() {
+    return Bytes.utf8(key + (hasUndo ? " undo" : "") + (isAtMostOnce ? " once" : ""));
+  }
+}
