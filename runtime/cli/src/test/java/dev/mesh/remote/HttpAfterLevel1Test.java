@@ -67,6 +67,7 @@ class HttpAfterLevel1Test {
         new ServedPeer(
             StoreExtension.get(app.system()).store(), mesh.self(), mesh.events(), Hooks.of(config));
     peer.serve(mesh);
+    await().atMost(LONG).until(peer::isReady);
     server = HttpServer.start(peer, HttpSettings.of(config));
     client = new MeshClient(List.of(URI.create(server.url())), Credentials.NONE, LONG);
   }

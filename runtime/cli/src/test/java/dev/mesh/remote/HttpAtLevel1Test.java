@@ -3,6 +3,7 @@ package dev.mesh.remote;
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.json;
 import static dev.mesh.testing.Patience.scaledSeconds;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -62,6 +63,7 @@ class HttpAtLevel1Test {
         new ServedPeer(
             StoreExtension.get(app.system()).store(), mesh.self(), mesh.events(), Hooks.of(config));
     peer.serve(mesh);
+    await().atMost(LONG).until(peer::isReady);
     server = HttpServer.start(peer, HttpSettings.of(config));
     client = new MeshClient(List.of(URI.create(server.url())), Credentials.NONE, LONG);
   }

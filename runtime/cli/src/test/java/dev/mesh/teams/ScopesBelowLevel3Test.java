@@ -1,6 +1,8 @@
 package dev.mesh.teams;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.testing.Patience.SOON;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -40,6 +42,7 @@ class ScopesBelowLevel3Test {
               mesh.events(),
               Hooks.of(config));
       peer.serve(mesh);
+      await().atMost(SOON).until(peer::isReady);
       HttpServer server = HttpServer.start(peer, HttpSettings.of(config));
       try {
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

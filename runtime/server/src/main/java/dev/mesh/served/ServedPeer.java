@@ -288,13 +288,16 @@ public class ServedPeer {
 
   /** Refuses a feature that some peers may not know yet. {@code what} is a plural. */
   public void checkHas(Behaviour needed, String what) {
-    if (!needed.isAt(values().level())) {
-      throw isReady()
-          ? Problem.invalid(
-              "%s need feature level %d; finish the upgrade first (see 'mesh upgrade')"
-                  .formatted(what, needed.level()))
-          : new Problem(503, "read-only", "this peer reaches no majority; ask another peer");
+    if (needed.isAt(values().level())) {
+      return;
+    } else if (mode() == PeerMode.STARTING) {
+      throw Problem.starting(health());
     }
+    throw isReady()
+        ? Problem.invalid(
+            "%s need feature level %d; finish the upgrade first (see 'mesh upgrade')"
+                .formatted(what, needed.level()))
+        : new Problem(503, "read-only", "this peer reaches no majority; ask another peer");
   }
 
   /** Returns what becomes of tags and headers that their sender does not insist on. */
