@@ -1,5 +1,7 @@
 package dev.mesh;
 
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -7,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.mesh.task.replay.ending.Endings;
+import dev.mesh.task.replay.flow.CancelRules;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -39,7 +43,7 @@ class RoomsTest {
 
   @Test
   void theEnginesRoomsUseOnlyThoseBelow() {
-    checkOrder("dev.mesh.task.replay", ".host", ".history", ".flow", ".calls", "");
+    checkOrder("dev.mesh.task.replay", ".host", ".history", ".flow", ".calls", ".ending", "");
   }
 
   @Test
@@ -56,6 +60,45 @@ class RoomsTest {
   void onlyThreeClassesPlugInTheGuesses() {
     assertEquals(Set.of("RunParts", "MemoryUpdates"), usersOf("dev.mesh.release05"));
     assertEquals(Set.of("DurableAgents"), usersOf("dev.mesh.langchain4j.release05"));
+  }
+
+  @Test
+  void theExactEndingAsksForNoMode() {
+    String path =
+        "dev.mesh.task.replay.(ending.*|flow.(Border|Cancellation|ExactCancels|Listeners|Outcomes|Scopes?|Settling|Undos)(\\$.*)?)";
+    noClasses()
+        .that()
+        .haveNameMatching(path)
+        .should()
+        .dependOnClassesThat()
+        .haveSimpleName("RunMode")
+        .orShould()
+        .accessTargetWhere(target(nameMatching("isExact|hasExactKind|mode")))
+        .check(all);
+    // The report reads the kind's retries from the rules.
+    noClasses()
+        .that()
+        .haveNameMatching(path)
+        .and()
+        .doNotHaveSimpleName("RunReport")
+        .should()
+        .dependOnClassesThat()
+        .haveSimpleName("HandlerRules")
+        .check(all);
+  }
+
+  @Test
+  void allOtherEndingsAreFrozen() {
+    classes()
+        .that()
+        .implement(Endings.class)
+        .or()
+        .implement(CancelRules.class)
+        .should()
+        .haveSimpleNameStartingWith("Exact")
+        .orShould()
+        .resideInAPackage("dev.mesh.release05")
+        .check(all);
   }
 
   /** Checks all packages below a root, which are given from the bottom up. */

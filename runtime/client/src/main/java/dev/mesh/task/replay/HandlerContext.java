@@ -6,9 +6,11 @@ import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.DurableSteps.Expression;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.replay.flow.CallId;
+import dev.mesh.task.replay.flow.Scope;
 import dev.mesh.task.replay.host.Parking;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
@@ -187,12 +189,12 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits T
 
   @Override
   public void carry(ThreadLocal<?> variable) {
-    parts.context.add(Objects.requireNonNull(variable));
+    parts.scopes.current().carried.add(Objects.requireNonNull(variable));
   }
 
   @Override
   public void carry(UnaryOperator<Callable<byte[]>> hook) {
-    parts.context.add(Objects.requireNonNull(hook));
+    parts.scopes.current().carried.add(Objects.requireNonNull(hook));
   }
 
   @Override
@@ -360,7 +362,10 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits T
   @Override
   public void unwind() {
     checkMayCompensate();
-    parts.undos.unwind();
+    parts.checks.requireUndos("calls unwind()");
+    parts.scopes.checkInMainFlow("calls unwind()");
+    Scope main = parts.scopes.main;
+    main.muted(() -> main.shielded(parts.endings()::unwind));
   }
 
   private void checkMayCompensate() {
@@ -378,18 +383,16 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits T
         parts.rules.isExact()
             && parts.task.id().startsWith(id + ":cleanup")
             && !parts.cancels.isSeen();
-    int shield = isTooLate ? 0 : 1;
-    parts.cancels.shield(shield);
-    try {
+    if (isTooLate) {
       calls.run();
-    } finally {
-      parts.cancels.shield(-shield);
+    } else {
+      parts.scopes.current().shielded(calls::run);
     }
   }
 
   @Override
   public void stickyCancel() {
-    parts.cancels.makeSticky();
+    parts.cancels.rules().makeSticky();
   }
 
   @Override
@@ -397,7 +400,8 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits T
   public <T> T continueAsNew(Object payload) throws Exception {
     Bytes next = parts.payloads.writeNext(payload);
     parts.checks.checkSize("the new payload", next, parts.checks.maxResult());
-    parts.ending.beforeContinuation();
+    parts.scopes.checkInMainFlow("continues as new");
+    parts.endings().beforeContinuation();
     return parts.gate.call(
         () -> {
           Continuation continuation =

@@ -11,6 +11,7 @@ import dev.mesh.task.replay.flow.RunThreads;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.KindPolicy;
 import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.RunMode;
 import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.replay.host.HandlerWork;
 import dev.mesh.task.replay.host.HistoryPage;
@@ -63,7 +64,7 @@ public final class HandlerRun extends TypedContext {
   }
 
   RunOutput runAlone(TaskHandler handler) {
-    LogFields.Scope fields = parts.context.logFields().enter();
+    LogFields.Scope fields = parts.scopes.main.carried.logFields().enter();
     parts.threads.enter();
     try {
       parts.failures.loadClassesWith(
@@ -72,12 +73,12 @@ public final class HandlerRun extends TypedContext {
       return parts.report.ofResult(resultOf(handler));
     } catch (Throwable failure) {
       thrown = Optional.of(failure);
-      return parts.ending.afterFailure(StoredFailures.unwrap(failure), isCleanup);
+      return parts.endings().afterFailure(StoredFailures.unwrap(failure));
     } finally {
       parts.steps.close();
       parts.unsent.close();
       parts.host.room().ifPresent(RunRoom::close);
-      parts.context.clear();
+      parts.scopes.main.carried.clear();
       fields.leave();
       parts.threads.leave();
     }
@@ -126,7 +127,7 @@ public final class HandlerRun extends TypedContext {
     if (parts.end.decision().isPresent()) {
       return Bytes.EMPTY;
     }
-    parts.ending.beforeResult();
+    parts.endings().beforeResult();
     return parts.values.pack(Bytes.wrap(value));
   }
 
@@ -134,7 +135,7 @@ public final class HandlerRun extends TypedContext {
     try {
       return await(handler.handle(this));
     } finally {
-      parts.listeners.mute(1);
+      parts.scopes.main.mute();
       parts.failures.revealFrames();
     }
   }
@@ -279,8 +280,7 @@ public final class HandlerRun extends TypedContext {
   public void follow(Kind<?, ?> kind) {
     KindPolicy policy = new KindPolicy(kind);
     parts.follow(HandlerRules.typed(policy, parts.history, parts.host.level()));
-    if (kind.isExact()
-        && !parts.rules.isExact()
+    if (parts.rules.mode() == RunMode.OLDER_TASK
         && !Behaviour.EXACT_KINDS.isAt(parts.host.level())) {
       policy.warnOfLevel3(parts.host);
     }

@@ -2,7 +2,10 @@ package dev.mesh.task.replay;
 
 import dev.mesh.json.merge.IdentityMatcher;
 import dev.mesh.json.merge.PartMatcher;
+import dev.mesh.release05.CleanupCancels;
+import dev.mesh.release05.Cleanups;
 import dev.mesh.release05.Namesakes;
+import dev.mesh.release05.OlderTasks;
 import dev.mesh.release05.Origins;
 import dev.mesh.release05.Repeats;
 import dev.mesh.task.BuiltInKinds;
@@ -22,12 +25,18 @@ import dev.mesh.task.replay.calls.RunValues;
 import dev.mesh.task.replay.calls.StepCalls;
 import dev.mesh.task.replay.calls.StoredDefaults;
 import dev.mesh.task.replay.calls.WaitCalls;
+import dev.mesh.task.replay.ending.EndingParts;
+import dev.mesh.task.replay.ending.Endings;
+import dev.mesh.task.replay.ending.ExactEndings;
+import dev.mesh.task.replay.ending.RunReport;
 import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.CallNaming;
 import dev.mesh.task.replay.flow.CallObserver;
+import dev.mesh.task.replay.flow.CancelRules;
 import dev.mesh.task.replay.flow.Cancellation;
+import dev.mesh.task.replay.flow.ExactCancels;
 import dev.mesh.task.replay.flow.ExactNaming;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.Listeners;
@@ -35,6 +44,7 @@ import dev.mesh.task.replay.flow.Notices;
 import dev.mesh.task.replay.flow.Outcomes;
 import dev.mesh.task.replay.flow.ReadTypes;
 import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.flow.Scopes;
 import dev.mesh.task.replay.flow.Settling;
 import dev.mesh.task.replay.flow.SingleEntry;
 import dev.mesh.task.replay.flow.StartedCalls;
@@ -48,6 +58,7 @@ import dev.mesh.task.replay.history.FailureLog;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.RunMode;
 import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.replay.history.UnsentRequests;
@@ -74,10 +85,12 @@ import java.util.function.Supplier;
  *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
  *       {@link RunWarnings};
  *   <li>large values: {@link ValueTransfers}, with {@link RunRoom};
- *   <li>what typed kinds do differently: {@link HandlerRules};
+ *   <li>the mode of the run: {@link RunMode}, with {@link HandlerRules};
+ *   <li>the context of the main flow, a listener or an undo: {@link Scopes};
  *   <li>changed code and outcomes: {@link Flow}, with {@link Border}, {@link ChildChecks} and
  *       {@link ReadTypes};
- *   <li>waits and notes: {@link Waits}, with {@link ParkedWait}; cancels: {@link Cancellation};
+ *   <li>waits and notes: {@link Waits}, with {@link ParkedWait}; cancels: {@link Cancellation},
+ *       with {@link ExactCancels};
  *   <li>listeners and requests: {@link MailboxCalls}, with {@link Listeners} and {@link WaitLoop};
  *       signals that do not fit: {@code UnstoredMarks};
  *   <li>when a request leaves: {@link UnsentRequests};
@@ -87,8 +100,8 @@ import java.util.function.Supplier;
  *   <li>retries of the application's own: {@link SingleEntry} or {@link Repeats};
  *   <li>failures that the handler catches: {@link StoredFailures};
  *   <li>interceptors: {@link InterceptedRun};
- *   <li>how an exact task ends: {@link Ending}, with {@link Settling}, {@code LostTries} and {@link
- *       Undos}; a cancel or a stopping worker during a run: {@link Notices};
+ *   <li>how an exact task ends: {@link ExactEndings}, with {@link Settling}, {@code LostTries} and
+ *       {@link Undos}; a cancel or a stopping worker during a run: {@link Notices};
  *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
  * </ul>
  */
@@ -110,11 +123,6 @@ final class RunParts {
   final PayloadCalls payloads;
 
   final Notices notices;
-  final StartedCalls started;
-  final Outcomes outcomes;
-  final Border border;
-  final Undos undos;
-  final Ending ending = new Ending(this);
   final Flow flow;
   final CallGate gate;
   final CallChecks checks;
@@ -122,11 +130,10 @@ final class RunParts {
   final StepCalls stepCalls;
   final WaitCalls waitCalls;
   final MailboxCalls mailboxCalls;
-  final Listeners listeners;
   final ChildCalls childCalls;
   final OutputCalls outputCalls;
   final RunReport report;
-  final ThreadContext context;
+  final Scopes scopes;
   final RunThreads threads;
 
   final ReturnedWork returned;
@@ -140,7 +147,15 @@ final class RunParts {
   /** The parts that depend on the rules. */
   private record Plugins(CallNaming naming, CallObserver observer) {}
 
+  /** The ways in which a run of one mode is cancelled and ends. */
+  private record Ends(CancelRules cancels, Endings endings) {}
+
   private final CallNames names;
+  private final WaitLoop loop;
+  private final EndingParts endingParts;
+
+  /** Null until the first use under the present rules. */
+  private volatile Ends ends;
 
   /** Null until the first use, at which the rules are known. */
   private Plugins plugins;
@@ -156,7 +171,8 @@ final class RunParts {
     warnings = new RunWarnings(task.kind(), host, unsent, present);
     failures = new StoredFailures(end, host, present, warnings);
     FailureLog log = new FailureLog(host, history, unsent, present);
-    context = new ThreadContext(task.id(), task.kind(), warnings::add);
+    ThreadContext context = new ThreadContext(task.id(), task.kind(), warnings::add);
+    scopes = new Scopes(context, end);
     threads = new RunThreads(end, warnings, context);
     steps =
         new StepRunner(
@@ -171,10 +187,10 @@ final class RunParts {
             new StepTries(end, task.facts().seed()),
             present);
     notices = new Notices(history, steps, present);
-    started = new StartedCalls(history);
+    StartedCalls started = new StartedCalls(history);
     intercepted =
-        new InterceptedRun(() -> this.task, id, context, host.interceptors(), steps.sources);
-    cancels = new Cancellation(history, steps, started, end, present);
+        new InterceptedRun(() -> this.task, id, scopes, host.interceptors(), steps.sources);
+    cancels = new Cancellation(history, steps, end, () -> ends().cancels(), scopes);
     ReadTypes types = new ReadTypes(history);
     Supplier<CallNaming> naming = () -> plugins().naming();
     Waits waits =
@@ -190,31 +206,30 @@ final class RunParts {
             types,
             naming,
             new ParkedWait(this, parking)::park);
-    outcomes = new Outcomes(history, cancels, started);
+    Outcomes outcomes = new Outcomes(history, cancels);
     Settling settling = new Settling(history, steps, started, waits, end, warnings);
-    border = new Border(history, steps, end, failures, cancels, waits, notices, outcomes, settling);
+    Border border = new Border(history, steps, end, failures, cancels, waits, notices, outcomes);
     gate = new CallGate(end, history, steps, failures, host);
-    listeners = new Listeners(history, gate, border, outcomes, cancels, waits, end);
-    WaitLoop loop =
-        new WaitLoop(history, listeners, outcomes, cancels, border, waits, notices, end);
+    Listeners listeners =
+        new Listeners(history, gate, border, outcomes, cancels, waits, end, scopes);
+    loop =
+        new WaitLoop(history, listeners, outcomes, cancels, border, waits, notices, end, present);
     flow =
         new Flow(
-            history, steps, end, failures, cancels, waits, loop, border, outcomes, started, host);
+            history, steps, end, failures, cancels, waits, loop, border, outcomes, started, host,
+            scopes, present);
     checks = new CallChecks(task, host, values, end, present);
     defaults =
         new StoredDefaults(history, host, gate, values, warnings, threads::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);
     keyState = new KeyState(history, gate, typed, end, cancels, this::newMatcher);
-    names = new CallNames(end, present, naming);
-    undos =
-        new Undos(
-            history, gate, flow, border, settling, started, cancels, names, listeners, end,
-            present);
+    names = new CallNames(end, present, naming, scopes);
+    Undos undos = new Undos(history, gate, flow, started, scopes, end);
     ChildMessages messages =
         new ChildMessages(gate, flow, names, checks, typed, started, steps, end);
     Handles handles =
         new Handles(host, gate, flow, border.marks, types, values, typed, messages, end, present);
-    Calls calls = new Calls(gate, names, checks, handles, typed, flow, undos, end, host);
+    Calls calls = new Calls(gate, names, checks, handles, typed, flow, undos, scopes, end, host);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
     Supplier<CallObserver> observer = this::observer;
     returned =
@@ -254,20 +269,65 @@ final class RunParts {
             failures,
             border,
             waits,
-            keyState,
-            cancels,
             log,
-            warnings,
-            present);
+            present,
+            this::endings);
+    endingParts =
+        new EndingParts(
+            history,
+            end,
+            gate,
+            flow,
+            border,
+            outcomes,
+            cancels,
+            scopes.main,
+            names,
+            steps,
+            started,
+            settling,
+            undos,
+            threads,
+            failures,
+            keyState,
+            report);
   }
 
   /** Switches to the rules of a typed kind, before the handler's first call. */
   void follow(HandlerRules typed) {
     rules = typed;
+    ends = null;
     if (typed.isExact()) {
       history.makeExact();
     }
     plugins().naming().load();
+  }
+
+  Endings endings() {
+    return ends().endings();
+  }
+
+  private synchronized Ends ends() {
+    if (ends == null) {
+      ends =
+          switch (rules.mode()) {
+            case EXACT -> exactEnds(endingParts);
+            case UNTYPED, TYPED ->
+                olderEnds(new Cleanups(endingParts, loop, host, warnings, rules));
+            case OLDER_TASK -> olderEnds(new OlderTasks(endingParts, loop, host, warnings, rules));
+          };
+    }
+    return ends;
+  }
+
+  private Ends exactEnds(EndingParts it) {
+    return new Ends(
+        new ExactCancels(history, it.border(), it.settling(), it.outcomes(), it.started(), end),
+        new ExactEndings(it));
+  }
+
+  private Ends olderEnds(Endings endings) {
+    return new Ends(new CleanupCancels(history, endingParts.border(), rules.mode()), endings);
   }
 
   private PartMatcher newMatcher() {
@@ -290,7 +350,7 @@ final class RunParts {
 
   /** Returns whether the mesh runs this task for a call of a parent, which may be exact. */
   private boolean isCallOfMesh() {
-    return rules.policy().isEmpty() && KINDS_OF_CALLS.contains(task.kind());
+    return rules.mode() == RunMode.UNTYPED && KINDS_OF_CALLS.contains(task.kind());
   }
 
   private Plugins guessesOfRelease05() {

@@ -63,7 +63,7 @@ public abstract sealed class TypedContext extends HandlerContext permits Handler
 
   @Override
   public void retireVersion(String name) {
-    if (!parts.rules.hasUndos()) {
+    if (!parts.rules.hasExactKind()) {
       parts.checks.requireExact("retires the version '%s'".formatted(name));
     }
     Bytes value = isExact() ? HistoryEntry.RETIRED : Bytes.EMPTY;

@@ -3,8 +3,8 @@
  * test. Begin with {@link dev.mesh.task.replay.HandlerRun}; a worker provides a {@link
  * dev.mesh.task.replay.host.RunHost}.
  *
- * <p>The rooms below this package are {@code host}, {@code history}, {@code flow} and {@code
- * calls}. Each uses only those before it.
+ * <p>The rooms below this package are {@code host}, {@code history}, {@code flow}, {@code calls}
+ * and {@code ending}. Each uses only those before it.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.task.replay;

@@ -15,12 +15,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("lane2")
 class WithoutRelease05Test {
 
-  private static final ClassLoader LOADER = new HidingLoader();
-
   /** Loads the project's classes again, apart from the frozen ones. */
   private static final class HidingLoader extends ClassLoader {
-    HidingLoader() {
+    /** A vote is a task with a plain handler, so it needs the endings of those. */
+    private final boolean hasVotes;
+
+    HidingLoader(boolean hasVotes) {
       super(WithoutRelease05Test.class.getClassLoader());
+      this.hasVotes = hasVotes;
     }
 
     @Override
@@ -36,7 +38,8 @@ class WithoutRelease05Test {
     @Override
     protected Class<?> findClass(String name) throws ClassNotFoundException {
       try (InputStream in = getResourceAsStream(name.replace('.', '/') + ".class")) {
-        if (in == null || name.contains(".release05.")) {
+        boolean isForVotes = hasVotes && name.contains(".release05.Cleanup");
+        if (in == null || (name.contains(".release05.") && !isForVotes)) {
           throw new ClassNotFoundException(name);
         }
         byte[] code = in.readAllBytes();
@@ -50,10 +53,11 @@ class WithoutRelease05Test {
   @ParameterizedTest
   @ValueSource(strings = {"suite", "workflows", "ordinaryCode", "otherKindsFail"})
   void passes(String check) throws Throwable {
-    Method method = LOADER.loadClass(getClass().getName()).getDeclaredMethod(check);
+    ClassLoader loader = new HidingLoader(check.equals("workflows"));
+    Method method = loader.loadClass(getClass().getName()).getDeclaredMethod(check);
     method.setAccessible(true);
     ClassLoader own = Thread.currentThread().getContextClassLoader();
-    Thread.currentThread().setContextClassLoader(LOADER);
+    Thread.currentThread().setContextClassLoader(loader);
     try {
       method.invoke(null);
     } catch (InvocationTargetException e) {

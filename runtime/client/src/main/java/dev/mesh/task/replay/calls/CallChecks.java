@@ -78,6 +78,19 @@ public final class CallChecks {
     }
   }
 
+  boolean allowsUndos() {
+    return rules.get().hasExactKind();
+  }
+
+  /** Refuses an undo or {@code unwind} in a kind that is not exact. */
+  public void requireUndos(String what) {
+    if (!allowsUndos()) {
+      throw end.refuseAndLeave(
+          "the handler %s, which only an exact kind can; declare its kind with exact()"
+              .formatted(what));
+    }
+  }
+
   /** Refuses a call whose entries only an exact run has. The words follow "the handler". */
   public void requireExact(String what) {
     if (!rules.get().isExact()) {
@@ -85,7 +98,7 @@ public final class CallChecks {
           "the handler %s, which only an exact run can; %s"
               .formatted(
                   what,
-                  rules.get().hasUndos()
+                  rules.get().hasExactKind()
                       ? "let older tasks take another way (steps.isExact() tells them apart)"
                       : "declare its kind with exact()"));
     }

@@ -31,6 +31,21 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The calls of a handler that concern other tasks: its children, votes and predecessors. */
 public final class ChildCalls {
+  /** How a child belongs to its parent. */
+  private enum Bond {
+    /** The parent's ending cancels the child. */
+    ATTACHED,
+    /** The child began inside {@code uncancellable}. An exact parent's ending waits for it. */
+    SHIELDED,
+    /** The child goes on by itself. */
+    DETACHED;
+
+    /** The mesh has one word for all children that no cancel of their parent reaches. */
+    boolean isStoredAsDetached() {
+      return this != ATTACHED;
+    }
+  }
+
   private final Calls calls;
   private final RunHistory history;
   private final Cancellation cancels;
@@ -64,7 +79,7 @@ public final class ChildCalls {
         .quietCall(
             () -> {
               String entry = calls.names().next(EntryKind.RUN);
-              return calls.valueOf(start(entry, ChildChecks.ofContent(child), false, child));
+              return calls.valueOf(start(entry, ChildChecks.ofContent(child), ownedBond(), child));
             });
   }
 
@@ -78,20 +93,18 @@ public final class ChildCalls {
 
   public <R> Pending<R> start(String name, CallId id, Task child, Type type, Undo<R> undo) {
     Objects.requireNonNull(undo, "the undo is null");
-    calls.undos().checkAllowed("gives child '%s' an undo".formatted(name));
+    calls.checkMayGiveUndo("gives child '%s' an undo".formatted(name));
     return calls
         .gate()
         .quietCall(
             () -> {
               String entry = calls.names().ofChild(name, id, child);
-              if (request(entry, child.kind(), false, child) && history.isExact()) {
+              if (request(entry, child.kind(), ownedBond(), child) && history.hasExactMark()) {
                 history.announce(entry, Announcement.OF_CHILD);
               }
               StartedCall started = new StartedCall.Child(entry, cancels.isShielded());
               Handles.Handle<R> handle = calls.handles().typed(started.outcome(), type);
-              calls
-                  .undos()
-                  .register(started, id, Optional.of(() -> undo.run(undone(entry, handle))));
+              calls.register(started, id, Optional.of(() -> undo.run(undone(entry, handle))));
               return handle;
             });
   }
@@ -117,33 +130,40 @@ public final class ChildCalls {
     return start(name, id, false, Task.of(BuiltInKinds.WINNER).payload(JsonValues.write(taskId)));
   }
 
+  private Bond ownedBond() {
+    return cancels.isShielded() ? Bond.SHIELDED : Bond.ATTACHED;
+  }
+
   private Awaitable startNamed(String name, CallId id, boolean isDetached, Task child) {
     return calls
         .gate()
         .quietCall(
-            () -> start(calls.names().ofChild(name, id, child), child.kind(), isDetached, child));
+            () ->
+                start(
+                    calls.names().ofChild(name, id, child),
+                    child.kind(),
+                    isDetached ? Bond.DETACHED : ownedBond(),
+                    child));
   }
 
-  private Awaitable start(String entry, String check, boolean isDetached, Task child)
+  private Awaitable start(String entry, String check, Bond bond, Task child)
       throws InterruptedException {
-    request(entry, check, isDetached, child);
-    if (isDetached) {
+    request(entry, check, bond, child);
+    if (bond == Bond.DETACHED) {
       calls.undos().checkNoneIsAnnounced(entry);
     } else {
-      calls
-          .undos()
-          .register(
-              new StartedCall.Child(entry, cancels.isShielded()), CallId.NONE, Optional.empty());
+      calls.register(
+          new StartedCall.Child(entry, bond == Bond.SHIELDED), CallId.NONE, Optional.empty());
     }
     return new Awaitable.Event(entry);
   }
 
   /** Requests the start of a child, and returns false if an earlier run has. */
-  private boolean request(String entry, String check, boolean isDetached, Task child)
+  private boolean request(String entry, String check, Bond bond, Task child)
       throws InterruptedException {
     StepRequest.Child request =
         new StepRequest.Child(
-            entry, check, isDetached || cancels.isShielded(), child, chosenIds.remove(child.id()));
+            entry, check, bond.isStoredAsDetached(), child, chosenIds.remove(child.id()));
     if (request.hasOwnId()) {
       ownIdsByEntry.put(entry, child.id());
     }

@@ -5,6 +5,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.flow.Scopes;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.usercode.Interceptors;
@@ -21,7 +22,7 @@ import java.util.function.Supplier;
 public record InterceptedRun(
     Supplier<RunInput> task,
     Supplier<String> shownId,
-    ThreadContext context,
+    Scopes scopes,
     Interceptors interceptors,
     ChunkSources tries)
     implements Interceptor.Run {
@@ -32,7 +33,7 @@ public record InterceptedRun(
     return interceptors.run(
         this,
         () -> {
-          context.noteHandler(RunThreads.guard);
+          scopes.main.carried.noteHandler(RunThreads.guard);
           return handler.call();
         });
   }
@@ -41,12 +42,13 @@ public record InterceptedRun(
   public Callable<byte[]> wrapStep(String step, Callable<byte[]> work) {
     boolean isPlain = interceptors.isEmpty() || CallNames.isDrawn(step);
     Callable<byte[]> whole = isPlain ? work : () -> callStep(step, work);
-    return context.asHandler(() -> context.wrap(step, RunThreads.guard, whole));
+    ThreadContext carried = scopes.current().carried;
+    return carried.asHandler(() -> carried.wrap(step, RunThreads.guard, whole));
   }
 
   /** Returns a new child as the interceptors pass it on. */
   Task startChild(Task child) {
-    return context.asHandler(() -> interceptors.start(child));
+    return scopes.current().carried.asHandler(() -> interceptors.start(child));
   }
 
   /** An interceptor may wait through a time-out or a stop, and the handler may have gone on. */
@@ -87,7 +89,7 @@ public record InterceptedRun(
 
   @Override
   public <T> void carry(ThreadLocal<T> variable, T value) {
-    context.bind(Objects.requireNonNull(variable), value);
+    scopes.main.carried.bind(Objects.requireNonNull(variable), value);
   }
 
   @Override

@@ -14,12 +14,10 @@ import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
-import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -163,33 +161,25 @@ public final class KeyState {
         : state.bytes();
   }
 
-  /** Returns the requests that must go with a result; none if the state stays as it is. */
-  public List<StepRequest> change(boolean hasStateOfCleanup, RunWarnings warnings) {
-    boolean isAfterCancel = cancels.isSeen() && hasStateOfCleanup;
-    Optional<Bytes> state =
-        (isAfterCancel ? despiteCancel : next).filter(it -> !it.equals(stored()));
-    if (state.isEmpty()) {
-      return List.of();
-    }
-    StepRequest request = UnsentRequests.store(EntryKind.NEXT_KEY_STATE.entry(), state.get());
-    if (!isAfterCancel) {
-      return List.of(request);
-    } else if (isSetAfterCancel || !cancels.hasStartedSince()) {
-      return List.of(
-          request,
-          UnsentRequests.store(
-              EntryKind.STATE_COUNTS.entry(), Bytes.utf8(isSetAfterCancel ? "" : "early")));
-    }
-    warnings.add(
-        "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work; set the state again after the cancel, or make the kind exact");
-    return List.of();
+  /** Returns the request that must go with a result; empty if the state stays as it is. */
+  public Optional<StepRequest> change() {
+    return requestFor(next);
   }
 
-  /** Warns if a failure for good drops a state whose effects cannot be undone. */
-  public void warnOfFailure(RunWarnings warnings) {
-    if (despiteCancel.filter(it -> !it.equals(stored())).isPresent()) {
-      warnings.add(
-          "the state that the handler has set inside uncancellable is not stored, because the task has failed; compare the state of its key with its effects, and make the kind exact");
-    }
+  /**
+   * Works like {@link #change} for a state from inside {@code uncancellable} or after the cancel.
+   */
+  public Optional<StepRequest> changeDespiteCancel() {
+    return requestFor(despiteCancel);
+  }
+
+  public boolean isSetAfterCancel() {
+    return isSetAfterCancel;
+  }
+
+  private Optional<StepRequest> requestFor(Optional<Bytes> state) {
+    return state
+        .filter(it -> !it.equals(stored()))
+        .map(it -> UnsentRequests.store(EntryKind.NEXT_KEY_STATE.entry(), it));
   }
 }

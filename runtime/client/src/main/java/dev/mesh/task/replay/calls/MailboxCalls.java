@@ -73,12 +73,12 @@ public final class MailboxCalls {
   private void checkAllowed(String what) {
     calls.end().checkGoesOn();
     calls.checks().requireExact(what);
-    calls.undos().checkOutsideUndo(what);
+    calls.scopes().checkOutsideUndo(what);
   }
 
   public boolean until(BooleanSupplier condition, Optional<Duration> timeout) {
     checkAllowed("calls until()");
-    listeners.checkOutside("calls until()");
+    calls.scopes().checkInMainFlow("calls until()");
     return calls
         .gate()
         .quietCall(

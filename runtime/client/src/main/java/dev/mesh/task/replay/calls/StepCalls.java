@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.flow.CallId;
 import dev.mesh.task.replay.flow.CallObserver;
 import dev.mesh.task.replay.flow.Cancellation;
+import dev.mesh.task.replay.flow.Scope;
 import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.HandlerRules;
@@ -113,37 +114,26 @@ public final class StepCalls {
    */
   public JsonNode draw(String call, Supplier<Object> value) {
     Callable<byte[]> work = () -> JsonValues.write(value.get()).toArray();
+    Scope scope = calls.scopes().current();
+    boolean isShielded = scope.isShielded();
+    Callable<byte[]> draw =
+        () -> {
+          Step<byte[]> given = Step.of(calls.names().ofDraw(call), byte[].class, work);
+          StepWork step = add(given, CallId.NONE, (entry, checkpoint) -> work.call());
+          step.isShielded = isShielded;
+          return calls.valueOf(step);
+        };
+    // An exact run gets no cancel from these calls.
     byte[] json =
-        calls
-            .gate()
-            .quietCall(
-                () -> {
-                  String name = calls.names().ofDraw(call);
-                  boolean isShielded = cancels.isShielded();
-                  int shield = rules.get().isExact() ? 1 : 0; // no cancel comes from these calls
-                  cancels.shield(shield);
-                  try {
-                    StepWork step =
-                        add(
-                            Step.of(name, byte[].class, work),
-                            CallId.NONE,
-                            (entry, checkpoint) -> work.call());
-                    step.isShielded = isShielded;
-                    return calls.valueOf(step);
-                  } finally {
-                    cancels.shield(-shield);
-                  }
-                });
+        calls.gate().quietCall(rules.get().isExact() ? () -> scope.callShielded(draw) : draw);
     return JsonValues.read(Bytes.wrap(json), JsonNode.class);
   }
 
   private <T> StepWork add(Step<T> given, CallId id, Body body) {
     if (given.undo().isPresent()) {
-      calls.undos().checkAllowed("gives step '%s' an undo".formatted(given.name()));
+      calls.checkMayGiveUndo("gives step '%s' an undo".formatted(given.name()));
     }
-    if (given.isRepeatable()
-        && !rules.get().isExact()
-        && rules.get().policy().filter(it -> it.kind().isExact()).isEmpty()) {
+    if (given.isRepeatable() && !rules.get().hasExactKind()) {
       throw calls
           .end()
           .refuse(
@@ -169,9 +159,7 @@ public final class StepCalls {
             rules.get());
     step.isShielded = cancels.isShielded();
     steps.add(step);
-    calls
-        .undos()
-        .register(step, id, given.undo().map(undo -> () -> undo.run(undone(step, given.type()))));
+    calls.register(step, id, given.undo().map(undo -> () -> undo.run(undone(step, given.type()))));
     observer.get().onStepAdded(given, step);
     return step;
   }
@@ -183,7 +171,7 @@ public final class StepCalls {
 
   public void giveUp(Pending<?> pending) {
     Awaitable awaitable = calls.handles().own(pending).awaitable;
-    if (rules.get().hasUndos() && EntryKind.of(awaitable.entry()).isChild()) {
+    if (rules.get().hasExactKind() && EntryKind.of(awaitable.entry()).isChild()) {
       pending.cancel();
       return;
     }

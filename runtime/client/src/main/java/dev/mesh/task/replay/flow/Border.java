@@ -7,7 +7,6 @@ import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.replay.host.RunTexts;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -23,7 +22,6 @@ public final class Border {
   private final Waits waits;
   private final Notices notices;
   private final Outcomes outcomes;
-  private final Settling settling;
 
   public final UnstoredMarks marks;
 
@@ -37,8 +35,7 @@ public final class Border {
       Cancellation cancels,
       Waits waits,
       Notices notices,
-      Outcomes outcomes,
-      Settling settling) {
+      Outcomes outcomes) {
     this.history = history;
     this.marks = new UnstoredMarks(history);
     this.steps = steps;
@@ -48,7 +45,6 @@ public final class Border {
     this.waits = waits;
     this.notices = notices;
     this.outcomes = outcomes;
-    this.settling = settling;
   }
 
   /** Prepares a call that adds to the history. */
@@ -64,44 +60,20 @@ public final class Border {
    */
   boolean cross(String call, List<Awaitable> awaited, List<Awaitable> ofCall)
       throws InterruptedException {
-    Supplier<String> what = () -> "asks for '%s'".formatted(RunTexts.plain(call));
     notices.readCancel();
-    checkReplayed(what);
-    boolean settles = cancels.isDue() && cancels.isExact();
-    if (settles) {
-      checkPlaceOfCancel(call);
-    }
-    enter(what);
-    if (settles) {
-      settling.settle(any -> true, () -> enter(what));
-      boolean hasOutcome = hasAny(awaited);
-      settling.checkKnown(hasOutcome ? ofCall : List.of());
-      if (hasOutcome) {
-        return true;
-      }
-      storeSeen();
+    checkReplayed(asksFor(call));
+    if (!cancels.isDue()) {
+      enter(asksFor(call));
+    } else if (cancels.rules().beforeCancel(call, awaited, ofCall)) {
+      return true;
     }
     cancels.deliver(call);
-    return hasAny(awaited);
+    return outcomes.hasAny(awaited);
   }
 
-  private boolean hasAny(List<Awaitable> awaited) {
-    for (Awaitable it : awaited) {
-      if (outcomes.positionOf(it).isPresent()) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Code that gets the cancel too early would not compensate for all that its task has done. */
-  private void checkPlaceOfCancel(String call) {
-    Optional<String> wait = history.waitAhead.distantEntry();
-    if (wait.isPresent()) {
-      throw end.wrongVersion(
-          "the handler would get the cancel at '%s', but an earlier run has come as far as '%s'; let older tasks take their old way (steps.version tells them apart), and retry this task"
-              .formatted(RunTexts.plain(call), wait.get()));
-    }
+  /** Describes a call, in words that follow "the handler". */
+  public static Supplier<String> asksFor(String call) {
+    return () -> "asks for '%s'".formatted(RunTexts.plain(call));
   }
 
   /** Crosses the border without a look at the cancel. */

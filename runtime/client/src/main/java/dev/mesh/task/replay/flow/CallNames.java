@@ -22,6 +22,7 @@ public final class CallNames {
   /** The start of the names of the library's own steps. */
   private static final String DRAWN = "mesh.";
 
+  private final Scopes scopes;
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
   private final Supplier<CallNaming> naming;
@@ -35,10 +36,9 @@ public final class CallNames {
 
   private final List<String> children = new ArrayList<>();
 
-  /** The id of the call whose undo runs now. */
-  CallId inherited = CallId.NONE;
-
-  public CallNames(RunEnd end, Supplier<HandlerRules> rules, Supplier<CallNaming> naming) {
+  public CallNames(
+      RunEnd end, Supplier<HandlerRules> rules, Supplier<CallNaming> naming, Scopes scopes) {
+    this.scopes = scopes;
     this.end = end;
     this.rules = rules;
     this.naming = naming;
@@ -73,7 +73,7 @@ public final class CallNames {
   private String unique(
       EntryKind kind, String name, CallId given, UnaryOperator<String> numbering) {
     boolean inherits = given.equals(CallId.NONE) && kind != EntryKind.FIRST && !isDrawn(name);
-    CallId id = inherits ? inherited : given;
+    CallId id = inherits ? scopes.current().id : given;
     String first = kind.entry(Task.checkStep(name));
     String entry = first;
     if (rules.get().namesCallsById()) {
@@ -128,7 +128,7 @@ public final class CallNames {
 
   /** Returns the entry of the latest use of a name; empty if the handler has not used it. */
   public Optional<String> latestUse(EntryKind kind, String name, CallId id) {
-    return Optional.ofNullable(latest.get(kind.entry(name) + inherited.suffix()))
+    return Optional.ofNullable(latest.get(kind.entry(name) + scopes.current().id.suffix()))
         .filter(any -> id.equals(CallId.NONE))
         .or(() -> Optional.ofNullable(latest.get(kind.entry(name) + id.suffix())))
         .or(() -> Optional.of(kind.entry(name) + id.suffix()).filter(used::contains));

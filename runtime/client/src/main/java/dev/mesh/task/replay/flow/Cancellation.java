@@ -3,7 +3,6 @@ package dev.mesh.task.replay.flow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.history.Awaitable;
-import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
@@ -16,74 +15,50 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Decides which calls of an exact run or of a clean-up throw {@link Cancelled}. The first new call
- * outside {@code uncancellable} does. If the cancel is sticky, so does each later one. The history
- * keeps both decisions. Used by one thread at a time.
+ * Decides which calls throw {@link Cancelled}. The first new call outside {@code uncancellable}
+ * does, and the history keeps that place. If the cancel is sticky, so does each later call. Used by
+ * one thread at a time.
  */
 public final class Cancellation {
-  private static final String STICKY = EntryKind.CANCELLED.entry("sticky");
-
+  private final Scopes scopes;
   private final RunHistory history;
   private final StepRunner steps;
-  private final StartedCalls started;
   private final RunEnd end;
-  private final Supplier<HandlerRules> rules;
+  private final Supplier<CancelRules> rules;
 
   /** The outcomes that the handler has got. */
   private final Set<Awaitable> known = new HashSet<>();
 
-  private boolean hasAskedForSticky;
   private boolean isSeen;
   private boolean hasStartedSince;
-
-  /** The depth of the blocks that a cancel must not skip. */
-  private int shields;
 
   public Cancellation(
       RunHistory history,
       StepRunner steps,
-      StartedCalls started,
       RunEnd end,
-      Supplier<HandlerRules> rules) {
-    this.started = started;
+      Supplier<CancelRules> rules,
+      Scopes scopes) {
+    this.scopes = scopes;
     this.rules = rules;
     this.end = end;
     this.history = history;
     this.steps = steps;
   }
 
-  public void makeSticky() {
-    hasAskedForSticky = true;
+  public CancelRules rules() {
+    return rules.get();
   }
 
-  boolean wantsSticky() {
-    return hasAskedForSticky || rules.get().hasStickyCancel();
-  }
-
+  /** Returns whether no cancel reaches the code that runs now. */
   public boolean isShielded() {
-    return shields > 0;
+    return scopes.current().isShielded();
   }
 
-  public void shield(int change) {
-    shields += change;
-  }
-
-  /** Runs a call as if it were outside all {@code uncancellable} blocks. */
-  void unshielded(CallGate.Action call) throws Exception {
-    int depth = shields;
-    shields = 0;
-    try {
-      call.run();
-    } finally {
-      shields = depth;
-    }
-  }
-
-  boolean hasCancel() {
+  public boolean hasCancel() {
     return history.has(EntryKind.CANCEL);
   }
 
-  /** Returns whether a clean-up has replayed what the handler did before the cancel. */
+  /** Returns whether the run has replayed what the handler did before the cancel. */
   public boolean isReached() {
     return !history.hasUnreplayedBefore(history.positionOf(EntryKind.CANCEL.entry()));
   }
@@ -105,44 +80,38 @@ public final class Cancellation {
     return hasStartedSince;
   }
 
-  boolean isExact() {
-    return rules.get().isExact();
-  }
-
   boolean isDue() {
-    return shields == 0 && isPending();
+    return !isShielded() && isPending();
   }
 
   boolean isSticking() {
-    return isSeen && (isExact() || history.has(STICKY));
+    return isSeen && rules().isSticky();
   }
 
   /** Throws the cancel from a new call, if it is due. */
   void deliver(String call) throws InterruptedException {
     if (isDue()) {
       history.store(EntryKind.CANCELLED.entry(), Bytes.utf8(call));
-      if (wantsSticky() && !isExact()) {
-        history.store(STICKY, Bytes.EMPTY);
-      }
+      rules().afterStoring();
       throw cancel();
     }
   }
 
   /** Throws the cancel if an earlier run has got it from this call. */
-  void replay(String call) {
+  public void replay(String call) {
     if (isDue()
         && history
             .find(EntryKind.CANCELLED)
             .filter(it -> it.value().asUtf8().equals(call))
             .isPresent()) {
       history.replayCall(EntryKind.CANCELLED.entry());
-      history.replayCall(STICKY);
+      rules().afterReplaying();
       throw cancel();
     }
   }
 
   /** Ends the steps that were started before the cancel, and returns the exception. */
-  Cancelled cancel() {
+  public Cancelled cancel() {
     isSeen = true;
     Cancelled cancelled = exception();
     for (StepWork step : steps.all()) {
@@ -164,7 +133,7 @@ public final class Cancellation {
 
   /** Throws from a call that starts or decides something, if the cancel is sticky. */
   public void checkMayStart() {
-    if (shields == 0 && isSticking()) {
+    if (!isShielded() && isSticking()) {
       end.countCancel();
       throw exception();
     }
@@ -172,14 +141,14 @@ public final class Cancellation {
   }
 
   /**
-   * Throws from a wait, if the cancel is sticky. A clean-up may still ask for an outcome from
+   * Throws from a wait, if the cancel is sticky. The handler may still ask for an outcome from
    * before the cancel, such as the booking that it must release.
    */
   void checkMayAwait(Awaitable awaitable) {
     if (isSticking()
         && !known.contains(awaitable)
         && !hasEndedBeforeCancel(awaitable)
-        && !hasSettledWithResult(awaitable)) {
+        && !rules().hasSettledWithResult(awaitable)) {
       checkMayStart();
     }
   }
@@ -192,17 +161,6 @@ public final class Cancellation {
             .anyMatch(it -> it >= 0 && it < cancel);
   }
 
-  /**
-   * The result of a detached child does not count, because it may overtake {@code cancelled:}
-   * unread.
-   */
-  private boolean hasSettledWithResult(Awaitable awaitable) {
-    return isExact()
-        && started.find(awaitable).isPresent()
-        && history.has(awaitable.entry())
-        && history.positionOf(awaitable.entry()) < history.positionOf(EntryKind.CANCELLED.entry());
-  }
-
   /** Returns whether an exception is or has the cancel that the handler has got. */
   public boolean isThrownBy(Throwable thrown) {
     return isSeen && StoredFailures.withCauses(thrown).anyMatch(Cancelled.class::isInstance);
@@ -213,8 +171,6 @@ public final class Cancellation {
   }
 
   void got(Awaitable awaitable) {
-    if (hasCancel() || isExact()) {
-      known.add(awaitable);
-    }
+    known.add(awaitable);
   }
 }

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.Release02Histories;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -37,8 +39,8 @@ import java.util.stream.Stream;
  * <p>A <i>call</i> is a text that names a call of the handler in the same way in every run.
  */
 public final class Flow {
-  private static final String CONTINUE = "continueAsNew:";
-
+  private final Supplier<HandlerRules> rules;
+  private final Scopes scopes;
   private final RunHistory history;
   private final StepRunner steps;
   private final RunEnd end;
@@ -69,7 +71,11 @@ public final class Flow {
       Border border,
       Outcomes outcomes,
       StartedCalls started,
-      RunHost host) {
+      RunHost host,
+      Scopes scopes,
+      Supplier<HandlerRules> rules) {
+    this.rules = rules;
+    this.scopes = scopes;
     this.history = history;
     this.steps = steps;
     this.end = end;
@@ -169,7 +175,7 @@ public final class Flow {
    * must not compensate for a failure. A handler with the rules of 0.3 may count on catching one.
    */
   private void abortOrWarn(String reason) {
-    if (cancels.wantsSticky()) {
+    if (cancels.rules().wantsSticky()) {
       throw end.abort(reason);
     } else if (!hasWarnedOfUnkept) {
       hasWarnedOfUnkept = true;
@@ -213,7 +219,7 @@ public final class Flow {
 
   /** Returns whether an earlier run has gone on from a failure that hid this unknown outcome. */
   private boolean wasHidden(Awaitable element, List<Awaitable> earlier) {
-    return cancels.isExact()
+    return rules.get().isExact()
         && (started.isUnknown(element) || history.has(EntryKind.SUPPLIED.entry(element.entry())))
         && earlier.stream().anyMatch(it -> history.has(EntryKind.FAILED.entry(it.entry())));
   }
@@ -222,7 +228,7 @@ public final class Flow {
   public List<Bytes> getAll(String call, List<Awaitable> awaitables) throws Exception {
     awaitables.forEach(cancels::checkMayAwait);
     for (Awaitable awaitable : awaitables) {
-      if (awaitable instanceof Awaitable.Signal signal && !cancels.isExact()) {
+      if (awaitable instanceof Awaitable.Signal signal && !rules.get().isExact()) {
         take(signal);
       } else if (awaitable instanceof StepWork step) {
         steps.want(step);
@@ -236,7 +242,7 @@ public final class Flow {
       }
       // An earlier failure hides an unknown outcome from the handler, so a settling must still find
       // it.
-      if (!(hasFailed && cancels.isExact() && started.isUnknown(awaitable))) {
+      if (!(hasFailed && rules.get().isExact() && started.isUnknown(awaitable))) {
         hasFailed |= failureOf(awaitable).isPresent();
       }
     }
@@ -306,7 +312,7 @@ public final class Flow {
     cancels.replay(mark);
     history.replayCall(mark);
     if (!history.has(mark) && history.isReplayed() && !history.hasWaitAhead()) {
-      if (cancels.isExact()) {
+      if (rules.get().isExact()) {
         border.enter(() -> "asks for '%s'".formatted(mark));
       } else {
         border.cross(mark);
@@ -351,32 +357,6 @@ public final class Flow {
   }
 
   /**
-   * Gets the started calls of an exact run that continues as new, and throws a cancel even inside
-   * {@code uncancellable}.
-   */
-  public void prepareExactContinuation() throws Exception {
-    cancels.unshielded(
-        () -> {
-          cancels.checkMayStart();
-          getStarted(0, any -> true);
-          cancels.replay(CONTINUE);
-          if (!outcomes.isEndingAhead()) {
-            border.cross(CONTINUE);
-          }
-        });
-  }
-
-  /** Returns when any other task may start afresh. A cancelled task may not. */
-  public void prepareContinuation() throws Exception {
-    cancels.replay(CONTINUE);
-    awaitStarted();
-    border.cross(CONTINUE);
-    if (cancels.hasCancel()) {
-      throw cancels.cancel();
-    }
-  }
-
-  /**
    * Gets the started calls from an index on that are no losers, and that the handler has not got.
    */
   public void getStarted(int from, Predicate<StartedCall> counts) throws Exception {
@@ -398,45 +378,19 @@ public final class Flow {
 
   /** Waits for the steps that the handler has started and never asked for. */
   public void awaitStarted() throws Exception {
-    // After a sticky cancel, these are steps of the clean-up.
-    int shield = cancels.isSticking() ? 1 : 0;
-    cancels.shield(shield);
-    try {
-      for (StepWork step : steps.all()) {
-        if (step.isWanted && !step.isSeen) {
-          get(step);
-        }
-      }
-    } finally {
-      cancels.shield(-shield);
+    if (cancels.isSticking()) {
+      scopes.current().shielded(this::getWantedSteps); // they belong to the compensation
+    } else {
+      getWantedSteps();
     }
   }
 
-  /**
-   * Returns whether a run that may go on has steps inside {@code uncancellable} without an outcome.
-   */
-  public boolean hasOpenShieldedSteps() {
-    return !end.isDecided() && steps.all().stream().anyMatch(this::isOwed) && history.isReplayed();
-  }
-
-  private boolean isOwed(StepWork step) {
-    return step.isShielded && step.isWanted && !step.isSeen && !history.isSettled(step.name);
-  }
-
-  /**
-   * Runs the steps that a failed handler has started inside {@code uncancellable}, and no others.
-   * Returns the names of those that fail.
-   */
-  public List<String> finishShieldedSteps() throws InterruptedException {
-    steps.drain();
-    steps.all().stream().filter(it -> !isOwed(it)).forEach(steps::giveUp);
-    cancels.shield(1);
+  private void getWantedSteps() throws Exception {
     for (StepWork step : steps.all()) {
-      if (isOwed(step)) {
-        loop.await(step);
+      if (step.isWanted && !step.isSeen) {
+        get(step);
       }
     }
-    return steps.all().stream().filter(this::isOwed).map(StepWork::entry).toList();
   }
 
   /**

@@ -42,6 +42,7 @@ public final class Listeners {
     }
   }
 
+  private final Scopes scopes;
   private final RunHistory history;
   private final CallGate gate;
   private final Border border;
@@ -62,9 +63,6 @@ public final class Listeners {
   /** The wait during which a listener runs now. */
   private Optional<OpenWait> paused = Optional.empty();
 
-  /** The depth of the calls in which no listener may run. */
-  private int mutes;
-
   public Listeners(
       RunHistory history,
       CallGate gate,
@@ -72,7 +70,9 @@ public final class Listeners {
       Outcomes outcomes,
       Cancellation cancels,
       Waits waits,
-      RunEnd end) {
+      RunEnd end,
+      Scopes scopes) {
+    this.scopes = scopes;
     this.history = history;
     this.gate = gate;
     this.border = border;
@@ -132,25 +132,12 @@ public final class Listeners {
     }
   }
 
-  public void checkOutside(String what) {
-    if (paused.isPresent()) {
-      throw end.refuseAndLeave(
-          "the handler %s inside a listener; let the listener set a variable, for which the main flow waits with until()"
-              .formatted(what));
-    }
-  }
-
-  public void mute(int change) {
-    mutes += change;
-  }
-
   // ---- hearing
 
   boolean mayRunAt(OpenWait wait) {
     return !open.isEmpty()
         && wait.hasPlace()
-        && paused.isEmpty()
-        && mutes == 0
+        && scopes.current().hears()
         && (!cancels.isSeen() || cancels.isShielded());
   }
 
@@ -221,7 +208,7 @@ public final class Listeners {
     paused = Optional.of(wait);
     gate.lend();
     try {
-      heard.code().hear(value);
+      scopes.runIn(scopes.current().forListener(), () -> heard.code().hear(value));
     } catch (Throwable failure) {
       end.checkGoesOn();
       if (!cancels.isThrownBy(failure)) {

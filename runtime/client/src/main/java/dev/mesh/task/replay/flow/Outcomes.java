@@ -4,20 +4,18 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
+import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 
 /** Says which outcomes a handler may see now, and in which order. Used by one thread at a time. */
 public final class Outcomes {
   private final RunHistory history;
   private final Cancellation cancels;
-  private final StartedCalls started;
   private boolean isEnding;
 
-  public Outcomes(RunHistory history, Cancellation cancels, StartedCalls started) {
+  public Outcomes(RunHistory history, Cancellation cancels) {
     this.history = history;
     this.cancels = cancels;
-    this.started = started;
   }
 
   /** Lets the run see the entries behind {@code unwind:}. */
@@ -26,7 +24,7 @@ public final class Outcomes {
   }
 
   /** Returns whether an earlier run has begun the ending, to which this run has yet to come. */
-  boolean isEndingAhead() {
+  public boolean isEndingAhead() {
     return !isEnding && history.has(EntryKind.UNWIND);
   }
 
@@ -36,6 +34,15 @@ public final class Outcomes {
         .filter(it -> !isEndingAhead() || it < history.positionOf(EntryKind.UNWIND.entry()));
   }
 
+  boolean hasAny(List<Awaitable> awaited) {
+    for (Awaitable it : awaited) {
+      if (positionOf(it).isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private Optional<Integer> find(Awaitable awaitable) {
     String name = awaitable.entry();
     Optional<RunHistory.Entry> stored = history.find(EntryKind.FAILED.entry(name));
@@ -43,19 +50,9 @@ public final class Outcomes {
       return stored.map(RunHistory.Entry::position);
     }
     Optional<Integer> result = history.find(name).map(RunHistory.Entry::position);
-    if (!cancels.isDue() || (cancels.isExact() && started.isUnknown(awaitable))) {
-      return result.or(() -> positionOfFailure(awaitable));
-    } else if (awaitable instanceof StepWork) {
-      return result;
-    }
-    // The cancel came before any later event, and has caused the later ends of children.
-    Predicate<Integer> isEarlier = it -> it < history.positionOf(EntryKind.CANCEL.entry());
-    if (!cancels.isExact()) {
-      return result.filter(isEarlier);
-    }
-    return result
-        .filter(it -> EntryKind.of(name).isChild() || isEarlier.test(it))
-        .or(() -> positionOfFailure(awaitable).filter(isEarlier));
+    return cancels.isDue()
+        ? cancels.rules().positionDespiteCancel(awaitable, result, positionOfFailure(awaitable))
+        : result.or(() -> positionOfFailure(awaitable));
   }
 
   private Optional<Integer> positionOfFailure(Awaitable awaitable) {

@@ -49,7 +49,7 @@ public final class Settling {
    * @param isLossAwaited says of which steps the lost tries count
    * @param border stores what the handler has seen
    */
-  void settle(Predicate<StepWork> isLossAwaited, StepRunner.Interlude border)
+  public void settle(Predicate<StepWork> isLossAwaited, StepRunner.Interlude border)
       throws InterruptedException {
     for (int round = 0; ; round++) {
       haltSteps();
@@ -78,7 +78,7 @@ public final class Settling {
     }
   }
 
-  private void haltSteps() {
+  public void haltSteps() {
     for (StepWork step : steps.all()) {
       if (!step.isShielded) {
         steps.halt(step);
@@ -116,7 +116,7 @@ public final class Settling {
    * Leaves the task stuck if an outcome is unknown that the handler has not got, and is not about
    * to get.
    */
-  void checkKnown(List<Awaitable> awaited) {
+  public void checkKnown(List<Awaitable> awaited) {
     for (StartedCall call : started.all()) {
       if (!call.isSeen && started.isUnknown(call.outcome()) && !awaited.contains(call.outcome())) {
         throw end.fail(
@@ -128,17 +128,8 @@ public final class Settling {
     }
   }
 
-  /** Stops and awaits the steps of a task that has begun before its kind became exact. */
-  void stopSteps() throws InterruptedException {
-    while (steps.isWorking()) {
-      haltSteps();
-      steps.awaitWork(Long.MAX_VALUE, () -> {});
-      end.checkGoesOn();
-    }
-  }
-
   /** Makes all calls so far losers, and lets none of their steps work again. */
-  void close() {
+  public void close() {
     for (StartedCall call : started.all()) {
       call.isWanted = false;
       if (call instanceof StepWork step && !history.isSettled(step.name)) {

@@ -30,7 +30,7 @@ public final class StartedCalls {
     byName.put(call.name, call);
   }
 
-  List<StartedCall> all() {
+  public List<StartedCall> all() {
     return all;
   }
 
@@ -43,13 +43,18 @@ public final class StartedCalls {
   }
 
   /** Returns whether the call is a child whose end the run does not know. */
-  boolean isOpenChild(StartedCall call) {
+  public boolean isOpenChild(StartedCall call) {
     return call instanceof StartedCall.Child
         && !isDecided(call.name)
         && history
             .find(EntryKind.ENDED.entry(call.name))
             .filter(it -> !it.value().isEmpty())
             .isEmpty();
+  }
+
+  /** Returns whether a child has completed, even if the mesh could not keep its result. */
+  public boolean hasCompleted(StartedCall child) {
+    return history.has(child.name) || history.has(EntryKind.UNKEPT.entry(child.name));
   }
 
   public boolean hasOpenAttachedChild() {

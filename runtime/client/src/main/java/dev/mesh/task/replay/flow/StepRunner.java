@@ -235,7 +235,7 @@ public final class StepRunner {
         : paused.stream().map(it -> it.retryTimer(it.retried)).toList();
   }
 
-  boolean isWorking() {
+  public boolean isWorking() {
     return !running.isEmpty();
   }
 
@@ -474,12 +474,12 @@ public final class StepRunner {
   }
 
   /** Something to do between the end of a step's work and its entry. */
-  interface Interlude {
+  public interface Interlude {
     void run() throws InterruptedException;
   }
 
   /** Waits until the work of a step has ended or the time is over, and records all such ends. */
-  void awaitWork(long millis, Interlude beforeEntries) throws InterruptedException {
+  public void awaitWork(long millis, Interlude beforeEntries) throws InterruptedException {
     if (done.isEmpty()) {
       history.flush();
     }

@@ -2,6 +2,7 @@ package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import java.util.HashMap;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 
 /**
  * The order of things inside one wait. Used by one thread at a time.
@@ -30,7 +32,8 @@ public record WaitLoop(
     Border border,
     Waits waits,
     Notices notices,
-    RunEnd end) {
+    RunEnd end,
+    Supplier<HandlerRules> rules) {
   /** Stands for no element of a list. */
   static final int NONE = -1;
 
@@ -42,7 +45,7 @@ public record WaitLoop(
     return new OpenWait(call, sort, awaited, hasPlace, () -> false);
   }
 
-  void await(Awaitable awaited) throws InterruptedException {
+  public void await(Awaitable awaited) throws InterruptedException {
     awaitAny(
         open(awaited.call(), OpenWait.Sort.GET, List.of(awaited)), List.of(awaited), List.of());
   }
@@ -194,7 +197,7 @@ public record WaitLoop(
   private boolean setAsideIfUnfit(Awaitable awaited) {
     boolean isAside =
         awaited instanceof Awaitable.Signal
-            && cancels.isExact()
+            && rules.get().isExact()
             && outcomes.positionOf(awaited).isPresent()
             && border.marks.setAsideIfUnfit(awaited);
     if (isAside) {

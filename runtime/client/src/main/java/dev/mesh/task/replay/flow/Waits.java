@@ -233,11 +233,11 @@ public final class Waits {
     boolean isFirst =
         !hasRunStep
             && history.isEmpty()
-            && !(history.isExact() && steps.all().stream().anyMatch(it -> it.isShielded))
+            && !(history.hasExactMark() && steps.all().stream().anyMatch(it -> it.isShielded))
             && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD
             && LargeValue.referredBy(task.payload()).isEmpty();
     if (!isFirst && !goesAhead) {
-      if (!hasRunStep && !unsent.isBegunStored() && !history.isExact()) {
+      if (!hasRunStep && !unsent.isBegunStored() && !history.hasExactMark()) {
         history.store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
       }
       history.note(note);

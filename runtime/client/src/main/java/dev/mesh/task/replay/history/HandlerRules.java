@@ -7,64 +7,72 @@ import dev.mesh.task.replay.host.RunHost;
 import java.util.Optional;
 
 /**
- * The rules in which the handler of a typed kind differs from a plain one. Plain handlers keep the
- * rules of release 0.3.
+ * The small differences between the modes of a run, as named questions. The large ones lie behind
+ * interfaces, see {@code RunParts}.
  *
  * @param policy the retries and the time-out of the kind, which its steps and its task inherit
- * @param numbersRepeatedNames whether the second use of a name becomes {@code NAME.2}. Otherwise it
- *     fails the task
- * @param keepsBytesAndTexts whether bytes and plain texts travel as they are. Otherwise every value
- *     with a type is JSON
- * @param guardsSteps whether a framework may refuse a step, see {@code HandlerRun.guardSteps}
- * @param passesExceptions whether a failed child gives its parent its own exception
- * @param hasStickyCancel whether the cancel is sticky although the handler has not asked for that
- * @param warnsOfSpelling whether a field of the payload that its type lacks is logged
- * @param isExact whether the run is exact, which its kind and its history decide together
  * @param mayHaveBegunLeniently whether the task has begun before its kind became exact, and so
  *     perhaps before that kind was strict
  */
 public record HandlerRules(
-    Optional<KindPolicy> policy,
-    boolean numbersRepeatedNames,
-    boolean keepsBytesAndTexts,
-    boolean guardsSteps,
-    boolean passesExceptions,
-    boolean hasStickyCancel,
-    boolean warnsOfSpelling,
-    boolean isExact,
-    boolean mayHaveBegunLeniently) {
+    RunMode mode, Optional<KindPolicy> policy, boolean mayHaveBegunLeniently) {
   public static final HandlerRules UNTYPED =
-      new HandlerRules(Optional.empty(), false, false, false, false, false, false, false, false);
+      new HandlerRules(RunMode.UNTYPED, Optional.empty(), false);
 
   /** Returns the rules for a run of a typed kind that has loaded its history, and made no call. */
   public static HandlerRules typed(KindPolicy policy, RunHistory history, int level) {
-    boolean isOld = policy.kind().isExact() && !history.isExact() && history.hasBegun();
-    boolean isExact =
-        policy.kind().isExact()
-            && !isOld
-            && (history.isExact() || Behaviour.EXACT_KINDS.isAt(level));
+    RunMode mode = RunMode.of(policy.kind(), history, level);
     return new HandlerRules(
-        Optional.of(policy), true, true, true, true, true, true, isExact, isOld);
+        mode, Optional.of(policy), mode == RunMode.OLDER_TASK && history.hasBegun());
   }
 
-  /** Returns whether calls may have undos. An older task of an exact kind runs them, too. */
-  public boolean hasUndos() {
-    return policy.filter(it -> it.kind().isExact()).isPresent();
+  public boolean isExact() {
+    return mode == RunMode.EXACT;
+  }
+
+  /** Returns whether the kind is exact, even if this run is not. Its calls may then have undos. */
+  public boolean hasExactKind() {
+    return isExact() || mode == RunMode.OLDER_TASK;
+  }
+
+  /** Returns whether the second use of a name becomes {@code NAME.2}, or else fails the task. */
+  public boolean numbersRepeatedNames() {
+    return mode != RunMode.UNTYPED;
+  }
+
+  /** Returns whether bytes and plain texts travel as they are, or else as JSON. */
+  public boolean keepsBytesAndTexts() {
+    return mode != RunMode.UNTYPED;
+  }
+
+  /** Returns whether a framework may refuse a step, see {@code HandlerRun.guardSteps}. */
+  public boolean guardsSteps() {
+    return mode != RunMode.UNTYPED;
+  }
+
+  /** Returns whether a failed child gives its parent its own exception. */
+  public boolean passesExceptions() {
+    return mode != RunMode.UNTYPED;
+  }
+
+  /** Returns whether a field of the payload that its type lacks is logged. */
+  public boolean warnsOfSpelling() {
+    return mode != RunMode.UNTYPED;
   }
 
   /** Returns whether ids tell the calls of one name apart. Otherwise they are ignored. */
   public boolean namesCallsById() {
-    return isExact;
+    return isExact();
   }
 
   /** Returns whether the first run gets the failure of a step from its stored form, too. */
   boolean copiesFailures() {
-    return isExact;
+    return isExact();
   }
 
   /** Returns whether the outcome of a step is stored with the length of its last try. */
   public boolean storesDurations() {
-    return isExact;
+    return isExact();
   }
 
   /**
@@ -72,12 +80,7 @@ public record HandlerRules(
    * share. Otherwise they have that of Java's 0.5.
    */
   public boolean hasCommonOrder() {
-    return isExact;
-  }
-
-  /** Returns whether a step with 0 retries is taken for one that should not run again. */
-  public boolean warnsOfZeroRetries() {
-    return !isExact && policy.filter(it -> it.kind().retries() > 0).isPresent();
+    return isExact();
   }
 
   /**
@@ -85,9 +88,7 @@ public record HandlerRules(
    * level.
    */
   public boolean allows(Behaviour behaviour, RunHost host) {
-    return behaviour.isAt(host.level())
-        && (host.compat() != Compat.RELEASE_04
-            || policy.filter(it -> it.kind().isExact()).isPresent());
+    return behaviour.isAt(host.level()) && (host.compat() != Compat.RELEASE_04 || hasExactKind());
   }
 
   /** Returns whether neither a step nor the task is retried after this failure. */
@@ -102,7 +103,7 @@ public record HandlerRules(
 
   /** An exact kind only warns in a run that is not exact, whose task may be older than it. */
   public boolean refusesLosses() {
-    return isExact || (isStrict() && !policy.orElseThrow().kind().isExact());
+    return isExact() || (isStrict() && !hasExactKind());
   }
 
   /** Returns whether values and calls are treated as in 0.4, which had no strict kinds. */

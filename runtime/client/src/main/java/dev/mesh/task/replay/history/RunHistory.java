@@ -211,7 +211,7 @@ public final class RunHistory {
     return entries.size() == (hasOwnMark ? 1 : 0);
   }
 
-  public boolean isExact() {
+  public boolean hasExactMark() {
     return has(EntryNames.EXACT);
   }
 
@@ -386,7 +386,7 @@ public final class RunHistory {
 
   /** Requests {@code mesh.exact}, if the run is exact and the history lacks that step. */
   public void begin() {
-    if (unsent.isExact() && !isExact()) {
+    if (unsent.isExact() && !hasExactMark()) {
       hasOwnMark = true;
       entries.put(EntryNames.EXACT, next(Bytes.EMPTY));
       unsent.addExactMark();
@@ -482,7 +482,7 @@ public final class RunHistory {
 
   /** Requests the state of the key in an exact history, if the key has another one. */
   public void addKeyState() throws InterruptedException {
-    if (unsent.isExact() && isExact() && has(EntryKind.KEY)) {
+    if (unsent.isExact() && hasExactMark() && has(EntryKind.KEY)) {
       Entry first = find(EntryKind.KEY).orElseThrow();
       Bytes state = keyState.orElse(first.value());
       if (!state.equals(find(EntryKind.NEXT_KEY_STATE).orElse(first).value())) {

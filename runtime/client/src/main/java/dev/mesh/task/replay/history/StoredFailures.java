@@ -68,7 +68,7 @@ public final class StoredFailures {
 
   /** Returns what the handler gets from a task that has ended without a result. */
   public Throwable ofTask(String name, String why, RunHistory history) {
-    if (rules.get().hasUndos() && seen.containsKey(name)) {
+    if (rules.get().hasExactKind() && seen.containsKey(name)) {
       return seen.get(name); // an ending knows a failure by its object
     }
     Optional<RunHistory.Entry> supplied = history.suppliedFailure(name);

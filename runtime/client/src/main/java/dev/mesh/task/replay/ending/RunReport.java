@@ -1,4 +1,4 @@
-package dev.mesh.task.replay;
+package dev.mesh.task.replay.ending;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
@@ -9,11 +9,10 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.calls.Calls;
-import dev.mesh.task.replay.calls.KeyState;
 import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
-import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.flow.Scopes;
 import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.flow.Stuck;
 import dev.mesh.task.replay.flow.Waits;
@@ -22,7 +21,6 @@ import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.KindPolicy;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
-import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.history.StoredFailures;
 import dev.mesh.task.replay.history.UnsentRequests;
@@ -32,7 +30,6 @@ import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.RunTexts;
 import dev.mesh.task.replay.host.StepRequest;
-import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.WrongVersion;
 import java.util.ArrayList;
@@ -43,7 +40,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Makes the last report of a run: its outcome, and the requests that go with it. */
-final class RunReport {
+public final class RunReport {
 
   /** How far the ending of a task has come. */
   private enum Verdict {
@@ -57,6 +54,7 @@ final class RunReport {
     UNWOUND
   }
 
+  private final Supplier<Endings> endings;
   private final Supplier<RunInput> task;
   private final RunHost host;
   private final RunHistory history;
@@ -64,19 +62,17 @@ final class RunReport {
   private final StepRunner steps;
   private final StoredFailures failures;
   private final Waits waits;
-  private final KeyState keyState;
-  private final Cancellation cancels;
   private final Supplier<HandlerRules> rules;
   private final CallGate gate;
   private final Flow flow;
+  private final Scopes scopes;
   private final Border border;
   private final RunEnd end;
   private final FailureLog log;
-  private final RunWarnings warnings;
-  volatile Optional<Throwable> reportedFailure = Optional.empty();
+  public volatile Optional<Throwable> reportedFailure = Optional.empty();
   private Verdict verdict = Verdict.NONE;
 
-  RunReport(
+  public RunReport(
       Supplier<RunInput> task,
       RunHost host,
       Calls calls,
@@ -86,11 +82,10 @@ final class RunReport {
       StoredFailures failures,
       Border border,
       Waits waits,
-      KeyState keyState,
-      Cancellation cancels,
       FailureLog log,
-      RunWarnings warnings,
-      Supplier<HandlerRules> rules) {
+      Supplier<HandlerRules> rules,
+      Supplier<Endings> endings) {
+    this.endings = endings;
     this.task = task;
     this.host = host;
     this.history = history;
@@ -99,38 +94,53 @@ final class RunReport {
     this.failures = failures;
     this.border = border;
     this.waits = waits;
-    this.keyState = keyState;
-    this.cancels = cancels;
     this.rules = rules;
     this.log = log;
-    this.warnings = warnings;
     this.gate = calls.gate();
     this.flow = calls.flow();
+    this.scopes = calls.scopes();
     this.end = calls.end();
   }
 
-  RunOutput ofResult(Bytes result) {
+  public RunOutput ofResult(Bytes result) {
     return logged(report(Outcome.SUCCESS, result, Optional.empty()), Optional.empty());
   }
 
   /** Returns the report of a wait after which the run may go on. */
-  RunOutput ofWait(Bytes wait) throws InterruptedException {
+  public RunOutput ofWait(Bytes wait) throws InterruptedException {
     Thread.interrupted(); // as at the end of a run
     end.checkGoesOn();
     return new RunOutput(Outcome.SUSPENDED, wait, lastRequests(Outcome.SUSPENDED, wait));
   }
 
-  /** Returns the report of a handler that has thrown. A clean-up that throws its cancel is done. */
-  RunOutput ofFailure(Throwable failure, boolean isCleanup) {
-    if (isCleanup && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)) {
-      try {
-        gate.run(flow::complete);
-        return ofResult(Bytes.EMPTY);
-      } catch (Throwable other) {
-        return logged(fail(other), Optional.of(other));
-      }
-    }
+  /** Returns the report of a handler that has thrown. */
+  public RunOutput ofFailure(Throwable failure) {
     return logged(fail(failure), Optional.of(failure));
+  }
+
+  /** The way from an exception through the undos to a report. */
+  public interface Unwinding {
+    RunOutput after(Throwable thrown) throws Exception;
+  }
+
+  /** Returns the report of an unwinding, unless the run has ended or the task is stuck. */
+  public RunOutput ofUnwinding(Throwable failure, Unwinding unwinding) {
+    Thread.interrupted(); // an interrupt that the handler has left must not cut the ending short
+    Throwable thrown = end.takeFailure().orElse(failure);
+    if (end.isDecided() || end.isStopped()) {
+      return ofFailure(thrown);
+    } else if (thrown instanceof Stuck stuck) {
+      return ofStuck(stuck);
+    }
+    scopes.main.shield();
+    try {
+      return unwinding.after(thrown);
+    } catch (Throwable other) {
+      // The failure of a started call changes the reason. Each call is got only once, so this ends.
+      return end.isDecided() || failures.isOfStep(other)
+          ? ofUnwinding(StoredFailures.unwrap(other), unwinding)
+          : ofFailure(other);
+    }
   }
 
   /** Returns the report of an exact task that has settled after its cancel. */
@@ -141,7 +151,7 @@ final class RunReport {
 
   RunOutput ofSettled(Throwable failure) {
     verdict = Verdict.SETTLED;
-    return ofFailure(failure, false);
+    return ofFailure(failure);
   }
 
   RunOutput ofStuck(Stuck stuck) {
@@ -155,7 +165,7 @@ final class RunReport {
         new RunOutput(report.outcome(), error, report.requests()), Optional.of(stuck.getCause()));
   }
 
-  RunOutput ofUnwound(Throwable failure, String error) {
+  public RunOutput ofUnwound(Throwable failure, String error) {
     verdict = Verdict.UNWOUND;
     return logged(
         report(Outcome.PERMANENT_FAILURE, Bytes.utf8(error), Optional.of(failure)),
@@ -163,13 +173,30 @@ final class RunReport {
   }
 
   /** Returns whether no retry follows this failure of a typed kind. */
-  boolean endsTask(Throwable failure) {
+  public boolean endsTask(Throwable failure) {
     int retries =
         task.get().facts().ownRetries().orElse(rules.get().policy().orElseThrow().kind().retries());
     boolean isLastAttempt =
         Behaviour.ENDINGS.isAt(host.level()) && task.get().facts().failures() >= retries;
     return !isWrongVersion(failure)
         && (isLastAttempt || isPermanent(failure) || holdsForGood(failure) || isLastWord(failure));
+  }
+
+  /**
+   * Returns whether the exception has an unknown outcome of a call that no operator has supplied.
+   */
+  public boolean isUnknown(Throwable thrown) {
+    return failures
+        .sourcesOfUnknown(thrown)
+        // A child that has settled may end with this exception, too.
+        .filter(
+            it -> EntryKind.STEP.matches(it) || history.has(EntryKind.UNKNOWN_OUTCOME.entry(it)))
+        .anyMatch(it -> !history.has(EntryKind.SUPPLIED.entry(it)));
+  }
+
+  /** Returns whether a failure is permanent, or would come again in each retry. */
+  public boolean failsForGood(Throwable failure) {
+    return !isWrongVersion(failure) && (isPermanent(failure) || holdsForGood(failure));
   }
 
   /** Keeps the stack of a failure whose ending may take further runs. */
@@ -184,7 +211,7 @@ final class RunReport {
     }
   }
 
-  String errorOf(Throwable failure) {
+  public String errorOf(Throwable failure) {
     return RunTexts.shortenError(
         isPermanent(failure) || isWrongVersion(failure)
             ? String.valueOf(failure.getMessage())
@@ -194,8 +221,7 @@ final class RunReport {
   private boolean isPermanent(Throwable failure) {
     return failure instanceof PermanentFailure
         || failure instanceof InvalidTaskException
-        || (rules.get().isExact()
-            && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance));
+        || endings.get().isPermanent(failure);
   }
 
   private boolean isWrongVersion(Throwable failure) {
@@ -229,7 +255,7 @@ final class RunReport {
   }
 
   /** Returns the steps whose failure has ended the handler. */
-  private Stream<StepWork> stepsBehind(Throwable failure) {
+  public Stream<StepWork> stepsBehind(Throwable failure) {
     List<String> sources = failures.sourcesOf(failure);
     return steps.all().stream().filter(it -> sources.contains(it.name));
   }
@@ -242,30 +268,10 @@ final class RunReport {
     boolean isFinal = isPermanent(failure);
     boolean isWrongVersion = isWrongVersion(failure);
     String error = errorOf(failure);
-    if (!isWrongVersion
-        && !rules.get().isExact()
-        && flow.hasOpenShieldedSteps()
-        && (isFinal || holdsForGood(failure))) {
-      finishShieldedSteps();
-    }
+    endings.get().beforeFailure(failure);
     Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
     return report(
         isWrongVersion ? Outcome.WRONG_VERSION : outcome, Bytes.utf8(error), Optional.of(failure));
-  }
-
-  private void finishShieldedSteps() {
-    Thread.interrupted(); // as at the end of a run
-    try {
-      for (String step : gate.call(flow::finishShieldedSteps)) {
-        warnings.add(
-            "step '%s' inside uncancellable has failed, too; fix the cause, and retry this task"
-                .formatted(step));
-      }
-    } catch (Throwable left) {
-      if (!end.isDecided() && !end.isStopped()) { // or else the report has that end
-        warnings.add("the steps inside uncancellable have not ended: " + host.describe(left));
-      }
-    }
   }
 
   /** Returns the report of an end, unless one of the handler's calls has decided another end. */
@@ -350,18 +356,12 @@ final class RunReport {
     }
   }
 
-  /** Spares the task the retries that cannot help, and warns of those that nobody wants. */
+  /** Spares the task the retries that cannot help. */
   private void prepareRetry(Throwable failure) throws InterruptedException {
     if (isLastWord(failure)) {
       unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
-    } else if (rules.get().warnsOfZeroRetries()) {
-      stepsBehind(failure)
-          .filter(it -> it.retries == 0)
-          .forEach(
-              it ->
-                  warnings.add(
-                      "step '%s' has 0 retries, but each retry of its task runs it again; to prevent that, give the step finalFailure() or atMostOnce()"
-                          .formatted(it.name)));
+    } else {
+      endings.get().beforeRetry(failure);
     }
   }
 
@@ -398,10 +398,9 @@ final class RunReport {
             : Optional.empty();
     history.addTags();
     history.addState();
-    if (!history.isExact()) {
-      addLastKeyState(outcome);
-      if (outcome == Outcome.SUCCESS && output.isEmpty()) {
-        confirmEmptyResult();
+    if (!history.hasExactMark()) {
+      for (StepRequest request : endings.get().lastRequestsWithoutMark(outcome, output)) {
+        unsent.add(request);
       }
     }
     if (timeOut.isPresent()) {
@@ -419,7 +418,7 @@ final class RunReport {
     }
     requests.addAll(requests.indexOf(UnsentRequests.EXACT) + 1, unsent.shielded.marksFor(requests));
     if (isEnd
-        && history.isExact()
+        && history.hasExactMark()
         && end.decision().isEmpty()
         && (verdict == Verdict.SETTLED || verdict == Verdict.UNWOUND)) {
       requests.add(
@@ -429,25 +428,6 @@ final class RunReport {
                   : StepCommand.Store.SETTLED));
     }
     return requests;
-  }
-
-  /** Tells the mesh if a clean-up has returned its empty result without getting the cancel. */
-  private void confirmEmptyResult() throws InterruptedException {
-    if (cancels.isPending() && Behaviour.RESULTS_OF_ALL_CHILDREN.isAt(host.level())) {
-      unsent.add(UnsentRequests.store(EntryKind.STATE_COUNTS.entry(), Bytes.EMPTY));
-    }
-  }
-
-  /** Without an exact history, the state of the key leaves only with a result. */
-  private void addLastKeyState(Outcome outcome) throws InterruptedException {
-    if (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED) {
-      for (StepRequest request :
-          keyState.change(rules.get().allows(Behaviour.STATE_OF_CLEANUP, host), warnings)) {
-        unsent.add(request);
-      }
-    } else if (outcome == Outcome.PERMANENT_FAILURE) {
-      keyState.warnOfFailure(warnings);
-    }
   }
 
   /**
@@ -464,7 +444,7 @@ final class RunReport {
    *
    * @param isAbandoned whether the handler still runs on another thread
    */
-  RunOutput ofStop(boolean isAbandoned) {
+  public RunOutput ofStop(boolean isAbandoned) {
     List<StepRequest> marks =
         new ArrayList<>(waits.hasUnknownStep() ? List.of(unsent.begun()) : List.of());
     if (!marks.isEmpty() && host.takesNotes() && (isAbandoned || steps.hasThreads())) {
