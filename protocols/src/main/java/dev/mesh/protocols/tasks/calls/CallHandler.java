@@ -366,7 +366,7 @@ public final class CallHandler {
     Optional<TaskRow> task = state.findBrief(id);
     if (task.isEmpty()) {
       replies.find(caller, call, id);
-    } else if (task.get().record().hasFailed()) {
+    } else if (task.get().record().isFailedOrStuck()) {
       if (call instanceof Call.Cancel it) {
         cancelFailed(caller, it, state.find(id).orElseThrow(), by);
       } else {
@@ -426,7 +426,7 @@ public final class CallHandler {
   private void retry(PeerId caller, Call call, String asked, String by) {
     String id = CleanupView.taskBehind(state, asked);
     Optional<String> refusal = RetryRefusals.of(state, id);
-    Optional<TaskRow> failed = state.findBrief(id).filter(it -> it.record().hasFailed());
+    Optional<TaskRow> failed = state.findBrief(id).filter(it -> it.record().isFailedOrStuck());
     if (failed.isEmpty()) {
       replies.find(caller, call, id);
     } else if (failed.get().hasPassed()) {

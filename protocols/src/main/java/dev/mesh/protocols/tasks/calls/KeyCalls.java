@@ -145,7 +145,7 @@ final class KeyCalls {
           "task '%s' is stuck, so the state of its key may not match its effects; retry or terminate the task"
               .formatted(call.id());
       answers.refuse(caller, call, Answer.Reason.CONFLICT, message);
-    } else if (task.filter(it -> it.isHead() && it.record().hasFailed()).isPresent()) {
+    } else if (task.filter(it -> it.isHead() && it.record().isFailedOrStuck()).isPresent()) {
       Draft draft = drafts.latest(task.get(), drafts.workOfPassingOn(task.get()));
       draft.entry.add(new Change.Skip(call.id()));
       draft.then(verdict -> skip(caller, call));

@@ -142,7 +142,7 @@ public final class Readers {
 
   /** Under the rules of release 0.4, no caller waits for the reply of a clean-up. */
   private boolean isWorthWaitingFor(TaskRecord cleanup) {
-    return (cleanup.isOpen() || cleanup.hasFailed())
+    return (cleanup.isOpen() || cleanup.isFailedOrStuck())
         && !state.compat().contains(cleanup.content().readKind());
   }
 
@@ -162,7 +162,7 @@ public final class Readers {
                     Requests.isUnanswered(it.history(), sent)
                         || state.attachments().backlogs().find(it, sent).isPresent());
     if (replier.isPresent()) {
-      boolean answers = isOver || replier.get().hasFailed();
+      boolean answers = isOver || replier.get().isFailedOrStuck();
       if (answers) {
         replies.find(caller, call, replier.get().id());
       }

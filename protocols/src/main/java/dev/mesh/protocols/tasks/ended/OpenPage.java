@@ -83,7 +83,7 @@ final class OpenPage {
 
   void add(TaskRecord ended, String kind) {
     weight += PageWeight.of(ended);
-    if (!ended.hasFailed()) {
+    if (!ended.isFailedOrStuck()) {
       records.bytes(ended::writeTo);
       summary.add(ended, kind);
     }

@@ -42,6 +42,8 @@ public final class Started {
    * A child, as {@code ID CHECK attached} or {@code ID CHECK detached}.
    *
    * @param check lets a later run recognize the child: its kind, and perhaps {@code /} and a hash
+   * @param isDetached whether no cancel of the parent reaches the child. Only the parent's code
+   *     tells a child inside {@code uncancellable} from one that goes on by itself
    */
   public record Child(String id, String check, boolean isDetached) {
     public static boolean isStoredIn(HistoryEntry step) {

@@ -209,7 +209,16 @@ public record TaskRecord(
     return storedSeed.orElseGet(() -> Seed.ofSubmission(id, submittedAt, order));
   }
 
+  /** Returns whether the task has failed, and is not stuck. */
   public boolean hasFailed() {
+    return isFailedOrStuck() && !isStuck();
+  }
+
+  /**
+   * Returns whether the task waits for a manual retry. Both states are stored and answered as
+   * failed.
+   */
+  public boolean isFailedOrStuck() {
     return end.isPresent() && end.get().status() == Status.FAILED;
   }
 
@@ -222,7 +231,9 @@ public record TaskRecord(
     return isOpen() && stop.isPresent();
   }
 
-  /** Returns whether an exact task has failed before its work was settled and undone. */
+  /**
+   * Returns whether an exact task has stopped with an error before its work was settled and undone.
+   */
   public boolean isStuck() {
     return end.isPresent() && end.get().isStuck();
   }
@@ -308,7 +319,7 @@ public record TaskRecord(
   }
 
   private Bytes result() {
-    return end.isEmpty() || hasFailed() ? Bytes.EMPTY : end.get().output();
+    return end.isEmpty() || isFailedOrStuck() ? Bytes.EMPTY : end.get().output();
   }
 
   /** Returns the size of a new task's record. */

@@ -169,7 +169,9 @@ final class Audience {
       Optional<String> proxy = proxyOf(child);
       Optional<TaskRecord> next;
       if (proxy.isPresent() && !state.entry.ledger().keeps(proxy.get())) {
-        return Optional.of(child).filter(TaskRecord::hasFailed).map(it -> ofProxy(it, proxy.get()));
+        return Optional.of(child)
+            .filter(TaskRecord::isFailedOrStuck)
+            .map(it -> ofProxy(it, proxy.get()));
       } else if (proxy.isPresent()) {
         next = state.findBrief(proxy.get()).map(TaskRow::record);
       } else {
@@ -178,7 +180,7 @@ final class Audience {
         if (warning.isPresent()) {
           return warning;
         }
-        next = parent.map(Parent::task).filter(it -> it.hasFailed() && !isCompensating(it));
+        next = parent.map(Parent::task).filter(it -> it.isFailedOrStuck() && !isCompensating(it));
       }
       if (next.isEmpty() || ofCopy(next.get()).isPresent()) {
         return next.flatMap(Audience::ofCopy);
@@ -217,7 +219,7 @@ final class Audience {
     } else if (state.findBrief(child.id()).isEmpty()) {
       return parent.filter(Parent::hasOutcome).map(it -> ofOldOutcome(child, it));
     }
-    return parent.filter(any -> child.hasFailed()).flatMap(it -> ofCompensation(child, it));
+    return parent.filter(any -> child.isFailedOrStuck()).flatMap(it -> ofCompensation(child, it));
   }
 
   private static String ofOldOutcome(TaskRecord child, Parent parent) {

@@ -35,7 +35,7 @@ public final class CleanupView {
         task.end()
             .map(
                 it ->
-                    task.hasFailed() || task.history().has(EntryKind.TERMINATED)
+                    task.isFailedOrStuck() || task.history().has(EntryKind.TERMINATED)
                         ? it
                         : new End(Status.COMPLETED, Bytes.EMPTY, 0, it.at()));
     // A terminated task has only the entry of its cancel.

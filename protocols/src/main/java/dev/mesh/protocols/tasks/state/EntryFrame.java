@@ -174,7 +174,7 @@ final class EntryFrame implements LedgerEntry.Applier {
     TaskRow stripped = task.with(task.record().withoutData()).with(Waits.NONE);
     state.dependencies.forget(task);
     state.tasks.replace(task, stripped);
-    if (task.record().hasFailed()) {
+    if (task.record().isFailedOrStuck()) {
       state.failures.remove(task);
       state.failures.add(stripped);
     } else {

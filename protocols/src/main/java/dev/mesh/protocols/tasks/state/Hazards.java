@@ -107,7 +107,7 @@ final class Hazards {
 
   /** The parent of an open or a failed task gets its new end, unless it has gone on. */
   private Optional<String> openParent() {
-    boolean tellsParent = task.isOpen() || task.hasFailed();
+    boolean tellsParent = task.isOpen() || task.isFailedOrStuck();
     return Parents.of(state, task.id())
         .filter(it -> repair.action() == Action.RERUN && it.task().isOpen())
         .filter(tellsParent ? Parent::hasHandledFailure : Parent::hasOutcome)
@@ -120,7 +120,7 @@ final class Hazards {
   private Optional<String> exactAncestor() {
     return repair.action() == Action.RERUN
             && state.has(Behaviour.ENDINGS)
-            && (task.isOpen() || task.hasFailed())
+            && (task.isOpen() || task.isFailedOrStuck())
             && exact.filter(ExactCut::isInEnding).isEmpty()
         ? RetryRefusals.byAncestors(state, task.id())
         : Optional.empty();
@@ -222,7 +222,7 @@ final class Hazards {
         exact.isPresent()
             ? !Undos.pending(cut.history()).isEmpty()
             : compensations.hasWorkBefore(cut);
-    boolean mayGoOn = task.isOpen() || task.hasFailed();
+    boolean mayGoOn = task.isOpen() || task.isFailedOrStuck();
     String id = task.id();
     return present(
         Audience.ofPredecessors(state, task),

@@ -94,7 +94,7 @@ final class Invariants {
             .map(Failures.Failure::id)
             .collect(Collectors.toSet()),
         tasks.stream()
-            .filter(it -> it.record().hasFailed() && !it.needsOperator())
+            .filter(it -> it.record().isFailedOrStuck() && !it.needsOperator())
             .map(TaskRow::id)
             .collect(Collectors.toSet()));
   }

@@ -44,7 +44,7 @@ public final class LedgerImport {
   public void addEnded(TaskRecord task, long endedAt) {
     removeFailed(task.id());
     TaskRow row = TaskRow.of(task, endedAt).moved(task, endedAt, state.ended.number());
-    if (task.hasFailed()) {
+    if (task.isFailedOrStuck()) {
       addFailed(state.markedIfOld(row));
     } else {
       state.kinds.add(row.kind(), task);

@@ -580,9 +580,7 @@ final class LedgerRules {
 
   private Verdict skip(Change.Skip change) {
     Optional<TaskRow> blocker =
-        tasks
-            .find(change.id())
-            .filter(it -> it.isHead() && it.record().hasFailed() && !it.record().isStuck());
+        tasks.find(change.id()).filter(it -> it.isHead() && it.record().hasFailed());
     blocker.ifPresent(state.keys::skip);
     return doneIf(blocker.isPresent());
   }
@@ -646,7 +644,7 @@ final class LedgerRules {
     Optional<TaskRow> task =
         tasks
             .find(change.id())
-            .filter(it -> it.record().hasFailed() && it.record().order() == change.order());
+            .filter(it -> it.record().isFailedOrStuck() && it.record().order() == change.order());
     task.ifPresent(tasks::removeFailed);
     task.ifPresent(state.failures::dropped);
     return doneIf(task.isPresent());

@@ -56,7 +56,7 @@ final class Leftovers {
       return state.kept.findWhole(keyed.get()).flatMap(this::inOrBelow);
     }
     return keyed
-        .filter(any -> task.hasFailed())
+        .filter(any -> task.isFailedOrStuck())
         .map(
             "the keyed child '%s' has failed; if it has done work that must be undone, cancel it first to let it clean up"
                 ::formatted);
@@ -82,7 +82,7 @@ final class Leftovers {
               "task '%s' is stuck, with work that is neither finished nor undone; retry, cancel or terminate it first"
                   .formatted(task.id()))
           .filter(any -> task.isStuck());
-    } else if (!task.hasFailed()
+    } else if (!task.isFailedOrStuck()
         || state.find(task.id()).filter(state.cleanups::canUndo).isEmpty()) {
       return Optional.empty();
     }

@@ -40,7 +40,7 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     if (row.isPresent()) {
       TaskRecord own = row.get().record();
       TaskRecord task =
-          own.hasFailed() && call instanceof Call.Get ? Audience.warned(state, own) : own;
+          own.isFailedOrStuck() && call instanceof Call.Get ? Audience.warned(state, own) : own;
       task = withError(state, task);
       TaskView view = task.isOpen() ? viewOfOpen.apply(row.get()) : TaskView.of(task);
       view = call instanceof Call.Get ? withUnread(state, view) : view;

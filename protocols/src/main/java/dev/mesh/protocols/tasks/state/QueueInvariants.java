@@ -72,7 +72,7 @@ record QueueInvariants(LedgerState state, List<TaskRow> tasks) {
     Invariants.checkEqual(
         "whether " + key + " is blocked",
         state.keyRows.isBlocked(key),
-        heads.stream().anyMatch(it -> it.record().hasFailed()));
+        heads.stream().anyMatch(it -> it.record().isFailedOrStuck()));
     Invariants.require(
         row.phase() != KeyQueue.Phase.STOPPING || state.holds.isStopping(row.head()),
         () -> key + " waits for ever for the run of " + row.head());

@@ -162,7 +162,7 @@ public final class Redistribution {
             copy(task.with(whole), offset);
             state.shared.acquire(task, source.shared);
           }
-          if (task.record().hasFailed()) {
+          if (task.record().isFailedOrStuck()) {
             countEnded(task.record());
           }
           target.storeIfDue();
@@ -184,7 +184,7 @@ public final class Redistribution {
       state.dependencies.linkLater(task, false);
     }
     state.childOrders.cancelAgain(task);
-    if (record.hasFailed()) {
+    if (record.isFailedOrStuck()) {
       target.addFailed(task.moved(record, task.since(), state.ended.number()));
     } else {
       state.tasks.add(task.isProxy() ? state.proxies.asked(task) : task);

@@ -69,7 +69,7 @@ final class Release02Rules {
   /** Only a failed task kept its payload, and pages were closed accordingly. */
   private void end(TaskRow task, End end) {
     TaskRecord ended = Release02.unmarked(task.record()).ended(end, state.bounds);
-    today.close(task, task, ended.hasFailed() ? ended : ended.withoutPayload(), end);
+    today.close(task, task, ended.isFailedOrStuck() ? ended : ended.withoutPayload(), end);
   }
 
   private Verdict retry(Change.Retry change) {

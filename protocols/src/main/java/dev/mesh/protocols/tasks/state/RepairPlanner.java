@@ -127,7 +127,7 @@ public final class RepairPlanner {
       return rerun(task.get());
     }
     require(
-        task.get().isOpen() || task.get().hasFailed() || repair.action() == Action.REDELIVER,
+        task.get().isOpen() || task.get().isFailedOrStuck() || repair.action() == Action.REDELIVER,
         "has ended, so no signal waits for it");
     SignalRepair signal =
         SignalRepair.of(state, task.get(), repair).orElseThrow(() -> unknownEntry("signal"));
@@ -159,7 +159,7 @@ public final class RepairPlanner {
 
   private Planned supply(TaskRecord task) throws Refusal {
     require(
-        task.isOpen() || task.hasFailed(),
+        task.isOpen() || task.isFailedOrStuck(),
         "has ended, so it needs no outcome; run it again instead");
     require(
         task.history().isExact(),
@@ -326,7 +326,7 @@ public final class RepairPlanner {
           child == null || !child.record().isStuck(),
           "has the stuck child '%s'; retry, cancel or terminate that child first"
               .formatted(it.getValue().id()));
-      boolean hasFailed = child != null && child.record().hasFailed();
+      boolean hasFailed = child != null && child.record().isFailedOrStuck();
       if (hasFailed || (child != null && compensations.isMarked(it.getKey()))) {
         work += child.weight();
         if (work > MAX_LOTS * state.bounds.lotBytes()) {

@@ -150,7 +150,7 @@ final class Repairs {
   private void supply(String id, Repair repair) {
     state
         .find(id)
-        .filter(it -> it.record().hasFailed())
+        .filter(it -> it.record().isFailedOrStuck())
         .ifPresent(it -> rules.reopen(new Change.Reopen(id)));
     TaskRow task = state.find(id).orElseThrow();
     TaskRow next =
@@ -206,7 +206,7 @@ final class Repairs {
       notes.add("the earlier run is kept as '%s'".formatted(kept));
     }
     notes.add(note);
-    if (old.hasFailed()) {
+    if (old.isFailedOrStuck()) {
       rules.reopen(state.children.settled(state.find(id).orElseThrow()));
     } else if (!old.isOpen()) {
       restart(old);

@@ -25,7 +25,7 @@ public final class RetryRefusals {
         .filter(any -> state.has(Behaviour.ENDINGS))
         .flatMap(state::find)
         .map(TaskRow::record)
-        .filter(it -> it.hasFailed() && !it.isStuck())
+        .filter(it -> it.hasFailed())
         .flatMap(it -> byAncestors(state, id).or(() -> own(it)).or(() -> byProxy(it)))
         .map(it -> "task '%s' %s".formatted(id, it));
   }
@@ -34,7 +34,7 @@ public final class RetryRefusals {
   static Optional<TaskRow> allowedBy(LedgerState state, Letter.Retry letter) {
     return state
         .find(letter.task())
-        .filter(it -> it.record().hasFailed() && !it.hasPassed())
+        .filter(it -> it.record().isFailedOrStuck() && !it.hasPassed())
         .filter(it -> OwnIds.isBehind(it.record(), letter.caller()) && own(it.record()).isEmpty());
   }
 
@@ -98,7 +98,7 @@ public final class RetryRefusals {
     TaskRecord task = parent.task();
     History history = task.history();
     return parent.hasHandledFailure()
-        || !(task.isOpen() || task.hasFailed())
+        || !(task.isOpen() || task.isFailedOrStuck())
         || history.has(EntryKind.CANCEL)
         || history.has(EntryKind.STOP.entry(parent.entry()))
         || Undos.unwindsFrom(history, history.positionOf(EntryKind.START.entry(parent.entry())));

@@ -47,7 +47,7 @@ record SignalRepair(LedgerState state, TaskRecord task, boolean isDrop, HistoryE
 
   /** Returns whether the signal is still in the queue of a task that can take it. */
   boolean isQueued() {
-    return label().reason().isEmpty() && (task.isOpen() || task.hasFailed());
+    return label().reason().isEmpty() && (task.isOpen() || task.isFailedOrStuck());
   }
 
   /** Tells the signal from the next one, which may get its name. */
@@ -96,7 +96,7 @@ record SignalRepair(LedgerState state, TaskRecord task, boolean isDrop, HistoryE
           "cannot deliver '%s' again while '%s' is running, because that would stop its steps; try again when it waits, or pause its kind first");
     } else if (isQueued()) {
       return Optional.of("has failed, and '%s' still waits for it; retry the task")
-          .filter(any -> task.hasFailed());
+          .filter(any -> task.isFailedOrStuck());
     } else if (next.isEmpty()) {
       return Optional.of(
           "has ended, and no open task has the id '%2$s'; start one with a signal, or run the task again, and deliver '%1$s' then");

@@ -157,7 +157,7 @@ final class StoredTasks implements TaskStore {
   @Override
   public void replaceKept(TaskRow before, TaskRow after) {
     replace(before, after);
-    if (before.record().hasFailed()) {
+    if (before.record().isFailedOrStuck()) {
       state.failures.remove(before);
       state.failures.add(after);
     }

@@ -112,7 +112,7 @@ final class Terminations {
           new Letter.Terminate(child, order.by(), task.isProxy() ? task.id() : ""));
     }
     if (!task.isProxy() && canEnd(task.record())) {
-      if (task.record().hasFailed()) {
+      if (task.record().isFailedOrStuck()) {
         rules.reopen(Optional.of(task), task, task.record().withoutEnd());
       }
       state.tasks.change(state.find(task.id()), it -> marked(it, order.by()));

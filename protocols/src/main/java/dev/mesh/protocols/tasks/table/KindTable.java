@@ -107,7 +107,7 @@ public final class KindTable {
       add(tally, Counter.OPEN_BYTES, sign * task.bytes());
     } else {
       add(tally, Counter.of(task.end().orElseThrow().status()), sign);
-      add(tally, Counter.FAILED_BYTES, task.hasFailed() ? sign * task.bytes() : 0);
+      add(tally, Counter.FAILED_BYTES, task.isFailedOrStuck() ? sign * task.bytes() : 0);
     }
   }
 

@@ -172,7 +172,7 @@ public final class Attachments {
 
   /** A failed task gives its space back last, and never while it blocks a key or is stuck. */
   public boolean isShelved(TaskRow task) {
-    return task.record().hasFailed() && !task.needsOperator() && takesSpace(task);
+    return task.record().isFailedOrStuck() && !task.needsOperator() && takesSpace(task);
   }
 
   private void shelve(TaskRow task) {

@@ -276,7 +276,7 @@ public final class ChildProxies {
       return;
     } else if (proxy.record().isOpen() && proxy.seat().stage() != Seat.Stage.RETURNED) {
       tasks.replace(proxy, returned(proxy, letter));
-    } else if (proxy.record().hasFailed()
+    } else if (proxy.record().isFailedOrStuck()
         && isCompleted(letter.end())
         && entry.has(Behaviour.RETRY_OF_PROXY)) {
       // The child was retried. A retry of its proxy may come when the child's id is forgotten.

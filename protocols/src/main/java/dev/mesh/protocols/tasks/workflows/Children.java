@@ -288,7 +288,9 @@ public final class Children {
     TaskRow next = child.ownedBy(new Owner(heir, step, isCancelled));
     if (isCancelled && child.record().isStuck()) {
       tasks.replaceKept(child, rules.stops.cancelled(next, ""));
-    } else if (entry.has(Behaviour.HANDLED_FAILURES) && child.record().hasFailed() && !isDetached) {
+    } else if (entry.has(Behaviour.HANDLED_FAILURES)
+        && child.record().isFailedOrStuck()
+        && !isDetached) {
       tasks.replaceKept(child, handled(next, parent)); // it must not run after the clean-up
     } else {
       tasks.replace(child, next);

@@ -81,7 +81,7 @@ public final class Cleanups {
   /** Returns whether a task is a failed workflow, which a cancel can still undo. */
   public boolean canUndo(TaskRow task) {
     return entry.ledgerHas(Behaviour.CANCEL_OF_FAILED)
-        && task.record().hasFailed()
+        && task.record().isFailedOrStuck()
         && !task.record().content().isPayloadUnknown()
         && needsCleanup(task);
   }
@@ -232,7 +232,10 @@ public final class Cleanups {
     kept.filter(it -> it.record().isOpen())
         .ifPresent(it -> tasks.replace(it, rules.workflows.begun(it, mark)));
     kept.filter(
-            it -> entry.has(Behaviour.CANCEL_OF_FAILED) && it.record().hasFailed() && !canUndo(it))
+            it ->
+                entry.has(Behaviour.CANCEL_OF_FAILED)
+                    && it.record().isFailedOrStuck()
+                    && !canUndo(it))
         .ifPresent(it -> tasks.replaceKept(it, rules.workflows.begun(it, mark)));
     Optional<TaskRecord> ended = endedTasks.find(id).filter(it -> hasToken(it, token));
     ended

@@ -43,7 +43,7 @@ public final class EarlierTasks {
    * nothing retries it; its error stays among its attempts.
    */
   static TaskRecord renamed(TaskRecord task, String id, long now) {
-    TaskRecord source = task.hasFailed() ? task.withoutEnd() : task;
+    TaskRecord source = task.isFailedOrStuck() ? task.withoutEnd() : task;
     History history =
         source
             .history()

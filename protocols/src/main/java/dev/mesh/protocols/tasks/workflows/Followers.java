@@ -141,7 +141,8 @@ public final class Followers {
 
   /** A successor that has failed with its predecessor goes on watching, and can be retried. */
   private boolean isWatching(String successor, TaskRecord task) {
-    return (task.isOpen() || task.hasFailed()) && rules.watchers.isWatching(successor, task.id());
+    return (task.isOpen() || task.isFailedOrStuck())
+        && rules.watchers.isWatching(successor, task.id());
   }
 
   /** Returns the notification of a task, from its mark or as long as it is kept itself. */

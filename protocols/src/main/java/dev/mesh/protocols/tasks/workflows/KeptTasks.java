@@ -91,9 +91,9 @@ public final class KeptTasks {
    */
   public void add(TaskRow task, TaskRecord shown) {
     long now = entry.steady();
-    boolean isOnPage = shown.hasFailed() || retentions.of(task.kind()).isEmpty();
+    boolean isOnPage = shown.isFailedOrStuck() || retentions.of(task.kind()).isEmpty();
     if (entry.has(Behaviour.ARCHIVE)
-        && !shown.hasFailed()
+        && !shown.isFailedOrStuck()
         && (!isOnPage
             || shown.largeBytes() > 0
             || attachments.hasAny(task)
@@ -199,7 +199,7 @@ public final class KeptTasks {
             .findBrief(task.id())
             .map(Archive.Entry::at)
             .or(() -> endedTasks.lastEndBeside(task.id()))
-            .filter(any -> !task.isOpen() && !task.hasFailed())
+            .filter(any -> !task.isOpen() && !task.isFailedOrStuck())
             .orElse(entry.steady());
     add(new Archive.Entry(kept, endedAt, EndedTasks.UNKNOWN, false, kept.bytes()));
     kinds.add(kept.content().readKind(), kept);
@@ -310,7 +310,7 @@ public final class KeptTasks {
   /** Returns whether a task from {@link #findWhole} has all of its history. */
   public boolean isWhole(TaskRecord task) {
     return task.isOpen()
-        || task.hasFailed()
+        || task.isFailedOrStuck()
         || archive.findBrief(task.id()).isPresent()
         || Previews.areWhole(task.history(), bounds);
   }
@@ -361,7 +361,8 @@ public final class KeptTasks {
     Optional<TaskRecord> task = tasks.findRecord(id);
     Optional<String> failed =
         Stream.of(id, Cleanups.idFor(id))
-            .filter(it -> tasks.findBrief(it).filter(row -> row.record().hasFailed()).isPresent())
+            .filter(
+                it -> tasks.findBrief(it).filter(row -> row.record().isFailedOrStuck()).isPresent())
             .findFirst();
     if (task.filter(it -> !it.content().readKind().equals(kind)).isPresent()) {
       return Optional.of(

@@ -57,7 +57,7 @@ public final class Release02 {
     boolean hasRun =
         history.awaits().isPresent()
             || history.entries().stream().anyMatch(it -> it.kind().has(Trait.REPLAYED));
-    if (!hasRun || !(record.isOpen() || record.hasFailed())) {
+    if (!hasRun || !(record.isOpen() || record.isFailedOrStuck())) {
       return task;
     }
     HistoryEntry mark = new HistoryEntry(EntryKind.UPGRADED, record.submittedAt(), Bytes.EMPTY);

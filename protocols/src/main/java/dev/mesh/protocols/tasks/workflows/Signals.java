@@ -212,7 +212,7 @@ public final class Signals {
   private boolean hasEndedWithout(TaskRecord task, String sent) {
     TaskRecord last = cleanupOf(task).orElse(task);
     return !task.isOpen()
-        && !task.hasFailed()
+        && !task.isFailedOrStuck()
         && !rules.compat.contains(task.content().readKind())
         && !rules.nextTasks.isDue(task.id())
         && StartingSignals.unusedIds(last.history()).contains(sent);

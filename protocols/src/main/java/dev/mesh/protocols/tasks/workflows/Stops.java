@@ -110,7 +110,7 @@ public final class Stops {
     TaskRecord task = failed.record();
     boolean hasUnwound =
         task.isStuck() ? task.history().has(EntryKind.UNWIND) : isEnding(task.history());
-    return task.hasFailed() && settlesFirst(task) && !hasUnwound && !failed.hasPassed();
+    return task.isFailedOrStuck() && settlesFirst(task) && !hasUnwound && !failed.hasPassed();
   }
 
   // ---- transitions

@@ -168,7 +168,7 @@ class BetweenLedgersTest {
     String before = first.submit("before", spec());
     String after = second.submit("after", spec().after(before));
     first.end(before, Outcome.PERMANENT_FAILURE, "no");
-    assertTrue(second.state.find(after).orElseThrow().record().hasFailed());
+    assertTrue(second.state.find(after).orElseThrow().record().isFailedOrStuck());
 
     first.call(new Call.Retry(1, before));
     second.call(new Call.Retry(2, after));

@@ -140,7 +140,7 @@ public final class EndingSimulation {
       mesh.call(id, it -> new OperatorCall.RepairTask(it, id, terminate));
     } else if (draw < 15) {
       mesh.tasks().stream()
-          .filter(it -> it.isProxy() && it.record().hasFailed())
+          .filter(it -> it.isProxy() && it.record().isFailedOrStuck())
           .map(TaskRow::id)
           .filter(it -> childOfProxy.get(it).contains("own"))
           .forEach(id -> mesh.call(id, it -> new Call.Retry(it, id)));

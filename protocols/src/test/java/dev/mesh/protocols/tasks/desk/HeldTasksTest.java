@@ -208,7 +208,7 @@ class HeldTasksTest {
 
     assertTrue(task().isOpen());
     desk.pass(1);
-    assertTrue(task().hasFailed());
+    assertTrue(task().isFailedOrStuck());
   }
 
   @Test

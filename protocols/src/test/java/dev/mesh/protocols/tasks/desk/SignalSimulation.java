@@ -113,7 +113,7 @@ public final class SignalSimulation {
       rerun();
     } else if (draw < 18) {
       repairSignal();
-    } else if (task.view(task.id).hasFailed()) {
+    } else if (task.view(task.id).isFailedOrStuck()) {
       assertEquals(Fate.TOO_LATE, post(new Sent("a", "late", "", false)));
       task.call(it -> new Call.Retry(it, task.id));
     } else if (draw < 21) {

@@ -124,7 +124,7 @@ class Release02Test {
                       Wait.forTask("run:2", id + ":2"))),
               now + 2);
       case 12 ->
-          task.filter(TaskRecord::hasFailed)
+          task.filter(TaskRecord::isFailedOrStuck)
               .<Change>map(it -> new Change.Release02Reopen(id, it))
               .orElse(new Change.Pause("work", draws.chance(50)));
       default ->

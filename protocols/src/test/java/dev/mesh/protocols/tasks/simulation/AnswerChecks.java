@@ -190,7 +190,7 @@ final class AnswerChecks {
         && model.endingsSince(task.id, 0).findAny().isEmpty()) {
       checkReceived(new ContentCall.Signal(0, task.id, it.name(), it.signalId(), it.value()));
     }
-    if (!found.isOpen() && !found.hasFailed() && !task.isOpen()) {
+    if (!found.isOpen() && !found.isFailedOrStuck() && !task.isOpen()) {
       assertEquals(task.tags, found.content().readTags().all(), task::toString);
       assertEquals(task.spec.headers(), found.content().readHeaders(), task::toString);
       checkPreviews(task, found.history().entries());

@@ -236,7 +236,10 @@ final class LogChecks implements LedgerEntry.Applier {
     Optional<ModelTask> task = model.find(id).filter(it -> it.isOpen() || it.isFailed());
     if (task.isEmpty()) {
       task =
-          ledger.find(id).filter(TaskRecord::hasFailed).map(it -> tasks.accept(id, it.content()));
+          ledger
+              .find(id)
+              .filter(TaskRecord::isFailedOrStuck)
+              .map(it -> tasks.accept(id, it.content()));
       world.coverage.addIf(task.isPresent(), Situation.DISCARDED_SUBMISSION);
       task.ifPresent(it -> world.keys.discardedAfterForgetting(id));
     }

@@ -121,7 +121,8 @@ final class Submitters {
           if (plan.key.isPresent() && !(answer instanceof Answer.Refused)) {
             confirmed.add(new Confirmed(answer.call(), caller, plan));
           }
-          boolean hasFailed = answer instanceof Answer.Found it && it.task().record().hasFailed();
+          boolean hasFailed =
+              answer instanceof Answer.Found it && it.task().record().isFailedOrStuck();
           if (hasFailed && world.hasFaults() && draws.chance(60)) {
             operator.retry(id);
           }
