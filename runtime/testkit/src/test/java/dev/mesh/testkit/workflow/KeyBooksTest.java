@@ -235,6 +235,20 @@ class KeyBooksTest extends KitFixture {
   }
 
   @Test
+  void anExactRunWithoutCallsGetsNoAdviceToBecomeExact() {
+    workflows.handle(
+        TEXT.exact(),
+        (text, steps) -> {
+          steps.uncancellable(() -> steps.setKeyState("open"));
+          throw new PermanentFailure("no receipt");
+        });
+    TaskHandle<String> task = workflows.start(TEXT.task("").key("k"));
+    kit.runUntilIdle();
+    assertContains("no receipt", task.view().error().orElseThrow());
+    assertEquals(List.of(), task.view().warnings());
+  }
+
+  @Test
   void aCleanupDoesNotWaitForACompensationThatNeedsItsKey() {
     handleTexts();
     workflows.handle(
