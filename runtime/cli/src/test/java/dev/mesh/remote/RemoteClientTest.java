@@ -65,4 +65,7 @@ class RemoteClientTest {
 
   @Nested
   class Worker extends WorkerCases {}
+
+  @Nested
+  class ManyKinds extends ManyKindsCases {}
 }

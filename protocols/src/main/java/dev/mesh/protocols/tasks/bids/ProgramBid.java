@@ -67,8 +67,11 @@ public final class ProgramBid extends Contender {
 
   // ---- claims
 
-  void update(WorkerCall.Load latest) {
+  /** Returns whether the program has told another number of slots than before. */
+  boolean update(WorkerCall.Load latest) {
+    boolean hasOtherSlots = latest.slots() != load.slots();
     load = latest;
+    return hasOtherSlots;
   }
 
   /** Lets a claim take part in auctions. */
@@ -140,6 +143,10 @@ public final class ProgramBid extends Contender {
 
   boolean isIdle() {
     return claims.isEmpty() && held == 0;
+  }
+
+  boolean isFull() {
+    return held >= slots();
   }
 
   boolean hasLeft() {

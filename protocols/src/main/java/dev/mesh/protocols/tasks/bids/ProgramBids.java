@@ -102,9 +102,16 @@ public final class ProgramBids {
                     wanted.kinds(), wanted.capabilities(), Optional.empty(), 0));
     identify(id, claim, load);
     OpenClaim open = new OpenClaim(caller, claim, bid, until, turns.getAsLong());
-    bid.update(load);
+    if (bid.update(load) && id.session().isPresent() && !isPartOfFullPool(id, bid)) {
+      bid.record.noteSlots(bid.kinds(), load.slots());
+    }
     bid.add(open);
     return open;
+  }
+
+  /** A full program may ask for some of its kinds, to end a deadlock. */
+  private boolean isPartOfFullPool(WorkerId id, ProgramBid bid) {
+    return of(id).stream().anyMatch(it -> it.isFull() && it.kinds().containsAll(bid.kinds()));
   }
 
   /** Gives a session its own record, once a claim shows whose session it is. */

@@ -14,6 +14,12 @@ final class TrackRecord {
   final WorkerName name;
   private final Map<String, KindRecord> kinds = new LinkedHashMap<>();
 
+  /**
+   * The slots of each kind that a program has claimed alone. Idle kinds may later share a claim,
+   * which tells only the slots of one.
+   */
+  private final Map<String, Integer> ownSlots = new LinkedHashMap<>();
+
   TrackRecord(WorkerName name) {
     this.name = name;
   }
@@ -31,6 +37,19 @@ final class TrackRecord {
 
   Set<String> kinds() {
     return kinds.keySet();
+  }
+
+  /** Notes the slots that a claim for these kinds has told. */
+  void noteSlots(Set<String> claimed, int slots) {
+    ownSlots.entrySet().removeIf(it -> claimed.contains(it.getKey()) && it.getValue() != slots);
+    if (claimed.size() == 1 && slots > 0 && ownSlots.size() < MAX_KINDS) {
+      ownSlots.put(claimed.iterator().next(), slots);
+    }
+  }
+
+  /** Returns 0 unless the kind is known to have slots of its own. */
+  int ownSlots(String kind) {
+    return ownSlots.getOrDefault(kind, 0);
   }
 
   /** Returns the share of good recent tries, as the mean of the kinds. */

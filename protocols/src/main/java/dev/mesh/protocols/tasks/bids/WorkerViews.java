@@ -120,7 +120,8 @@ public final class WorkerViews {
     SortedSet<String> kinds = new TreeSet<>(running.keySet());
     bids.forEach(it -> kinds.addAll(it.kinds()));
     Contender latest = Collections.min(bids, Comparator.comparingLong(WorkerViews::silentMillis));
-    int slots = latest instanceof WorkerAccount peer ? peer.allSlots() : slotsOfProgram(bids);
+    int slots =
+        latest instanceof WorkerAccount peer ? peer.allSlots() : slotsOfProgram(record, bids);
     return new WorkerView(
         record.name,
         bids.stream().flatMap(it -> it.capabilities().stream()).distinct().sorted().toList(),
@@ -141,10 +142,15 @@ public final class WorkerViews {
             .toList());
   }
 
-  /** Adds up the pools of a program. Bids with a kind in common stand for one pool. */
-  private static int slotsOfProgram(List<Contender> bids) {
+  /**
+   * Adds up the pools of a program. Bids with a kind in common stand for one pool, unless their
+   * kinds have slots of their own.
+   */
+  private static int slotsOfProgram(TrackRecord record, List<Contender> bids) {
     Set<String> kinds = new HashSet<>();
-    int sum = 0;
+    bids.forEach(it -> kinds.addAll(it.kinds()));
+    kinds.removeIf(it -> record.ownSlots(it) == 0);
+    int sum = kinds.stream().mapToInt(record::ownSlots).sum();
     int largest = 0;
     for (Contender bid : bids) {
       int slots = ((ProgramBid) bid).slots();

@@ -92,6 +92,38 @@ class MarketTest {
     return programs.call(new WorkerCall.SetDrained(desk.nextCall(), name, isDrained));
   }
 
+  /** Sends a claim for some kinds, and returns the slots that the program is then shown with. */
+  private int slotsAfterClaim(int slots, String... kinds) {
+    long number = desk.nextCall();
+    WorkerId id = new WorkerId(new PeerId("many"), number, Optional.of(session));
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of(kinds), Set.of(), Optional.empty(), slots);
+    desk.call(
+        new WorkerCall.Bid(
+            new WorkerCall.Claim(number, id, wanted, 0, false, false),
+            new WorkerCall.Load(slots, 50, "0a1b2c3d")));
+    return workers().workers().get(0).slots();
+  }
+
+  @Test
+  void kindsKeepTheirOwnSlotsWhileTheyShareAClaim() {
+    slotsAfterClaim(4, "a");
+    slotsAfterClaim(4, "b");
+    for (int i = 0; i < 3; i++) {
+      desk.pass(40_000);
+      assertEquals(8, slotsAfterClaim(4, "a", "b"));
+    }
+    assertEquals(5, slotsAfterClaim(5, "a", "b"));
+  }
+
+  @Test
+  void aPoolCountsOnceIfItGrowsOrAsksForSomeOfItsKinds() {
+    slotsAfterClaim(1, "a");
+    desk.submit("t");
+    assertEquals(1, slotsAfterClaim(1, "a", "b", "work"));
+    assertEquals(1, slotsAfterClaim(1, "b"));
+  }
+
   @Test
   void aPreferredCapabilityOutbidsAnIdlePeerAndAnOlderClaim() {
     desk.offer(A, 4);

@@ -1,24 +1,14 @@
 package dev.mesh.client.worker;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Reply;
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.json.runs.Claiming;
-import dev.mesh.task.json.runs.LoadHeader;
-import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.host.RunInput;
-import dev.mesh.task.telemetry.ProcessorLoad;
-import dev.mesh.wire.Refusal;
-import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,66 +17,40 @@ import java.util.concurrent.Executor;
 
 /**
  * The loop that claims tasks for all free slots, and starts their runs. One claim is under way at a
- * time, so that claims grow with the load.
+ * time, so that claims grow with the load. The loop has no thread while {@link IdleKinds} claims in
+ * its place.
  */
 final class Claims {
   private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
-  private static final String WORK = "/v1/work";
-  private static final Set<String> DENIALS = Set.of("unauthorized", "forbidden");
-  private static final Duration WAIT = Duration.ofSeconds(10);
-  private static final long FIRST_PAUSE_MILLIS = 50;
-  private static final long LONGEST_PAUSE_MILLIS = 2_000;
 
-  private final MeshClient client;
-  private final MeshClient waitingClient;
-  private final String instance;
-  private final WorkerOptions options;
-  private final Slots slots;
-  private final Sessions sessions;
-  private final Strays strays;
+  /**
+   * A kind is idle after this time without a task. The mesh remembers each set of kinds for as
+   * long, so a shorter time would fill its auctions with old sets.
+   */
+  private static final long BUSY_NANOS = Duration.ofMinutes(1).toNanos();
+
+  final Slots slots;
   final RunCache cache = new RunCache();
+  private final SharedParts shared;
+  private final Claimer claimer;
+  private final IdleKinds idle;
   private final Reports reports;
   private final Declarations declarations;
   private final Executor pool;
   private final Instruments instruments;
   private final Map<String, TaskHandler> handlers = new ConcurrentHashMap<>();
-  private final Thread thread = new Thread(this::run, "mesh-worker-claims");
+  private volatile Optional<Thread> thread = Optional.empty();
+  private volatile long busyUntilNanos = System.nanoTime();
 
-  /** Empty if the access token has a name, which the mesh then uses. */
-  private volatile Optional<String> name;
-
-  /** Whether {@link #replaceClaim} has cut the present claim short. */
-  private boolean wasInterrupted;
-
-  private long pauseMillis;
-  private String lastProblem = "";
-  private volatile Optional<String> denial = Optional.empty();
-
-  /** Whether the thread waits for a peer, and so may be interrupted. Guarded by this object. */
-  private boolean isAsking;
-
-  Claims(
-      MeshClient client,
-      String name,
-      String instance,
-      WorkerOptions options,
-      Slots slots,
-      Sessions sessions,
-      Executor pool,
-      Instruments instruments) {
-    this.client = client;
-    this.waitingClient = client.withTimeouts(Duration.ZERO, WAIT.plus(RemoteWorker.ANSWER_TIMEOUT));
-    this.name = Optional.of(name);
-    this.instance = instance;
-    this.options = options;
+  Claims(SharedParts shared, Slots slots, Executor pool, Instruments instruments) {
+    this.shared = shared;
     this.slots = slots;
-    this.sessions = sessions;
-    this.strays = new Strays(new RemoteMesh(client), sessions, slots);
-    this.reports = new Reports(client, pool);
-    this.declarations = new Declarations(client);
+    this.claimer = new Claimer(shared, slots.size(), slots::isClosed);
+    this.idle = shared.idleKinds(slots.size());
+    this.reports = new Reports(shared.client, pool);
+    this.declarations = new Declarations(shared.client);
     this.pool = pool;
     this.instruments = instruments;
-    thread.setDaemon(false);
   }
 
   /** Registers a handler. A claim that waits without its kind is replaced. */
@@ -94,129 +58,98 @@ final class Claims {
     boolean isFirst = handlers.isEmpty();
     boolean isNew = handlers.put(kind, handler) == null;
     if (isFirst) {
-      thread.start();
+      startLoop();
     } else if (isNew) {
-      replaceClaim();
+      claimer.cutShort();
     }
   }
 
-  private synchronized void replaceClaim() {
-    if (isAsking) {
-      thread.interrupt();
-    }
+  /** Lets an idle kind claim by itself again. */
+  void wake() {
+    busyUntilNanos = System.nanoTime() + BUSY_NANOS;
+    startLoop();
   }
 
-  /** Claims no more, and waits for the thread for at most {@code limit}. */
+  private synchronized void startLoop() {
+    thread = Optional.of(startThread(this::run));
+  }
+
+  /** Starts a thread that keeps the JVM alive. */
+  static Thread startThread(Runnable loop) {
+    Thread started = new Thread(loop, "mesh-worker-claims");
+    started.setDaemon(false);
+    started.start();
+    return started;
+  }
+
+  /** Claims no more, and waits for the end of the last claim for at most {@code limit}. */
   void stop(Duration limit) throws InterruptedException {
     slots.close();
     cache.close();
     slots.alive().forEach(RemoteRun::handOver);
-    replaceClaim();
-    thread.join(limit.toMillis());
-  }
-
-  private void run() {
-    while (true) {
-      Slots.Room room = slots.awaitRoom();
-      if (room.tasks() == 0) {
-        deliverSingly(room.results());
-        sessions.retire();
-        sessions.closeUnused();
-        return;
-      }
-      try {
-        claim(room);
-        pauseMillis = 0;
-      } catch (RuntimeException e) {
-        pauseAfter(e);
-      }
-      adoptStrays();
+    claimer.cutShort();
+    idle.leave(this, limit);
+    if (thread.isPresent()) {
+      thread.get().join(limit.toMillis());
     }
   }
 
-  private void adoptStrays() {
+  private void run() {
+    boolean isAnswered;
+    do {
+      Slots.Room room = slots.awaitRoom();
+      if (room.tasks() == 0) {
+        room.deliverSingly();
+        return;
+      }
+      isAnswered = claim(room);
+      adoptStrays();
+    } while (!(isAnswered && isIdle() && idle.tryJoin(this)));
+  }
+
+  boolean isIdle() {
+    return System.nanoTime() - busyUntilNanos >= 0 && slots.isEmpty();
+  }
+
+  private boolean claim(Slots.Room room) {
+    retireDoubted();
     try {
-      strays.find().forEach(this::adopt);
+      return claimer.claim(
+          kinds(),
+          room,
+          isIdle() ? idle.timeToJoin() : Claimer.WAIT,
+          (tasks, session) -> {
+            room.results().forEach(it -> slots.reported(it.run(), false));
+            tasks.forEach(it -> start(it, session));
+          });
+    } catch (RuntimeException e) {
+      slots.awaitClose(claimer.noteFailure(e));
+      return false;
+    }
+  }
+
+  private void retireDoubted() {
+    shared.sessions.retireIf(slots::isDoubted, kinds());
+  }
+
+  /** Runs the tasks of lost claims. Call this only while no claim counts on the free slots. */
+  void adoptStrays() {
+    retireDoubted();
+    try {
+      for (Strays.Stray stray : shared.strays.take(kinds())) {
+        String id = stray.task().id();
+        // The search may have overtaken the answer to a claim.
+        if (slots.hasRoom() && slots.unreported().stream().noneMatch(it -> it.id().equals(id))) {
+          claimById(id, stray.session());
+        }
+      }
     } catch (RuntimeException e) {
       LOG.log(Level.DEBUG, "the search for lost tasks is put off: {0}", e.getMessage());
     }
   }
 
-  private void claim(Slots.Room room) {
-    boolean isAnswered = false;
-    wasInterrupted = false;
-    try {
-      RemoteSession session = sessions.forClaim(this::replaceClaim);
-      JsonNode tasks = ask(session, room);
-      isAnswered = true;
-      noteRecovery();
-      room.results().forEach(it -> slots.reported(it.run(), false));
-      start(tasks, session);
-    } catch (ClientException e) {
-      // A conflict may also be that of a result; the next claim then shows whether the session
-      // lives.
-      String code = e.code().orElse("");
-      boolean hasNoSession = room.results().isEmpty() && code.equals("conflict");
-      if (!e.outcomeKnown() || code.equals("unavailable") || hasNoSession) {
-        sessions.retire();
-      }
-      boolean isResultRefused = !room.results().isEmpty() && e.outcomeKnown() && !e.isTemporary();
-      if (!wasInterrupted && !isResultRefused) {
-        throw e;
-      }
-    } finally {
-      if (!isAnswered) {
-        deliverSingly(room.results());
-      }
-    }
-  }
-
-  private JsonNode ask(RemoteSession session, Slots.Room room) {
-    String load = LoadHeader.write(slots.size(), ProcessorLoad.OF_JVM.percent(), instance);
-    synchronized (this) {
-      isAsking = true;
-      if (slots.isClosed()) {
-        thread.interrupt();
-      }
-    }
-    try {
-      return waitingClient.postOnce(
-          WORK,
-          Map.of(Claiming.SESSION_HEADER, Claiming.KEPT, LoadHeader.NAME, load),
-          request(session, Optional.empty(), room, WAIT));
-    } finally {
-      synchronized (this) {
-        isAsking = false;
-        wasInterrupted = Thread.interrupted();
-      }
-    }
-  }
-
-  private ObjectNode request(
-      RemoteSession session, Optional<String> task, Slots.Room room, Duration wait) {
-    return Wire.write(
-        new Claiming.Request(
-            name,
-            handlers.keySet(),
-            Set.copyOf(options.capabilities()),
-            task,
-            Optional.of(room.tasks()),
-            wait,
-            Optional.empty(),
-            Optional.of(session.id()),
-            room.results().stream()
-                .map(
-                    it ->
-                        new Claiming.Result(
-                            it.run().id(), ResultJson.of(it.run().token(), it.report())))
-                .toList()));
-  }
-
-  /** The session that holds a task gets it again. */
-  private void adopt(Strays.Stray stray) {
-    if (slots.hasRoom() && handles(stray.task().kind())) {
-      claimById(stray.task().id(), stray.session());
-    }
+  Set<String> kinds() {
+    return handlers.keySet();
   }
 
   boolean handles(String kind) {
@@ -225,34 +158,32 @@ final class Claims {
 
   /** Asks for one task, and runs it even if no slot is free. Any thread may call this. */
   void claimById(String id, RemoteSession session) {
-    Slots.Room one = new Slots.Room(1, List.of());
-    start(client.post(WORK, request(session, Optional.of(id), one, Duration.ZERO)), session);
+    claimer.claimById(kinds(), id, session).forEach(it -> start(it, session));
   }
 
-  private void start(JsonNode tasks, RemoteSession session) {
-    for (JsonNode json : tasks) {
-      Claiming.Run claimed = Reply.of(json, Claiming.Run.class).value();
-      RunInput task = input(claimed);
-      RemoteRun run =
-          new RemoteRun(
-              task,
-              claimed.featureLevel(),
-              session,
-              client,
-              reports,
-              declarations,
-              slots,
-              cache,
-              pool,
-              instruments);
-      slots.add(run);
-      if (!session.isAlive()) {
-        run.stop();
-      } else if (slots.isClosed()) {
-        run.handOver();
-      }
-      pool.execute(() -> run.run(handlers.get(task.kind())));
+  void start(JsonNode json, RemoteSession session) {
+    busyUntilNanos = System.nanoTime() + BUSY_NANOS;
+    Claiming.Run claimed = Reply.of(json, Claiming.Run.class).value();
+    RunInput task = input(claimed);
+    RemoteRun run =
+        new RemoteRun(
+            task,
+            claimed.featureLevel(),
+            session,
+            shared.client,
+            reports,
+            declarations,
+            slots,
+            cache,
+            pool,
+            instruments);
+    slots.add(run);
+    if (!session.isAlive()) {
+      run.stop();
+    } else if (slots.isClosed()) {
+      run.handOver();
     }
+    pool.execute(() -> run.run(handlers.get(task.kind())));
   }
 
   private static RunInput input(Claiming.Run run) {
@@ -264,39 +195,7 @@ final class Claims {
         run.attempt());
   }
 
-  private void deliverSingly(List<Slots.Result> results) {
-    results.forEach(it -> pool.execute(() -> it.run().deliver(it.report())));
-  }
-
   Optional<String> denial() {
-    return denial;
-  }
-
-  private void noteRecovery() {
-    denial = Optional.empty();
-    if (!lastProblem.isEmpty()) {
-      LOG.log(Level.INFO, "the worker can claim tasks again");
-      lastProblem = "";
-    }
-  }
-
-  private void pauseAfter(RuntimeException failure) {
-    boolean hasOtherName = failure instanceof ClientException it && it.isAbout(Refusal.NAME);
-    if (hasOtherName && options.name().isEmpty() && name.isPresent()) {
-      name = Optional.empty();
-      return;
-    }
-    // The worker itself deals with a claim that may have taken effect.
-    String problem =
-        String.valueOf(failure.getMessage()).replaceFirst("; the write may have .*", "");
-    if (!problem.equals(lastProblem)) {
-      LOG.log(Level.WARNING, "the worker cannot claim tasks, and tries again: {0}", problem);
-    }
-    lastProblem = problem;
-    boolean isDenied =
-        failure instanceof ClientException it && DENIALS.contains(it.code().orElse(""));
-    denial = isDenied ? Optional.of(problem) : Optional.empty();
-    pauseMillis = Math.min(Math.max(FIRST_PAUSE_MILLIS, 2 * pauseMillis), LONGEST_PAUSE_MILLIS);
-    slots.awaitClose(pauseMillis);
+    return claimer.denial();
   }
 }

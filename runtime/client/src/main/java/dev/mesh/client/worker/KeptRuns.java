@@ -7,14 +7,19 @@ import dev.mesh.task.cache.ParkedRun;
 import dev.mesh.task.cache.RunCache;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The regular checks of a worker's kept runs. */
-record KeptRuns(MeshClient client, Slots slots, RunCache cache) {
+record KeptRuns(MeshClient client, Set<Claims> workers) {
   private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
 
   /** Sends no request, so that a slow mesh cannot delay it. */
   void evictAtStandstill() {
+    workers.forEach(it -> evictAtStandstill(it.slots, it.cache));
+  }
+
+  private static void evictAtStandstill(Slots slots, RunCache cache) {
     List<RemoteRun> seated = slots.seatedIfFull();
     if (!seated.isEmpty()
         && seated.stream().allMatch(it -> it.ageNanos() >= RunCache.STANDSTILL_NANOS)) {
@@ -27,7 +32,8 @@ record KeptRuns(MeshClient client, Slots slots, RunCache cache) {
 
   /** Evicts the runs whose tasks have gone on without them. */
   void askMesh() {
-    List<ParkedRun> runs = cache.toAsk(System.nanoTime());
+    List<ParkedRun> runs =
+        workers.stream().flatMap(it -> it.cache.toAsk(System.nanoTime()).stream()).toList();
     try {
       for (int from = 0; from < runs.size(); from += Supervisor.IDS_PER_REQUEST) {
         ask(runs.subList(from, Math.min(from + Supervisor.IDS_PER_REQUEST, runs.size())));

@@ -243,10 +243,13 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     }
   }
 
-  /** Ends a stopped run without waiting for its handler. */
+  /** Ends a stopped run on another thread, without waiting for its handler. */
   void abandon() {
-    room.ifPresent(RunRoom::close);
-    end(refusal.orElseGet(turn::stoppedReport));
+    pool.execute(
+        () -> {
+          room.ifPresent(RunRoom::close);
+          end(refusal.orElseGet(turn::stoppedReport));
+        });
   }
 
   private void end(RunOutput report) {
@@ -275,8 +278,12 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     return bytes <= MAX_CARRIED_BYTES;
   }
 
+  void deliverSoon(RunOutput report) {
+    pool.execute(() -> deliver(report));
+  }
+
   /** Sends the end of the run, without a claim. */
-  void deliver(RunOutput report) {
+  private void deliver(RunOutput report) {
     try {
       if (report.outcome() != Outcome.STEP) {
         sendResult(report);

@@ -1,6 +1,5 @@
 package dev.mesh.client.worker;
 
-import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.HandlerThreads;
@@ -12,10 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -34,6 +30,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   // Claims gets the tasks, Slots counts them, and Sessions holds them. RemoteRun sends steps and
   // results, mostly through Reports. Supervisor stops the runs that are no longer wanted.
+  // The workers of typed kinds have SharedParts in common, among them the claim of IdleKinds.
 
   /** After this time without an answer, a request goes to the next peer. */
   static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
@@ -44,37 +41,20 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   private static final Duration STOP_TIME = Duration.ofMillis(500);
 
   private final Slots slots;
-  private final Sessions sessions;
+  private final SharedParts shared;
   private final Claims claims;
-  private final NestedWaits nestedWaits;
 
   /** Has as many threads as {@link Slots} and the limit of parallel steps allow. */
   private final ExecutorService pool;
 
-  private final ScheduledExecutorService checks =
-      Executors.newScheduledThreadPool(4, daemons("mesh-worker-checks-"));
-
+  /** Creates a worker. If others have the same parts, it must handle only one kind. */
   RemoteWorker(
-      RemoteMesh mesh,
-      WorkerOptions options,
-      HandlerThreads threads,
-      Instruments instruments,
-      String instance) {
+      SharedParts shared, int concurrency, HandlerThreads threads, Instruments instruments) {
     this.pool = numbered(threads, "mesh-worker-").newExecutor();
-    String name =
-        options.name().orElse("worker-%s-%s".formatted(ProcessHandle.current().pid(), instance));
-    MeshClient client = mesh.client().withTimeouts(Duration.ZERO, ANSWER_TIMEOUT).withReferences();
-    this.slots = new Slots(options.concurrency());
-    this.sessions = new Sessions(client, name, options.sessionTimeout(), slots);
-    this.claims = new Claims(client, name, instance, options, slots, sessions, pool, instruments);
-    Supervisor supervisor = new Supervisor(client, slots, sessions, pool);
-    repeat(supervisor::askMesh);
-    repeat(supervisor::abandonStuck);
-    KeptRuns kept = new KeptRuns(client, slots, claims.cache);
-    repeat(kept::evictAtStandstill);
-    repeat(kept::askMesh);
-    this.nestedWaits = NestedWaits.open(client, slots, claims);
-    repeat(nestedWaits::check);
+    this.slots = new Slots(concurrency);
+    this.shared = shared;
+    this.claims = new Claims(shared, slots, pool, instruments);
+    shared.add(claims);
   }
 
   /** Creates a worker with {@link WorkerOptions#DEFAULT}. */
@@ -93,7 +73,10 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
    */
   public static RemoteWorker of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
     return new RemoteWorker(
-        mesh, options, threads, new Instruments(Optional::empty), newInstance());
+        new SharedParts(mesh, options, newInstance()),
+        options.concurrency(),
+        threads,
+        new Instruments(Optional::empty));
   }
 
   /** Returns what tells a program from others of its name. */
@@ -108,12 +91,6 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   private static WorkerThreads numbered(HandlerThreads kind, String prefix) {
     AtomicInteger count = new AtomicInteger();
     return new WorkerThreads(kind, () -> prefix + count.incrementAndGet());
-  }
-
-  @SuppressWarnings("FutureReturnValueIgnored") // the checks end with their executor
-  private void repeat(Runnable check) {
-    long millis = Supervisor.INTERVAL.toMillis();
-    checks.scheduleWithFixedDelay(check, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -140,6 +117,11 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
     return claims.denial();
   }
 
+  /** Begins no further claim. */
+  void closeSlots() {
+    slots.close();
+  }
+
   /** Closes the worker with a grace time of 20 s. */
   @Override
   public void close() {
@@ -160,11 +142,9 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
         !completes(() -> claims.stop(STOP_TIME)) || !completes(() -> slots.awaitReports(grace));
     slots.alive().forEach(RemoteRun::stop);
     wasInterrupted |= !completes(() -> slots.awaitReports(STOP_TIME));
-    slots.alive().forEach(run -> pool.execute(run::abandon));
+    slots.alive().forEach(RemoteRun::abandon);
     wasInterrupted |= !completes(() -> slots.awaitReports(ANSWER_TIMEOUT));
-    sessions.closeAll();
-    nestedWaits.close();
-    checks.shutdownNow();
+    shared.remove(claims);
     pool.shutdown();
     if (wasInterrupted) {
       Thread.currentThread().interrupt();

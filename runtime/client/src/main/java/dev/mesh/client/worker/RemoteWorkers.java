@@ -21,6 +21,9 @@ import org.apiguardian.api.API;
 /**
  * The workers behind one {@link Workflows}. As at a peer, each typed kind has slots of its own, and
  * all other kinds share theirs. Thread-safe.
+ *
+ * <p>The typed kinds have their {@link SharedParts} in common. The other kinds stay apart, because
+ * each new one replaces their claim, which retires its session.
  */
 @API(status = API.Status.INTERNAL)
 public final class RemoteWorkers implements HandlerRegistry {
@@ -34,6 +37,7 @@ public final class RemoteWorkers implements HandlerRegistry {
   private final Map<String, OfKind> typed = new ConcurrentHashMap<>();
   private volatile Optional<RemoteWorker> shared = Optional.empty();
   private volatile boolean isClosed;
+  private Optional<SharedParts> typedParts = Optional.empty();
 
   /**
    * @param telemetry that of the application, for a JVM that has no global one
@@ -75,18 +79,28 @@ public final class RemoteWorkers implements HandlerRegistry {
       typed.remove(kind).worker().close();
     }
     return typed
-        .computeIfAbsent(kind, any -> new OfKind(newWorker(concurrency), concurrency))
+        .computeIfAbsent(kind, any -> new OfKind(newWorker(typedParts(), concurrency), concurrency))
         .worker();
   }
 
   private RemoteWorker sharedWorker(String kind) {
     Optional.ofNullable(typed.remove(kind)).ifPresent(it -> it.worker().close());
-    shared = shared.or(() -> Optional.of(newWorker(options.concurrency())));
+    shared = shared.or(() -> Optional.of(newWorker(newParts(), options.concurrency())));
     return shared.orElseThrow();
   }
 
-  private RemoteWorker newWorker(int concurrency) {
-    return new RemoteWorker(mesh, options.concurrency(concurrency), threads, instruments, instance);
+  private SharedParts typedParts() {
+    typedParts = typedParts.filter(SharedParts::isOpen).or(() -> Optional.of(newParts()));
+    return typedParts.orElseThrow();
+  }
+
+  private SharedParts newParts() {
+    return new SharedParts(mesh, options, instance);
+  }
+
+  private RemoteWorker newWorker(SharedParts parts, int concurrency) {
+
+    return new RemoteWorker(parts, concurrency, threads, instruments);
   }
 
   private Stream<RemoteWorker> all() {
@@ -107,6 +121,7 @@ public final class RemoteWorkers implements HandlerRegistry {
    * still wait for other tasks through the workflows.
    */
   public synchronized void drain(Duration grace) {
+    all().forEach(RemoteWorker::closeSlots); // or each close would cost the rest a new session
     CompletableFuture.allOf(
             all()
                 .map(

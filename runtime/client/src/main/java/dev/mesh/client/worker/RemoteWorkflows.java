@@ -16,7 +16,8 @@ import java.util.Optional;
  * }
  * }</pre>
  *
- * <p>Each handled kind gets a {@link RemoteWorker}, which keeps the JVM alive until it is closed.
+ * <p>The handled kinds share one session, and each has its own slots. From the first handler on,
+ * the workflows keep the JVM alive until they are closed.
  */
 public final class RemoteWorkflows {
   private RemoteWorkflows() {}

@@ -32,7 +32,16 @@ final class Slots {
   record Result(RemoteRun run, RunOutput report) {}
 
   /** What the next claim asks for, and what it carries. */
-  record Room(int tasks, List<Result> results) {}
+  record Room(int tasks, List<Result> results) {
+    static Room of(int freeSlots) {
+      return new Room(Math.min(freeSlots, MAX_BATCH), List.of());
+    }
+
+    /** Sends the results without a claim. */
+    void deliverSingly() {
+      results.forEach(it -> it.run().deliverSoon(it.report()));
+    }
+  }
 
   private final int size;
   private final Map<String, KindWindows> windows = new ConcurrentHashMap<>();
@@ -80,6 +89,10 @@ final class Slots {
     Room room = new Room(isClosed ? 0 : Math.min(free(), MAX_BATCH), List.copyOf(results));
     results.clear();
     return room;
+  }
+
+  synchronized boolean isEmpty() {
+    return alive.isEmpty() && unreported.isEmpty();
   }
 
   synchronized boolean hasRoom() {
@@ -161,7 +174,7 @@ final class Slots {
   /** Pauses the claiming thread, unless the worker closes. */
   synchronized void awaitClose(long millis) {
     try {
-      await(() -> isClosed, Duration.ofMillis(millis));
+      await(this, () -> isClosed, Duration.ofMillis(millis));
     } catch (InterruptedException e) {
       isClosed = true;
     }
@@ -169,16 +182,18 @@ final class Slots {
 
   /** Waits until all runs are reported, for at most {@code limit}. */
   synchronized void awaitReports(Duration limit) throws InterruptedException {
-    await(unreported::isEmpty, limit);
+    await(this, unreported::isEmpty, limit);
   }
 
-  private void await(BooleanSupplier condition, Duration limit) throws InterruptedException {
+  /** Waits on a monitor that the caller holds, for at most {@code limit}. */
+  static void await(Object monitor, BooleanSupplier condition, Duration limit)
+      throws InterruptedException {
     long startNanos = System.nanoTime();
     long limitNanos = TimeUnit.NANOSECONDS.convert(limit);
     for (long left = limitNanos;
         left > 0 && !condition.getAsBoolean();
         left = limitNanos - (System.nanoTime() - startNanos)) {
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+      TimeUnit.NANOSECONDS.timedWait(monitor, left);
     }
   }
 }

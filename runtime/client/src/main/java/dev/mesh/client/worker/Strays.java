@@ -11,14 +11,17 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
  * Finds the tasks that a claim without an answer has got. They would otherwise wait until the
- * longest run of their retired session has ended, see {@link Sessions}. Used by one thread.
+ * longest run of their retired session has ended, see {@link Sessions}. One search serves all
+ * kinds. Thread-safe.
  */
 final class Strays {
   private static final long INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
@@ -27,42 +30,60 @@ final class Strays {
   record Stray(TaskView task, RemoteSession session) {}
 
   private final RemoteMesh mesh;
+  private final PeerId name;
   private final Sessions sessions;
-  private final Slots slots;
+  private final Supplier<List<RemoteRun>> unreported;
+
+  // Guarded by this object.
+  private final List<TaskView> found = new ArrayList<>();
   private long lastNanos = System.nanoTime() - INTERVAL_NANOS;
 
-  Strays(RemoteMesh mesh, Sessions sessions, Slots slots) {
+  Strays(RemoteMesh mesh, String name, Sessions sessions, Supplier<List<RemoteRun>> unreported) {
     this.mesh = mesh;
+    this.name = new PeerId(name);
     this.sessions = sessions;
-    this.slots = slots;
+    this.unreported = unreported;
   }
 
-  /** Searches every few seconds, and only while a retired session has runs. */
-  List<Stray> find() {
-    if (sessions.retired().isEmpty() || System.nanoTime() - lastNanos < INTERVAL_NANOS) {
+  /**
+   * Returns the strays of some kinds. Searches every few seconds, and only while a session that may
+   * hold some is in use.
+   */
+  List<Stray> take(Set<String> kinds) {
+    List<RemoteSession> doubted = sessions.doubtedFor(kinds);
+    if (doubted.isEmpty()) {
       return List.of();
     }
-    lastNanos = System.nanoTime();
-    List<RemoteSession> busy =
-        sessions.retired().stream()
-            .filter(it -> it.isAlive() && !sessions.runsOf(it).isEmpty())
-            .toList();
-    if (busy.isEmpty()) {
-      return List.of();
+    synchronized (this) {
+      if (System.nanoTime() - lastNanos >= INTERVAL_NANOS
+          && doubted.stream().anyMatch(sessions::isInUse)) {
+        search();
+      }
+      List<Stray> strays =
+          found.stream()
+              .filter(it -> kinds.contains(it.kind()))
+              .flatMap(
+                  task -> doubted.stream().filter(sessions::isInUse).map(it -> new Stray(task, it)))
+              .toList();
+      found.removeIf(it -> kinds.contains(it.kind()));
+      return strays;
     }
-    List<RemoteRun> runs = slots.unreported();
-    Set<String> known = runs.stream().map(RemoteRun::id).collect(Collectors.toSet());
-    List<TaskView> held = held();
-    // An access token may have chosen the worker's name, so the name is read from its tasks.
-    Set<Optional<PeerId>> names =
-        held.stream()
-            .filter(it -> known.contains(it.id()))
-            .map(TaskView::peer)
-            .collect(Collectors.toSet());
-    return held.stream()
-        .filter(task -> names.contains(task.peer()) && !known.contains(task.id()))
-        .flatMap(task -> busy.stream().map(session -> new Stray(task, session)))
-        .toList();
+  }
+
+  private void search() {
+    Set<String> known = unreported.get().stream().map(RemoteRun::id).collect(Collectors.toSet());
+    found.clear();
+    try {
+      List<TaskView> held = held();
+      // An access token may have chosen the worker's name, so the name is also read from its tasks.
+      Set<Optional<PeerId>> names = new HashSet<>(Set.of(Optional.of(name)));
+      held.stream().filter(it -> known.contains(it.id())).forEach(it -> names.add(it.peer()));
+      held.stream()
+          .filter(it -> names.contains(it.peer()) && !known.contains(it.id()))
+          .forEach(found::add);
+    } finally {
+      lastNanos = System.nanoTime();
+    }
   }
 
   private List<TaskView> held() {

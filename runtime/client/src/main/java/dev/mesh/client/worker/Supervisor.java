@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -29,35 +29,43 @@ final class Supervisor {
   private static final int LOGGED_FRAMES = 20;
 
   private final MeshClient client;
-  private final Slots slots;
+  private final Supplier<List<RemoteRun>> alive;
   private final Sessions sessions;
-  private final Executor pool;
 
   /** For each run that is over but has threads, how many checks have seen it so. */
   private Map<RemoteRun, Integer> lingering = Map.of();
 
-  Supervisor(MeshClient client, Slots slots, Sessions sessions, Executor pool) {
+  Supervisor(MeshClient client, Supplier<List<RemoteRun>> alive, Sessions sessions) {
     this.client = client;
-    this.slots = slots;
+    this.alive = alive;
     this.sessions = sessions;
-    this.pool = pool;
   }
 
-  /** Stops the runs that the mesh no longer wants, and sends the progress of the others. */
+  /** Stops the runs that the mesh no longer wants. */
   void askMesh() {
-    List<RemoteRun> runs = slots.alive().stream().filter(it -> !it.isOver()).toList();
-    List<RemoteRun> old =
-        runs.stream().filter(it -> it.ageNanos() > INTERVAL.toNanos() / 2).toList();
+    List<RemoteRun> old = running().filter(it -> it.ageNanos() > INTERVAL.toNanos() / 2).toList();
     try {
       sessions.closeUnused();
       for (int from = 0; from < old.size(); from += IDS_PER_REQUEST) {
         stopUnwanted(old.subList(from, Math.min(from + IDS_PER_REQUEST, old.size())));
       }
-      runs.stream().filter(it -> !it.isOver()).forEach(RemoteRun::sendProgress);
     } catch (ClientException e) {
       // If the mesh stays out of reach, the loss of the session stops the runs.
       LOG.log(Level.DEBUG, "the worker cannot check its tasks: {0}", e.getMessage());
     }
+  }
+
+  /** Sends the runs' notes. Many notes take long, so this is no part of {@link #askMesh}. */
+  void sendProgress() {
+    try {
+      running().forEach(RemoteRun::sendProgress);
+    } catch (ClientException e) {
+      LOG.log(Level.DEBUG, "the worker cannot send its progress: {0}", e.getMessage());
+    }
+  }
+
+  private Stream<RemoteRun> running() {
+    return alive.get().stream().filter(it -> !it.isOver());
   }
 
   private void stopUnwanted(List<RemoteRun> runs) {
@@ -79,7 +87,7 @@ final class Supervisor {
   /** Takes the slots from the handlers that ignore their interrupt. Sends no request itself. */
   void abandonStuck() {
     Map<RemoteRun, Integer> next = new HashMap<>();
-    slots.alive().stream()
+    alive.get().stream()
         .filter(RemoteRun::isOver)
         .forEach(run -> next.put(run, Math.min(lingering.getOrDefault(run, 0), PATIENCE + 1) + 1));
     lingering = next;
@@ -87,7 +95,7 @@ final class Supervisor {
         (run, checks) -> {
           if (checks == PATIENCE + 1) {
             run.threads().forEach(thread -> warn(run, thread));
-            pool.execute(run::abandon);
+            run.abandon();
           }
         });
   }
