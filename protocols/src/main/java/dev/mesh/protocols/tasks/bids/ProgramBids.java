@@ -185,6 +185,11 @@ public final class ProgramBids {
     return program == null ? List.of() : program.bids.values();
   }
 
+  /** Returns whether a kind of this program has room or not, whatever its other kinds do. */
+  public boolean hasOwnSlots(WorkerId worker, String kind) {
+    return worker.isOutside() && of(worker).stream().anyMatch(it -> it.record.isApart(kind));
+  }
+
   public Stream<ProgramBid> all() {
     return programs.values().stream().flatMap(it -> it.bids.values().stream());
   }

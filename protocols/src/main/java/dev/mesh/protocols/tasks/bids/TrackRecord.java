@@ -52,6 +52,13 @@ final class TrackRecord {
     return ownSlots.getOrDefault(kind, 0);
   }
 
+  /**
+   * Returns whether a kind is one of several with their own slots. One may be the first of a pool.
+   */
+  boolean isApart(String kind) {
+    return ownSlots.size() > 1 && ownSlots.containsKey(kind);
+  }
+
   /** Returns the share of good recent tries, as the mean of the kinds. */
   double successRate() {
     return kinds.values().stream()

@@ -30,16 +30,27 @@ final class Reservations {
 
   private record Reservation(long until, boolean isKept) {}
 
-  /** A worker with its tasks, oldest first. */
+  /**
+   * The slots for which tasks wait in turn.
+   *
+   * @param kind present if a program has slots for this kind alone
+   */
+  record Pool(WorkerId worker, Optional<String> kind) {
+    private String name() {
+      return WorkerCaches.nameOf(worker) + " " + kind.orElse("");
+    }
+  }
+
+  /** A pool with its tasks, oldest first. */
   private static final class Queue {
-    final WorkerId worker;
+    final Pool pool;
     final Map<String, Reservation> tasks = new LinkedHashMap<>();
 
     /** When the worker has last got one of these tasks, or the first one has come. */
     long movedAt;
 
-    Queue(WorkerId worker, long now) {
-      this.worker = worker;
+    Queue(Pool pool, long now) {
+      this.pool = pool;
       this.movedAt = now;
     }
   }
@@ -48,7 +59,7 @@ final class Reservations {
   private final LineHeads lines;
   private final Markets markets;
 
-  // By the names of the workers.
+  // By the names of the pools.
   private final Map<String, Queue> queues = new LinkedHashMap<>();
 
   Reservations(WorkerCaches caches, LineHeads lines, Markets markets) {
@@ -63,35 +74,46 @@ final class Reservations {
         caches
             .holderOf(id)
             .filter(it -> !winner.is(it.worker()) && !market.bidsOf(it.worker(), id).isEmpty())
-            .filter(it -> lives(it.worker(), it.isKept()));
+            .filter(it -> lives(poolOf(it.worker(), market), it.isKept()));
     holder.ifPresent(
         it -> {
           long millis =
               Math.min(LONGEST_MILLIS, SHORTEST_MILLIS + it.savedBytes() / BYTES_PER_MILLI);
           lines.withhold(id);
+          Pool pool = poolOf(it.worker(), market);
           queues
-              .computeIfAbsent(WorkerCaches.nameOf(it.worker()), any -> new Queue(it.worker(), now))
+              .computeIfAbsent(pool.name(), any -> new Queue(pool, now))
               .tasks
               .put(id, new Reservation(now + millis, it.isKept()));
         });
     return holder.isPresent();
   }
 
-  private boolean lives(WorkerId worker, boolean isKept) {
+  private Pool poolOf(WorkerId worker, Market market) {
+    return new Pool(
+        worker,
+        Optional.of(market.requirement().kind())
+            .filter(it -> markets.programs().hasOwnSlots(worker, it)));
+  }
+
+  private boolean lives(Pool pool, boolean isKept) {
+    WorkerId worker = pool.worker();
     long silence = isKept ? KEPT_MILLIS : SILENCE_MILLIS;
     return worker.isOutside()
-        ? markets.programs().of(worker).stream().anyMatch(it -> it.silentMillis() < silence)
+        ? markets.programs().of(worker).stream()
+            .filter(it -> pool.kind().map(it.kinds()::contains).orElse(true))
+            .anyMatch(it -> it.silentMillis() < silence)
         : markets.peers().present().stream().anyMatch(it -> it.is(worker));
   }
 
-  /** Returns the workers for which tasks wait. */
-  List<WorkerId> workers() {
-    return queues.isEmpty() ? List.of() : queues.values().stream().map(it -> it.worker).toList();
+  /** Returns the pools for which tasks wait. */
+  List<Pool> pools() {
+    return queues.isEmpty() ? List.of() : queues.values().stream().map(it -> it.pool).toList();
   }
 
-  /** Returns the tasks that wait for a worker, oldest first. */
-  List<String> of(WorkerId worker, int max) {
-    Queue queue = queues.isEmpty() ? null : queues.get(WorkerCaches.nameOf(worker));
+  /** Returns the tasks that wait for a pool, oldest first. */
+  List<String> of(Pool pool, int max) {
+    Queue queue = queues.isEmpty() ? null : queues.get(pool.name());
     return queue == null ? List.of() : queue.tasks.keySet().stream().limit(max).toList();
   }
 
@@ -133,6 +155,6 @@ final class Reservations {
 
   private boolean isOver(Queue queue, Reservation task, long now) {
     long until = task.isKept() ? queue.movedAt + KEPT_MILLIS : task.until();
-    return until <= now || !lives(queue.worker, task.isKept());
+    return until <= now || !lives(queue.pool, task.isKept());
   }
 }

@@ -166,7 +166,7 @@ public final class TaskQueue {
 
   private boolean hasTaskFor(Contender program) {
     return !lines.due(it -> markets.of(it).has(program)).isEmpty()
-        || reservations.workers().stream().anyMatch(program::is);
+        || reservations.pools().stream().anyMatch(it -> program.is(it.worker()));
   }
 
   /**
@@ -187,11 +187,11 @@ public final class TaskQueue {
   public void assign() {
     claims.byId().forEach(this::assignById);
     List.copyOf(promised.keySet()).forEach(this::assignPromised);
-    reservations.workers().forEach(this::assignReserved);
+    reservations.pools().forEach(this::assignReserved);
     List<String> passedOver = new ArrayList<>(0);
     lines.serve(it -> markets.of(it).isOpen(), task -> hasRoom() && offer(task, passedOver));
     passedOver.forEach(lines::release);
-    reservations.workers().forEach(this::assignReserved);
+    reservations.pools().forEach(this::assignReserved);
     claims.settle();
   }
 
@@ -236,8 +236,9 @@ public final class TaskQueue {
   }
 
   /** Awards the tasks that wait for one worker, and gives up those that it should not have. */
-  private void assignReserved(WorkerId worker) {
-    for (String id : reservations.of(worker, MAX_RESERVED_AT_ONCE)) {
+  private void assignReserved(Reservations.Pool pool) {
+    WorkerId worker = pool.worker();
+    for (String id : reservations.of(pool, MAX_RESERVED_AT_ONCE)) {
       Optional<Place> place = duePlace(id);
       List<Contender> bids =
           place.map(it -> markets.of(it.line().requirement()).bidsOf(worker, id)).orElse(List.of());

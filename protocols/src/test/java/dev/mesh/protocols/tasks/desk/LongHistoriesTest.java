@@ -205,6 +205,39 @@ class LongHistoriesTest {
     assertEquals("s0", names(claimAs("other").orElseThrow()).get(0));
   }
 
+  private List<AwardedTask> claimOneSlot(String session, String kind) {
+    long number = desk.nextCall();
+    WorkerId worker = new WorkerId(new PeerId(session), number, Optional.of(session));
+    WorkerCall.Wanted wanted = new WorkerCall.Wanted(Set.of(kind), Set.of(), Optional.empty(), 1);
+    desk.call(
+        new WorkerCall.Bid(
+            new WorkerCall.Claim(number, worker, wanted, 0, false, false),
+            new WorkerCall.Load(1, 50, "0a1b2c3d")));
+    return desk.claimed();
+  }
+
+  @Test
+  void theTasksOfAFullKindHoldUpNoOtherKindOfItsSession() {
+    desk.level = Build.LEVEL_4;
+    List<String> kinds = List.of("full", "free");
+    for (String kind : kinds) {
+      desk.submit(kind, DeskFixture.spec().kind(kind).build(), "");
+      program.await(
+          claimOneSlot("one", kind).get(0),
+          nextSignal(),
+          store("a"),
+          new StepCommand.Store("note:cached", Bytes.utf8("0 kept")));
+    }
+    for (String kind : kinds) {
+      program.signal(kind, "go", "id");
+      assertEquals(List.of(), claimOneSlot("other", kind));
+    }
+    desk.pass(2_000);
+    assertEquals(1, claimOneSlot("one", "free").size());
+    desk.pass(1_000);
+    assertEquals(1, claimOneSlot("other", "full").size());
+  }
+
   @Test
   void aClaimByIdTakesATaskThatWaitsForAnotherProgram() {
     waitAt("one");
