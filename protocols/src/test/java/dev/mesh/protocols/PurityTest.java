@@ -14,9 +14,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.Set;
 
 /** Checks that protocol cores use no Pekko, clock, thread, I/O or randomness of their own. */
-@AnalyzeClasses(
-    packages = "dev.mesh.protocols",
-    importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.mesh", importOptions = ImportOption.DoNotIncludeTests.class)
 class PurityTest {
   private static final Set<String> CLOCKS_AND_DRAWS =
       Set.of(

@@ -3,6 +3,7 @@ package dev.mesh.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.causes.Causes;
 import dev.mesh.client.ClientException.Reason;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.mesh.client;
 
+import dev.mesh.causes.Causes;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.json.NewTask;

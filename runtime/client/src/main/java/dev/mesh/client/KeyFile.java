@@ -1,5 +1,6 @@
 package dev.mesh.client;
 
+import dev.mesh.causes.Causes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.mesh.task.checks;
 
-import dev.mesh.failures.Failures;
+import dev.mesh.causes.Causes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -131,7 +131,7 @@ public class DryHost implements RunHost {
 
   @Override
   public String describe(Throwable thrown) {
-    return Failures.describe(thrown);
+    return Causes.describeAsPeer(thrown);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package dev.mesh.testkit.workflow;
 
-import dev.mesh.failures.Failures;
+import dev.mesh.causes.Causes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
@@ -300,7 +300,7 @@ final class KitRun implements RunHost {
   @Override
   public String describe(Throwable thrown) {
     failure = Optional.of(thrown);
-    return Failures.describe(thrown);
+    return Causes.describeAsPeer(thrown);
   }
 
   @Override

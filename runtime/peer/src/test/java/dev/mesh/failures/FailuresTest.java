@@ -3,9 +3,13 @@ package dev.mesh.failures;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import dev.mesh.causes.Causes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.nio.channels.UnresolvedAddressException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +30,14 @@ class FailuresTest {
             new UncheckedIOException("cannot write x", new IOException("it broke off")),
             "cannot write x: it broke off"),
         Arguments.of(new NoSuchFileException("/a/b"), "there is no '/a/b'"),
+        Arguments.of(
+            new AccessDeniedException("/a", "/b", "no"), "the permission for '/a' is missing"),
+        Arguments.of(
+            new ExecutionException(new FileSystemException("/a", null, "Is a directory")),
+            "'/a': Is a directory"),
+        Arguments.of(
+            new ConnectException().initCause(new UnresolvedAddressException()),
+            "there is no host of that name"),
         Arguments.of(new ConnectException(), "connection refused"),
         Arguments.of(new NoClassDefFoundError("a/B"), "NoClassDefFoundError: a/B"),
         Arguments.of(
@@ -36,6 +48,7 @@ class FailuresTest {
   @MethodSource("failures")
   void namesTheClassOnlyIfTheMessageIsNotEnough(Throwable failure, String reason) {
     assertEquals(reason, Failures.describe(failure));
+    assertEquals(reason, Causes.describeAsPeer(failure), "in the test kit");
   }
 
   @Test
