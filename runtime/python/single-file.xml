@@ -9,8 +9,8 @@
           _json_forms.py _additions.py _losses.py _defaults.py
           _simple.py _typed.py _kinds.py _projection.py _tagger.py _packing.py _state_parts.py _unknown_fields.py
           _identities.py"/>
-      <filelist dir="mesh/_stored" files="_entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py
-          _failures.py"/>
+      <filelist dir="mesh/_stored" files="_entries.py _entry_values.py _library_objects.py _freezer.py _thawer.py
+          _old_releases.py _failures.py"/>
       <filelist dir="mesh/_http" files="_routes.py _interceptors.py _connections.py _type_fields.py _transport.py
           _headers.py _large.py _streams.py"/>
       <filelist dir="mesh/_replay/host" files="_leases.py _reports.py _run.py _cache.py _kept.py"/>

@@ -14,6 +14,7 @@ from .._http._large import _load_large
 from .._replay._handlers import _Handler
 from .._replay.host._run import _Run
 from .._stored._entries import _EXACT_STEP, _EntryKind, _kind_of
+from .._stored._entry_values import _StartedChild
 from ._dry_run import _DryRun
 from ._traces import _Exempt, _Trace
 
@@ -134,7 +135,7 @@ def _has_cancel(history: list[Json]) -> bool:
 def _entry_of(request: Json) -> Json:
     start = _EntryKind.START.entry(request["name"])
     if "task" in request:
-        return {"name": start, "value": f"unborn {request['check']} attached"}
+        return {"name": start, "value": _StartedChild("unborn", request["check"], is_attached=True).encode().decode()}
     return {"name": start, "value": ""} if "timerMillis" in request else request
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Generic, Iterable, TypeVar, Union, overload
+from typing import Any, Generic, Iterable, NamedTuple, TypeVar, Union, overload
 
 from .._core._errors import _flat_name
 from .._core._values import Seconds, T, _millis, _pauses_of
@@ -33,6 +33,22 @@ def _error_classes(owner: str, given: _ErrorClasses) -> tuple[type[Exception], .
     if not all(isinstance(it, type) and issubclass(it, Exception) for it in classes):
         raise TypeError(f"{owner} has do_not_retry={given!r:.120}; give it classes of exceptions, like [ValueError]")
     return classes
+
+
+class _Policy(NamedTuple):
+    """The value of the entry POLICY. The defaults hold for a task without that entry."""
+
+    retries: int = 0
+    timeout_millis: int = 0
+    first_pause_millis: int = 200
+    longest_pause_millis: int = 30_000
+
+    @staticmethod
+    def parse(text: str) -> _Policy:
+        return _Policy(*map(int, text.split()))
+
+    def text(self) -> str:
+        return " ".join(map(str, self))
 
 
 class Kind(Generic[P, R]):
@@ -112,7 +128,7 @@ class Kind(Generic[P, R]):
         self.concurrency = concurrency
         self.keep_alive = keep_alive
         self.only_state = only_state
-        self._policy = f"{retries} {_millis(timeout or 0)} {first} {longest}"
+        self._policy = _Policy(retries, _millis(timeout or 0), first, longest).text()
 
     def __repr__(self) -> str:
         return f"Kind({self.name!r})"

@@ -8,7 +8,8 @@ from .._codec._packing import _Place
 from .._core._errors import _is_cancel, _Left
 from .._core._values import Json, _field
 from .._core._waiting import _awaited_outcome, _Outcome
-from .._stored._entries import _EntryKind, _Reason
+from .._stored._entries import _EntryKind
+from .._stored._entry_values import _Reason
 from ._failed_attempts import _AttemptFailure
 from .calls._undos import _due_undos, _run_undos
 from .flow._flow import _STOPPED, _Flow
@@ -45,8 +46,8 @@ class _Ending:
             if end is _STOPPED and _EntryKind.UNWIND.entry() not in self._history:
                 await flow.settle()  # for a call that could not wait, and gets the cancel in the next run
                 raise await flow.turns.hand_over() from None
-        reason = self._stored_reason() or (_Reason.CANCEL if flow.cancels.is_seen else _Reason.RETURN)
-        if reason == _Reason.RETURN and end is _STOPPED:
+        reason = self._stored_reason() or _Reason("cancel" if flow.cancels.is_seen else "return")
+        if reason.is_return and end is _STOPPED:
             raise run.wrong_version(self._history.left_out("does not return"))
         end = await self._finish(reason) or end
         if again := end.get("continueAsNew"):
@@ -83,12 +84,12 @@ class _Ending:
         if not (self._history.has_exact_mark() or _due_undos(flow)):
             return
         reason = self._stored_reason()
-        if reason == _Reason.RETURN:
+        if reason and reason.is_return:
             raise run.wrong_version(self._history.left_out("does not return"))
         if not reason:
             if (text := self._failure.final_text(error)) is None:
                 return
-            reason = _Reason.FAILURE + text
+            reason = _Reason("failure", text)
             await self._await_shielded()
             if self._history.is_exact and flow.failures.has_unknown_outcome(error):
                 await flow.drain()
@@ -97,18 +98,18 @@ class _Ending:
             flow.steps.thrown = error
             raise run.leave(end)
 
-    def _stored_reason(self) -> str:
-        return self._history.text(_EntryKind.UNWIND.entry())
+    def _stored_reason(self) -> _Reason | None:
+        return _Reason.parse(self._history.text(_EntryKind.UNWIND.entry()))
 
     async def _await_shielded(self) -> None:
         for effect in self._flow.steps.effects:
             if effect.is_shielded and effect.is_wanted and not effect.is_seen:
                 await self._flow.host.wait(_Wait(effect._name, [effect], 1))
 
-    async def _finish(self, reason: str) -> Json | None:
+    async def _finish(self, reason: _Reason) -> Json | None:
         """Returns the last report, unless that is the handler's own."""
         flow, history, entry = self._flow, self._history, _EntryKind.UNWIND.entry()
-        is_return, is_failure = reason == _Reason.RETURN, reason.startswith(_Reason.FAILURE)
+        is_return, is_failure = reason.is_return, reason.is_failure
         self._has_begun, flow.cancels.shields = True, 1
         if history.has_exact_mark():
             self._begin(reason)
@@ -126,19 +127,19 @@ class _Ending:
         if history.is_exact and not is_return:
             self.settled = b"" if is_failure else b"cancelled"
         if is_failure and is_unwound:
-            return {"error": reason.removeprefix(_Reason.FAILURE), "permanent": True}
+            return {"error": reason.error, "permanent": True}
         return {"result": ""} if self.settled else None
 
-    def _begin(self, reason: str) -> None:
+    def _begin(self, reason: _Reason) -> None:
         flow, history, entry = self._flow, self._history, _EntryKind.UNWIND.entry()
         if entry in history:
             if not history.is_at_ending():
                 raise self._run.wrong_version(history.left_out("has ended"))
             history.meet_ending()
-        elif _due_undos(flow, reason == _Reason.RETURN) or any(map(self._needs_unwinding, flow.steps.effects)):
+        elif _due_undos(flow, reason.is_return) or any(map(self._needs_unwinding, flow.steps.effects)):
             flow.check_replayed(None)
-            history.store(entry, reason.encode(errors="replace"))
-        elif reason.startswith(_Reason.FAILURE) and history.is_replayed():
+            history.store(entry, reason.encode())
+        elif reason.is_failure and history.is_replayed():
             flow.store_key_state()
             flow.stays_retryable = True
         else:

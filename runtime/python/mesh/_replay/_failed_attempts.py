@@ -17,6 +17,7 @@ from .._core._errors import (
 from .._core._values import Json
 from .._http._transport import OutcomeUnknown
 from .._stored._entries import _EntryKind, _kind_of, _starts_pause
+from .._stored._entry_values import _FailureNote
 from .._stored._failures import _forms_for_callers
 from .._stored._old_releases import _Feature
 from .flow._flow import _Flow
@@ -107,7 +108,7 @@ class _AttemptFailure:
         is_exact = self.flow.rules.is_exact
         if isinstance(thrown, Exception) and (is_exact or ":" in run.id or self.history.key_state() is not None):
             for form in _forms_for_callers(thrown, self.flow.values.has_additions, is_exact):
-                note = b"%d %s" % (run.token, form)
+                note = _FailureNote(run.token, form).encode()
                 if len(note) <= self.MAX_FAILURE_BYTES:
                     unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
                     return

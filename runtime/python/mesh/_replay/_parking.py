@@ -8,6 +8,7 @@ from .._codec._losses import _log_once
 from .._core._errors import MeshError
 from .._core._values import Json
 from .._stored._entries import _EntryKind
+from .._stored._entry_values import _CacheNote
 from .flow._flow import _Flow
 from .history._history import _History
 from .host._cache import _CachedClaim
@@ -18,7 +19,7 @@ from .host._run import _storing
 def _cache_history(home: _Home, history: _History, is_parked: bool = False) -> Json:
     """Caches what a run has read, and returns the request that tells the mesh. Call it before the report leaves."""
     home.cache.put(history.run.id, history.run.token, history.read)
-    return _storing(_EntryKind.CACHED.entry(), (b"%d kept" if is_parked else b"%d") % len(history.read.all)).body
+    return _storing(_EntryKind.CACHED.entry(), _CacheNote(len(history.read.all), is_parked).encode()).body
 
 
 class _Parking:

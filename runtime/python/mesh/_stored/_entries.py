@@ -7,7 +7,7 @@ import functools
 import hashlib
 import re
 import uuid
-from typing import Literal, NamedTuple, Sequence
+from typing import Literal
 
 
 class _Trait(enum.Enum):
@@ -237,44 +237,3 @@ def _idempotency_key(seed: str, step: str) -> str:
     key = bytearray(hashlib.sha256(f"{seed} {step}".encode()).digest()[:16])
     key[6], key[8] = key[6] & 0x0F | 0x80, key[8] & 0x3F | 0x80  # version 8 and the variant of RFC 9562
     return str(uuid.UUID(bytes=bytes(key)))
-
-
-def _announcement(key: str, has_undo: bool, is_at_most_once: bool = False) -> bytes:
-    return (key + " undo" * has_undo + " once" * is_at_most_once).encode()
-
-
-def _announces_undo(announcement: str) -> bool:
-    return "undo" in announcement.split()[1:]
-
-
-class _Reason:
-    """The values of the entry that begins an ending."""
-
-    RETURN = "return"
-    CANCEL = "cancel"
-    FAILURE = "failure "  # the text of the error follows
-
-
-class _WaitNote(NamedTuple):
-    """Where a handler stands: the value of the entry NOTE."""
-
-    working: Sequence[str] = ()  # steps
-    awaited: Sequence[str] = ()  # entries
-    lapsed: str = ""  # the entry FIRST of a wait that has timed out; `awaited` then has its timer and its signals
-
-    @staticmethod
-    def parse(text: str) -> _WaitNote:
-        working, awaited, lapsed = [], [], ""
-        for word in text.split():
-            kind = _kind_of(word)
-            if kind is _EntryKind.START:
-                working.append(kind.subject(word))
-            elif kind is _EntryKind.FIRST:
-                lapsed = word
-            else:
-                awaited.append(word)
-        return _WaitNote(working, awaited, lapsed)
-
-    def encode(self) -> bytes:
-        words = [self.lapsed, *map(_EntryKind.START.entry, self.working), *self.awaited]
-        return " ".join(filter(None, words)).encode()

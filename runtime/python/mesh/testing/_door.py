@@ -14,6 +14,7 @@ from .._core._values import Json, _bytes_of, _field
 from .._http._headers import _SIGNAL_HEADERS
 from .._http._transport import _Answer, _Call
 from .._stored._entries import _EntryKind
+from .._stored._entry_values import _FailureNote
 from ._endings import _EndingLedger
 from ._ledger import _conflict
 from ._mailbox import _Mailbox, _redeliver, _with_unread
@@ -84,15 +85,15 @@ class _Door:
             view["progress"] = task.progress
         if _EntryKind.STATE.entry() in task.history:
             view["state"] = json.loads(task.history[_EntryKind.STATE.entry()])
-        if warnings := task.history.get(_EntryKind.WARNINGS.entry()):
-            view["warnings"] = warnings.decode().splitlines()
+        if warnings := task.warnings():
+            view["warnings"] = warnings
         if status != "completed" and (stack := task.history.get(_EntryKind.STACK.entry())):
             view["stack"] = stack.decode()
         if task.stops_as and not task.end:
             view["stopping"] = True
         if task.is_stuck():
             view["stuck"] = True
-        cause = task.history.get(_EntryKind.LAST_FAILURE.entry(), b"").partition(b" ")[2]
+        cause = _FailureNote.parse(task.history.get(_EntryKind.LAST_FAILURE.entry(), b"")).frozen
         if status == "failed" and (failure := json.loads(cause or "{}").get("error")):
             view["failure"] = failure
         if task.superseded_by:

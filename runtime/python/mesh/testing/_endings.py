@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 
 from .._core._values import Json, _bytes_of
-from .._stored._entries import _announces_undo, _EntryKind, _kind_of
+from .._stored._entries import _EntryKind, _kind_of
+from .._stored._entry_values import _Announcement
 from ._ledger import _conflict, _Ledger
 from ._letters import _Letter
 from ._record import _Record
@@ -119,7 +120,7 @@ class _EndingLedger(_Ledger):
             if child.is_attached and (not child.end or child.is_stuck()):
                 self.terminate(child)
         calls = [_EntryKind.ANNOUNCED.subject(name) for name, it in reversed(task.history.items())
-                 if _kind_of(name) is _EntryKind.ANNOUNCED and _announces_undo(it.decode())]
+                 if _kind_of(name) is _EntryKind.ANNOUNCED and _Announcement.parse(it.decode()).has_undo]
         return [it for it in calls if _EntryKind.UNDONE.entry(it) not in task.history]
 
     def supply(self, task: _Record, call: str, result: bytes, failure: str) -> None:

@@ -19,7 +19,8 @@ from .._http._large import _reference_in
 from .._replay._handlers import _Handler
 from .._replay.calls._base_task import _BaseTask
 from .._replay.history._stacks import _exceptions_in
-from .._stored._entries import _EXACT_STEP, _EntryKind, _kind_of, _signal_in, _WaitNote
+from .._stored._entries import _EXACT_STEP, _EntryKind, _kind_of, _signal_in
+from .._stored._entry_values import _WaitNote
 from ._unread import _PAYLOAD, _Finding, _place_of, _Type, _UnreadValues
 
 _FORMAT = 1

@@ -7,6 +7,7 @@ from collections import defaultdict
 
 from .._codec._kinds import _WINNER_KIND
 from .._stored._entries import _EntryKind, _kind_of
+from .._stored._entry_values import _StartedChild
 from ._record import _Record
 
 
@@ -42,7 +43,7 @@ class _Keys:
         """A detached child may well run after its parent, if a timer or a signal can end the wait."""
         awaited = parent.awaited if parent.is_waiting() else []
         starts = [parent.history[_EntryKind.START.entry(it)] for it in awaited if _kind_of(it) is _EntryKind.CHILD]
-        children = [self._tasks[it.partition(b" ")[0].decode()] for it in starts]
+        children = [self._tasks[_StartedChild.parse(it.decode()).id] for it in starts]
         return [it for it in children if it.is_attached or len(children) == len(awaited)]
 
     def winner_for(self, follower: _Record) -> _Record | None:

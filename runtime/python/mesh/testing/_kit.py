@@ -20,10 +20,10 @@ from .._core._waiting import _Outcome, _outcome_of
 from .._http._interceptors import _Interceptors, _interceptors_of
 from .._http._transport import _Answer, _Call
 from .._replay._handlers import _Handler
-from .._replay.host._cache import _HistoryCache
+from .._replay.host._cache import _CachedClaim, _HistoryCache
 from .._replay.host._kept import _Home, _KeptRuns
 from .._replay.host._run import _Run
-from .._stored._entries import _EntryKind
+from .._stored._entry_values import _CacheNote
 from .._stored._old_releases import _Compat
 from ._clocks import _later_clock, _shift
 from ._door import _Door
@@ -231,11 +231,11 @@ class _KitRun(_Run):
         def seat(run: _Run) -> None:
             self.claimed, self.token, self.is_parked = claimed, task.token, False
 
-        task, length = self._task, int(wait["steps"].pop()["value"].split()[0])  # the last request is CACHED
+        task, length = self._task, _CacheNote.parse(wait["steps"].pop()["value"]).length  # the last request is CACHED
         known = list(task.history)[:length]
         self._check(wait)
         if self._kit._scheduler.outlast(task, wait) and known == list(task.history)[:length]:
-            steps = [{"name": _EntryKind.CACHED.entry(), "value": f"{self.token} {length}"}, *task.page(length)]
+            steps = _CachedClaim(self.token, length, {}, task.page(length)).steps()
             claimed = {**self.claimed, "tags": {}, **task.summary(), "token": task.token, "steps": steps}
             if self._kept.resume(claimed, seat):
                 return

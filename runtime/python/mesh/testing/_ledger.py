@@ -15,6 +15,7 @@ from .._http._large import _LONGEST_REFERENCE
 from .._http._routes import _id_with_key
 from .._replay.calls._votes import _VOTE_KIND
 from .._stored._entries import _EntryKind, _kind_of, _step_of_chunk
+from .._stored._entry_values import _FailureNote, _StartedChild
 from ._keys import _key_held_for, _Keys
 from ._record import _MONTH, _check_name, _Record, _require, _Stream, _unmodelled
 
@@ -280,7 +281,7 @@ class _Ledger:
                 task.parent.put_results_before_cancel()
             return
         if task.end == "failed" and (cause := task.history.get(_EntryKind.LAST_FAILURE.entry())):
-            self._tell_parent(task, _EntryKind.CAUSE.entry(task.entry), cause.partition(b" ")[2])
+            self._tell_parent(task, _EntryKind.CAUSE.entry(task.entry), _FailureNote.parse(cause).frozen)
         detail = f" ({task.error}); retry that task first" if task.end == "failed" else ""
         if task.superseded_by:
             self._tell_parent(task, _EntryKind.WINNER.entry(task.entry), task.superseded_by.encode())
@@ -319,7 +320,7 @@ class _Ledger:
 
     def _tell_parent(self, child: _Record, entry: str, value: bytes) -> None:
         parent, start = child.parent, _EntryKind.START.entry(child.entry)
-        if parent and parent.history.get(start, b"").startswith(child.id.encode() + b" "):
+        if parent and start in parent.history and _StartedChild.parse(parent.history[start].decode()).id == child.id:
             if _EntryKind.FAILED.entry(child.entry) not in parent.history:
                 parent.append(entry, value)
 

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import itertools
-import json
 import math
 import re
 import uuid
 from datetime import datetime
 from typing import Any, Iterable
 
+from .._codec._kinds import _Policy
 from .._core._errors import MeshError
-from .._core._values import Json, _bytes_of, _dump, _field, _millis
+from .._core._values import Json, _bytes_of, _field, _millis
 from .._http._headers import _checked_headers
 from .._stored._entries import (
     _EXACT_STEP,
@@ -21,6 +21,13 @@ from .._stored._entries import (
     _signal_entry,
     _signal_in,
     _starts_pause,
+)
+from .._stored._entry_values import (
+    _encode_sent,
+    _encode_warnings,
+    _parse_checkpoints,
+    _parse_warnings,
+    _StartedChild,
     _WaitNote,
 )
 from ._letters import _Letter, _Rejection, _Sender
@@ -92,7 +99,7 @@ class _Stream:
 
     def follow_checkpoints(self, token: int, old_note: bytes, note: bytes) -> None:
         """Keeps the text of the steps that have got further, and withdraws that behind dropped checkpoints."""
-        before, after = json.loads(old_note or b"{}"), json.loads(note)
+        before, after = _parse_checkpoints(old_note), _parse_checkpoints(note)
         for step in [it for it in self.saved if it not in after]:
             self._withdraw(step)
         for step, checkpoint in after.items():
@@ -205,9 +212,11 @@ class _Record:
         """Returns whether the parent hears of a cancel only after the clean-up, which may do all of the work."""
         return bool(self.key or (self.parent and self.parent.is_exact()))
 
+    def warnings(self) -> list[str]:
+        return _parse_warnings(self.history.get(_EntryKind.WARNINGS.entry(), b"").decode())
+
     def warn(self, warning: str) -> None:
-        note = _EntryKind.WARNINGS.entry()
-        self.store(note, (self.history.get(note, b"") + b"\n" + warning.encode()).strip())
+        self.store(_EntryKind.WARNINGS.entry(), _encode_warnings([*self.warnings(), warning]))
 
     def attempts(self) -> Json:
         """Returns the fields of a claim by which a run knows its last attempt, and whether it can time out."""
@@ -227,12 +236,12 @@ class _Record:
         tags = {"tags": dict(self.tags)} if self.tags else {}
         return {**named, **tags, "attempt": self.attempt, **_field("payload", self.payload)}
 
-    def policy(self) -> list[int]:
-        """Returns the retries, the time-out, and the first and the longest pause. The task's own come first."""
-        retries, timeout, *backoff = map(int, self.history.get(_EntryKind.POLICY.entry(), b"0 0 200 30000").split())
+    def policy(self) -> _Policy:
+        """Returns the kind's policy, in which the task's own values come first."""
+        retries, timeout, *backoff = _Policy.parse(self.history.get(_EntryKind.POLICY.entry(), b"").decode())
         if self.retries or "backoff" in self.fields:
             retries, backoff = self.retries, self.backoff
-        return [retries, self.timeout or timeout, *backoff]
+        return _Policy(retries, self.timeout or timeout, *backoff)
 
     def add_child(self, child_id: str, request: Json, now: float) -> _Record:
         fields = request["task"]
@@ -240,8 +249,8 @@ class _Record:
                          "taskHeaders": {**self.headers, **(fields.get("taskHeaders") or {})},
                          "tags": {**self.tags, **(fields.get("tags") or {})}}, now)
         child.parent, child.entry, child.is_attached = self, request["name"], not request.get("detached")
-        tie = "attached" if child.is_attached else "detached"
-        self.store(_EntryKind.START.entry(child.entry), f"{child.id} {request['check']} {tie}".encode())
+        started = _StartedChild(child.id, request["check"], child.is_attached)
+        self.store(_EntryKind.START.entry(child.entry), started.encode())
         self.children.append(child)
         return child
 
@@ -304,7 +313,7 @@ class _Record:
     def add_signal(self, letter: _Letter) -> None:
         entry = next(it for n in itertools.count(1) if (it := _signal_entry(letter.name, n)) not in self.history)
         if letter.headers:  # a run reads neither the id nor the checksum
-            self.history[_EntryKind.SENT.entry(f"{letter.name}:{uuid.uuid4()}")] = b"0\n" + _dump(letter.headers)
+            self.history[_EntryKind.SENT.entry(f"{letter.name}:{uuid.uuid4()}")] = _encode_sent(letter.headers)
         self.history[entry], self.signals[letter.sender], self.senders[entry] = letter.value, letter, letter.sender
 
     def store_answer(self, name: str, value: bytes) -> None:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from .._core._values import Json, _bytes_of
-from .._stored._entries import _EntryKind, _kind_of, _step_ended_by, _step_of_chunk, _WaitNote
+from .._stored._entries import _EntryKind, _kind_of, _step_ended_by, _step_of_chunk
+from .._stored._entry_values import _WaitNote
 from ._record import _Record
 
 

@@ -80,8 +80,8 @@ class _Scheduler:
         while self._turn(end):
             pass
         ledger.skip_to(max(end, ledger.now))
-        if (task := self.running) and task.token and 0 < task.policy()[1] <= ledger.now - self._began_at:
-            ledger.fail(task, f"the attempt has timed out after {task.policy()[1]} ms")
+        if (task := self.running) and task.token and 0 < task.policy().timeout_millis <= ledger.now - self._began_at:
+            ledger.fail(task, f"the attempt has timed out after {task.policy().timeout_millis} ms")
         self.abort_lost_run()
 
     def abort_lost_run(self) -> None:

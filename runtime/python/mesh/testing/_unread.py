@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from typing import Any, Callable, NamedTuple
 
 from .._stored._entries import _EntryKind, _kind_of, _signal_entry, _signal_in
+from .._stored._entry_values import _parse_checkpoints
 
 _PAYLOAD = ""  # in place of the name of an entry
 _FOR_HANDLER = (_EntryKind.STEP, _EntryKind.SIGNAL, _EntryKind.CHILD, _EntryKind.RUN, _EntryKind.AFTER,
@@ -55,7 +55,7 @@ def _place_of(name: str) -> str:
 
 def _open_checkpoint(entries: dict[str, bytes]) -> _Finding | None:
     """Only the work of a step names the type of its checkpoint."""
-    for step in json.loads(entries.get(_EntryKind.CHECKPOINTS.entry()) or "{}"):
+    for step in _parse_checkpoints(entries.get(_EntryKind.CHECKPOINTS.entry(), b"")):
         if step not in entries and _EntryKind.FAILED.entry(step) not in entries:
             return _Finding(False, f"only the work of step '{step}' can read its checkpoint")
     return None

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import threading
 from typing import Any
 
@@ -11,6 +10,7 @@ from ..._codec._packing import _Place
 from ..._codec._tagger import _Undeclared
 from ..._core._errors import PermanentFailure, WrongVersion, _Left
 from ..._stored._entries import _EntryKind
+from ..._stored._entry_values import _encode_checkpoints, _parse_checkpoints
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
 from ._chunks import _is_spared, _sparing
@@ -69,7 +69,7 @@ class _Checkpoints:
                            and _changes_value(_split_additions(data)[1]))
         with self._lock:
             by_step = {**self._of_open_steps(), step: data.decode(errors="surrogateescape")}
-            note = json.dumps(by_step, ensure_ascii=False, separators=(",", ":")).encode(errors="backslashreplace")
+            note = _encode_checkpoints(by_step)
             if len(note) > self.MAX_BYTES:
                 raise PermanentFailure(f"with that of step '{step}', the checkpoints have {len(note)} bytes, more than"
                                        f" {self.MAX_BYTES}; save only a position")
@@ -83,7 +83,7 @@ class _Checkpoints:
         history = self._history
         if self._by_step is None:
             try:
-                stored = dict(json.loads(history.text(_EntryKind.CHECKPOINTS.entry()) or "{}"))
+                stored = _parse_checkpoints(history.text(_EntryKind.CHECKPOINTS.entry()))
             except (TypeError, ValueError) as error:
                 raise WrongVersion(f"another library has written the checkpoints: {error}") from None
             self._by_step = {step: it for step, it in stored.items() if isinstance(it, str)}

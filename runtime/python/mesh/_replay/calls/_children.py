@@ -12,7 +12,8 @@ from ..._http._headers import _with_checked_headers
 from ..._http._interceptors import NewTask, _Around
 from ..._http._large import _LONGEST_REFERENCE, _needs_reference
 from ..._http._routes import _has_tags, _id_with_key, _task_fields
-from ..._stored._entries import _announcement, _EntryKind
+from ..._stored._entries import _EntryKind
+from ..._stored._entry_values import _Announcement, _StartedChild
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
@@ -58,13 +59,13 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
         _intercept_child(flow, entry, {**fields, "kind": kind},
                          _ChildStart(is_detached, data, flow.is_handler(), task_id))
         if undo and flow.history.is_exact:
-            flow.history.store(_EntryKind.ANNOUNCED.entry(entry), _announcement("-", has_undo=True))
+            flow.history.store(_EntryKind.ANNOUNCED.entry(entry), _Announcement(has_undo=True).encode())
     else:
-        child, check, _ = flow.history.text(_EntryKind.START.entry(entry)).split(" ")
-        if check != kind:
+        earlier = _StartedChild.parse(flow.history.text(_EntryKind.START.entry(entry)))
+        if earlier.check != kind:
             raise flow.run.wrong_version(
                 f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
-                f" has started task '{child}' there, with the kind '{check}'; {_OLD_WAY}")
+                f" has started task '{earlier.id}' there, with the kind '{earlier.check}'; {_OLD_WAY}")
     started = handle(flow, entry, hint)
     started.undo, started.call_id, started.is_shielded = undo, call_id, flow.cancels.shields > 0
     if flow.rules.has_exact_kind and not is_detached:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from ..._core._waiting import _Outcome, _outcome_of
-from ..._stored._entries import _EntryKind, _kind_of, _WaitNote
+from ..._stored._entries import _EntryKind, _kind_of
+from ..._stored._entry_values import _WaitNote
 from ..flow._flow import _Flow
 from ..flow._pending import Pending, _Effect
 from ..flow._signals import _Signal

@@ -9,7 +9,8 @@ from typing import Any, Callable, Generic
 from ..._codec._classes import _UNSET
 from ..._core._errors import WrongVersion, _describe, _flat_name, _Left, _text_of
 from ..._core._values import T
-from ..._stored._entries import _announces_undo, _EntryKind
+from ..._stored._entries import _EntryKind
+from ..._stored._entry_values import _Announcement
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
 from ..flow._pending import _Effect
@@ -50,7 +51,7 @@ def _id_or_inherited(call_id: _CallId) -> _CallId:
 def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
     """Ends the run unless a call may have this undo, or may lack one."""
     if undo is None:
-        if _announces_undo(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))):
+        if _Announcement.parse(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))).has_undo:
             raise flow.run.wrong_version(f"'{entry}' has no undo, but an earlier run has begun it with one; {_OLD_WAY}")
         return
     flow.require_exact_kind(f"an undo for '{entry}'")

@@ -14,7 +14,8 @@ from ..._core._values import Json, T
 from ..._core._waiting import _awaited_outcome, _Outcome, _outcome_of
 from ..._http._interceptors import TaskRun, _Interceptors
 from ..._http._large import _reference_in
-from ..._stored._entries import _EntryKind, _WaitNote
+from ..._stored._entries import _EntryKind
+from ..._stored._entry_values import _StartedChild, _WaitNote
 from ..history._history import _History
 from ..history._rules import _HandlerRules
 from ..history._run_values import _RunValues
@@ -339,7 +340,7 @@ class _Flow:
         if not self.history.text(start := _EntryKind.START.entry(entry)):
             await self.host.perform(self.history.flush())
             await self.host.perform(self.history.refresh())
-        return self.history.text(start).partition(" ")[0]
+        return _StartedChild.parse(started).id if (started := self.history.text(start)) else ""
 
     async def _await_success(self, pending: Pending[Any]) -> _Outcome:
         if isinstance(pending, _Step) and pending.ignores_cancel and not self.cancels.shields:

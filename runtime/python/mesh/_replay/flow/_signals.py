@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from typing import Any
 
 from ..._core._errors import WrongVersion
 from ..._http._large import _reference_in
 from ..._stored._entries import _EntryKind, _kind_of, _number_of_signal, _signal_entry, _signal_in
+from ..._stored._entry_values import _parse_sent
 from ..._stored._old_releases import _is_always_marked
 from ..history._history import _History
 from ._pending import Pending, _Waits
@@ -64,7 +64,7 @@ class _Signals:
             self.history.wait_ahead.add(_signal_entry(name, self.number_after(name, _number_of_signal(entry))))
 
     def headers_of(self, signal: str) -> dict[str, str]:
-        return dict(json.loads(self.history.senders.get(signal, b"").partition(b"\n")[2] or b"{}"))
+        return _parse_sent(self.history.senders.get(signal, b""))
 
     def mark_taken(self, name: str, number: int) -> None:
         """Notes that the handler has got a signal. The history gets the mark when it goes on."""

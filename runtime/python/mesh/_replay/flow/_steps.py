@@ -17,7 +17,8 @@ from ..._core._modes import _finish
 from ..._core._values import _millis
 from ..._core._waiting import _outcome_of
 from ..._http._transport import OutcomeUnknown
-from ..._stored._entries import _announcement, _EntryKind, _idempotency_key
+from ..._stored._entries import _EntryKind, _idempotency_key
+from ..._stored._entry_values import _Announcement
 from ..._stored._failures import _thaw
 from ..._stored._library_objects import _read_http_bodies
 from ..history._history import _Entry, _History
@@ -105,7 +106,7 @@ class _Steps:
     def key_of(self, step: _Step) -> str:
         """Returns the idempotency key of a step; empty below feature level 4."""
         announced, seed = self.history.text(_EntryKind.ANNOUNCED.entry(step.name)), self.run.claimed.get("seed")
-        return announced.partition(" ")[0] if announced or not seed else _idempotency_key(seed, step.name)
+        return _Announcement.parse(announced).key if announced or not seed else _idempotency_key(seed, step.name)
 
     def thaw(self, name: str, frozen: bytes) -> Exception:
         try:
@@ -267,7 +268,8 @@ class _Steps:
         for step in due:
             entry = _EntryKind.ANNOUNCED.entry(step.name)
             if (step.undo or step.is_at_most_once) and entry not in self.history:
-                self.history.store(entry, _announcement(self.key_of(step), bool(step.undo), step.is_at_most_once))
+                announcement = _Announcement(self.key_of(step), bool(step.undo), step.is_at_most_once)
+                self.history.store(entry, announcement.encode())
 
     def mark_starts(self, due: list[_Step]) -> None:
         for step in due:

@@ -21,8 +21,8 @@ from ..._stored._entries import (
     _shows_run,
     _shows_steps,
     _signal_in,
-    _WaitNote,
 )
+from ..._stored._entry_values import _WaitNote
 from ..._stored._old_releases import _Feature, _may_lack_marks
 from ..host._cache import _CachedClaim, _HistoryCache, _ReadEntries
 from ..host._run import _EXACT_MARK, _Request, _request, _Run, _storing

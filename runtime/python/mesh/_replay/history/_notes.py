@@ -12,6 +12,7 @@ from ..._codec._additions import _ADDITIONS_STEP
 from ..._codec._losses import _log_once
 from ..._core._values import Json, _dump
 from ..._stored._entries import _EntryKind
+from ..._stored._entry_values import _encode_warnings, _parse_warnings
 from ..._stored._old_releases import _Feature
 from ..host._run import _storing
 from ._history import _History
@@ -34,11 +35,11 @@ class _Warnings:
         line = " ".join(warning.split()).encode(errors="replace").decode()[:self.MAX_LINE]
         _log_once(f"a task of kind '{history.run.claimed['kind']}': {line}")
         with self._lock:
-            lines = self._lines = self._lines or history.text(entry).splitlines()
+            lines = self._lines = self._lines or _parse_warnings(history.text(entry))
             if history.run.has(_Feature.WARNINGS) and line not in lines and self.OVERFLOW not in lines:
-                fits = len("\n".join([*lines, line, self.OVERFLOW]).encode()) <= self.MAX_BYTES
+                fits = len(_encode_warnings([*lines, line, self.OVERFLOW])) <= self.MAX_BYTES
                 lines.append(line if fits else self.OVERFLOW)
-                if len(note := "\n".join(lines).encode()) <= self.MAX_BYTES:  # another library may have filled it
+                if len(note := _encode_warnings(lines)) <= self.MAX_BYTES:  # another library may have filled it
                     history.unsent.add_note(_storing(entry, note))
 
 

@@ -26,6 +26,10 @@ class _CachedClaim(NamedTuple):
         token, length, *positions = map(int, steps[0]["value"].split())
         return _CachedClaim(token, length, dict(zip(positions, steps[1:])), steps[1 + len(positions):])
 
+    def steps(self) -> list[Json]:
+        value = " ".join(map(str, (self.token, self.length, *self.replaced)))
+        return [{"name": _EntryKind.CACHED.entry(), "value": value}, *self.replaced.values(), *self.added]
+
 
 class _ReadEntries:
     """The names and values that runs have read from the mesh, in the mesh's order."""
