@@ -79,7 +79,7 @@ class _Door:
             self._scheduler.run_until(task, lambda: task.end or is_over())
 
     def _view(self, task: _Record) -> Json:
-        status = task.end or ("running" if task.token else "queued")
+        status = task.status()
         view = {**task.summary(), "status": status}
         if task.token and task.progress:
             view["progress"] = task.progress
@@ -115,7 +115,7 @@ class _Door:
     def _get(self, query: Json, body: None, task_id: str) -> Json:
         if (own := self._ledger.find_addressed(task_id)).id != task_id:
             self._wait(query, own)
-            status = "completed" if own.end and not own.is_stuck() else self._view(own)["status"]
+            status = "completed" if own.end and not own.is_stuck() else own.status()
             return {**self._view(own), "id": task_id, "status": status}
         self._wait(query, own)
         return _with_unread(self._view(own), own)
@@ -157,7 +157,7 @@ class _Door:
 
     def _skip(self, query: Json, body: None, task_id: str) -> Json:
         task = self._ledger.find(task_id)
-        if task.end != "failed" or not task.key:
+        if not task.awaits_retry() or not task.key:
             raise _conflict(f"task '{task_id}' blocks no key; skip the failed head of a key")
         if task.is_stuck():
             raise _conflict(f"task '{task_id}' is stuck; retry or terminate it")
@@ -169,7 +169,8 @@ class _Door:
         events = task.stream.events
         _require(0 <= after <= len(events), "after", after, f"0 to {len(events)}")
         self._wait(query, task, lambda: len(events) > after)
-        return {"events": events[after:], "gap": False, "last": len(events), **({"end": task.end} if task.end else {})}
+        end = {"end": task.status()} if task.end else {}
+        return {"events": events[after:], "gap": False, "last": len(events), **end}
 
     def _upload(self, query: Json, value: bytes, task_id: str) -> Json:
         name = f"{hashlib.sha256(value).hexdigest()}-{len(value)}"

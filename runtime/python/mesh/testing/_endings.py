@@ -44,7 +44,7 @@ class _EndingLedger(_Ledger):
     def _send(self, parent: _Record, entry: str, value: bytes) -> None:
         call, signal, _ = _EntryKind.SEND.subject(entry).rsplit(":", 2)
         if (child := self._child_of(parent, call)).end:
-            parent.warn(f"the signal '{signal}' has not reached task '{child.id}', which has ended as {child.end}")
+            parent.warn(f"the signal '{signal}' has not reached task '{child.id}', which has ended as {child.status()}")
         else:
             child.add_signal(_Letter(signal, entry, value, parent.headers, self.now))
 
@@ -69,7 +69,7 @@ class _EndingLedger(_Ledger):
         if not task.is_exact():
             return super().stop(task, status)
         task.deadline = math.inf
-        if _UNWIND not in task.history and task.end in ("", "failed"):
+        if _UNWIND not in task.history and not task.has_ended_for_good():
             self._store_cancel(task, status)
             if task.end:
                 self._reopen(task)
@@ -105,7 +105,7 @@ class _EndingLedger(_Ledger):
         if task.end == "failed" and _UNWIND in task.history:
             raise _conflict(f"task '{task.id}' has undone its work; submit a new task")
         if task.end == "failed" and parent and parent.is_exact() and (
-                parent.end not in ("", "failed")
+                parent.has_ended_for_good()
                 or parent.history.keys() & {_UNWIND, _EntryKind.FAILED.entry(task.entry)}):
             raise _conflict(f"the parent of task '{task.id}' has gone on without it; submit a new task")
         super().retry(task)

@@ -252,12 +252,14 @@ class _Ledger:
             task.not_before = self.now + min(first * 2 ** task.failures, longest)
             task.token, task.failures = 0, task.failures + 1
             return
-        if (is_permanent or task.is_attached) and not task.has_stakes():
+        if task.has_stakes():
+            return self._end(task, "stuck")
+        if is_permanent or task.is_attached:
             self.release_key(task)
         self._end(task, "failed")
 
-    def _end(self, task: _Record, status: str, result: bytes = b"", has_outrun_cancel: bool = False) -> None:
-        task.end, task.result, task.token = status, result, 0
+    def _end(self, task: _Record, end: str, result: bytes = b"", has_outrun_cancel: bool = False) -> None:
+        task.end, task.result, task.token = end, result, 0
         self.open.pop(task, None)
         self._followers.pop(task, None)
         if task.is_stuck():
@@ -267,7 +269,7 @@ class _Ledger:
         elif task.stopped and has_outrun_cancel and task.stopped.parent and task.stopped.parent.attempt == 0:
             self._tell_end(task.stopped, result)
         elif not (task.cleanup and task.ends_after_cleanup()):
-            self._tell_end(task, result if status == "completed" else None)
+            self._tell_end(task, result if end == "completed" else None)
         for follower in list(self._followers):
             if follower.awaited == [task.id] and not follower.end:
                 self._follow(follower)
@@ -346,9 +348,9 @@ class _Ledger:
         elif winner.end == "completed":
             self._end(task, "completed", winner.result)
         else:
-            note, detail = _EntryKind.LAST_FAILURE.entry(), f": {winner.error}" if winner.end == "failed" else ""
+            note, detail = _EntryKind.LAST_FAILURE.entry(), f": {winner.error}" if winner.awaits_retry() else ""
             task.store(note, winner.history.get(note, b"") if detail else b"")
-            self.fail(task, f"task '{winner.id}' has ended as {winner.end}{detail}", is_permanent=True)
+            self.fail(task, f"task '{winner.id}' has ended as {winner.status()}{detail}", is_permanent=True)
 
     def release_key(self, task: _Record, *heir: _Record) -> None:
         if task.key and task in (queue := self.keys.queues[task.key]):
@@ -366,7 +368,7 @@ class _Ledger:
         task.cleanup = own[0] if own else None
         self.release_key(task, *own)
         self._end(task, status)
-        below = [it for child in task.children if child.is_attached and child.end != "failed"
+        below = [it for child in task.children if child.is_attached and not child.awaits_retry()
                  for it in self.stop(child, "cancelled")]
         for cleanup in own:
             cleanup.cleans_after, cleanup.gives_up_at = below, self.now + _CLEANUP_WAIT_MILLIS

@@ -50,7 +50,7 @@ class _Mailbox:
             if not task.end:
                 task.add_signal(letter)
             elif "wait" not in query:
-                raise _conflict(f"task '{task_id}' has ended as {task.end}; it takes no more signals")
+                raise _conflict(f"task '{task_id}' has ended as {task.status()}; it takes no more signals")
             return {}
         if known != letter.value:
             raise _conflict(f"task '{task_id}' has the signal '{name}' with another value; queue it with a new id")
@@ -67,11 +67,11 @@ class _Mailbox:
         letter = self._letter(query, name, _bytes_of(body, "value"), new.headers)
         sender, last = letter.sender, old and (old.cleanup or old)
         is_new = not last or sender not in last.signals or (
-            last.end not in ("", "failed") and sender in last.unused_signals() and not self._ledger.acts_as_0_4)
+            last.has_ended_for_good() and sender in last.unused_signals() and not self._ledger.acts_as_0_4)
         if not old:
             self._ledger.accept(new)
         elif is_new:
-            if old.end == "failed" or old.kind != new.kind or (old.cleanup and not old.cleanup.end):
+            if old.awaits_retry() or old.kind != new.kind or (old.cleanup and not old.cleanup.end):
                 raise _conflict(f"task '{task_id}' has failed, cleans up or is of another kind; choose another id")
             if old.stops_as and not old.end:
                 raise _conflict(f"task '{task_id}' is stopping; send the signal again when the task has ended")
@@ -98,13 +98,13 @@ class _Mailbox:
 
         if _duration("wait", query["wait"]):
             self._scheduler.run_until(self._replier(task_id, sender), is_over)
-        task, end = self._replier(task_id, sender), self._ledger.find(task_id).end
+        task, end = self._replier(task_id, sender), self._ledger.find(task_id).status()
         if isinstance(reply := task.replies.get(sender), _Rejection):
             return _Answer(422, reply.view(task_id, name), None)
         if reply is not None:
             return _Answer(200, {"id": task_id, **_field("reply", reply)}, None)
         why = f"task '{task_id}' has not replied to '{name}', and has "
-        if task.end == "failed":
+        if task.awaits_retry():
             raise MeshError(f"{why}failed; after a retry, repeat the request with the same id '{sender[1]}'", 424,
                             "no-reply-yet")
         if task.end:
@@ -135,7 +135,7 @@ def _redeliver(task: _Record, entry: str) -> None:
     """Queues a signal that was set aside again. Any other unread signal only wakes its task."""
     if task.end and ":earlier." in task.id:
         raise _unmodelled("the delivery of an earlier task's signal")
-    if task.end not in ("", "failed") or not (sender := _unread_in(task).get(entry)):
+    if task.has_ended_for_good() or not (sender := _unread_in(task).get(entry)):
         raise _conflict(f"task '{task.id}' has ended, or has no unread signal '{entry}'; name an entry of 'unread'")
     if task.token:
         raise _conflict(f"task '{task.id}' cannot deliver '{entry}' again while it is running; try again when it waits")

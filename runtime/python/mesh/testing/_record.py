@@ -162,7 +162,7 @@ class _Record:
             _check_name("traceparent", fields.get("traceparent"), "00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}")
 
         self.seed = uuid.uuid4().hex  # of the idempotency keys
-        self.end = ""  # the status, once the task has ended
+        self.end = ""  # "completed", "failed", "stuck", "cancelled" or "expired", once the task has ended
         self.result = b""
         self.error = ""  # of the latest failed attempt
         self.token = 0  # of the run that holds the task
@@ -182,7 +182,7 @@ class _Record:
         self.stream = _Stream()
         self.parent: _Record | None = None
         self.entry = ""  # gets the result in the parent's history
-        self.is_attached = False
+        self.is_attached = False  # whether the mesh cancels it with its parent
         self.children: list[_Record] = []
         self.cleanup: _Record | None = None
         self.stopped: _Record | None = None  # in a clean-up
@@ -201,7 +201,17 @@ class _Record:
         return _EXACT_STEP in self.history and not self.stopped
 
     def is_stuck(self) -> bool:
-        return self.end == "failed" and self.has_stakes()
+        return self.end == "stuck"
+
+    def awaits_retry(self) -> bool:
+        return self.end in ("failed", "stuck")
+
+    def has_ended_for_good(self) -> bool:
+        return bool(self.end) and not self.awaits_retry()
+
+    def status(self) -> str:
+        """Returns the status that a client sees, which has no word for a stuck task."""
+        return "failed" if self.is_stuck() else self.end or ("running" if self.token else "queued")
 
     def has_stakes(self) -> bool:
         stakes = (_EntryKind.ANNOUNCED, _EntryKind.CANCEL, _EntryKind.UNWIND, _EntryKind.NEXT_KEY_STATE)
