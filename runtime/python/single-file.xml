@@ -13,7 +13,7 @@
           _old_releases.py _failures.py"/>
       <filelist dir="mesh/_http" files="_routes.py _interceptors.py _connections.py _type_fields.py _transport.py
           _headers.py _large.py _streams.py"/>
-      <filelist dir="mesh/_replay/host" files="_leases.py _reports.py _run.py _cache.py _kept.py"/>
+      <filelist dir="mesh/_replay/host" files="_leases.py _reports.py _run_mode.py _run.py _cache.py _kept.py"/>
       <filelist dir="mesh/_replay/history" files="_rules.py _late.py _unsent.py _history.py _notes.py _stacks.py
           _run_values.py"/>
       <filelist dir="mesh/_replay/flow" files="_names.py _pending.py _signals.py _variables.py _deadlines.py

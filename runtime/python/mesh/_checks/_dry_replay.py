@@ -39,9 +39,9 @@ def _trace_of(run: _DryRun, handler: _Handler) -> _Trace:
 
 def _with_stored_state(end: Json, history: list[Json]) -> Json:
     """Adds the key's state that an exact run has stored on its way, so that two ends show the states they leave."""
-    is_exact = any(it["name"] == _EXACT_STEP for it in history)
+    has_exact_mark = any(it["name"] == _EXACT_STEP for it in history)
     stored = [{**it, "name": _EntryKind.NEXT_KEY_STATE.entry()} for it in history
-              if is_exact and _kind_of(it["name"]) in (_EntryKind.KEY_STATE, _EntryKind.NEXT_KEY_STATE)]
+              if has_exact_mark and _kind_of(it["name"]) in (_EntryKind.KEY_STATE, _EntryKind.NEXT_KEY_STATE)]
     return {**end, "steps": [*stored, *end.get("steps", ())]}
 
 

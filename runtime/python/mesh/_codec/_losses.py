@@ -58,11 +58,11 @@ def _log_once(warning: str) -> None:
 
 
 def _differences(value: Any, copy: Any, path: str = "value", in_unions: Container[int] = (),
-                 is_exact: bool = False) -> Iterator[_Loss]:
+                 only_declared: bool = False) -> Iterator[_Loss]:
     """Yields the losses of a copy. An int may become an equal number of the declared type, and a dict its record.
 
     in_unions: the ids of the parts whose declared type is a union
-    is_exact: whether the declared type decides, so that a model loses nothing by its own dump
+    only_declared: whether the declared type decides, so that a model loses nothing by its own dump
     """
     if type(value) is type(copy) and type(value) in _SCALARS and value == copy:
         return
@@ -73,24 +73,24 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
         elif not (kind is int and other in (float, Decimal) and value == copy):
             is_fatal = id(value) in in_unions and _is_record(kind) and _is_record(other) and other not in kind.__mro__
             remedy = "tell the classes apart by a field with a Literal" if is_fatal else _DECLARE
-            if is_exact and other in kind.__mro__:
+            if only_declared and other in kind.__mro__:
                 remedy = f"declare a union like {other.__name__} | {kind.__name__}, or pass the declared class"
             yield _Loss(path, f"changes its class from {kind.__name__} to {other.__name__}", remedy, is_fatal)
     elif conversion := _conversion_of(kind):
         is_unequal = _has_equality(kind) and (value == copy) is False  # an array gives an array
         if is_unequal or any(_differences(conversion.write(value), conversion.write(copy))):
             yield _Loss(path, "arrives with another value", "let its registered functions write and read all of it")
-    elif is_exact and _is_model(kind):
+    elif only_declared and _is_model(kind):
         skipped = _fields_left_to_dump(kind)
         for name, it in {**_fields_in(value), **(value.model_extra or {})}.items():
             if name not in skipped:
                 arrived = vars(copy).get(name, (copy.model_extra or {}).get(name))
-                yield from _differences(it, arrived, _path_to(path, name), in_unions, is_exact)
+                yield from _differences(it, arrived, _path_to(path, name), in_unions, only_declared)
         if copy.model_fields_set - value.model_fields_set:
             yield _Loss(path, _LOSES_UNSET)
     elif (parts := _paired_parts(value, copy, path)) is not None:
         for part in parts:
-            yield from _differences(*part, in_unions, is_exact)
+            yield from _differences(*part, in_unions, only_declared)
         yield from _hidden_differences(value, copy, path)
     elif isinstance(value, (datetime, time_of_day)) and _zone_of(value) != _zone_of(copy):
         yield _Loss(path, "loses its time zone", "use a ZoneInfo or a fixed offset")

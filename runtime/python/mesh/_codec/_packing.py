@@ -40,7 +40,7 @@ class _Place(NamedTuple):
     undeclared: _Undeclared = _Undeclared.NOTHING
     only_warns: bool = False  # whether even a strict kind accepts a value whose JSON lacks something
     is_known_to_0_4: bool = True  # whether MESH_COMPAT=0.4 applies
-    is_exact: bool = False  # whether nothing beyond the declared type is stored
+    only_declared: bool = False  # whether nothing beyond the declared type is stored
 
 
 class _Packed(NamedTuple):
@@ -60,11 +60,11 @@ class _Packed(NamedTuple):
 
 def _pack(value: Any, place: _Place) -> _Packed:
     """Raises TypeError or ValueError if the value has no JSON. Leaves the check of the size to the caller."""
-    if place.is_exact:
+    if place.only_declared:
         with contextlib.suppress(Exception):  # also from a user's class. The check of the value names that fault
             value = value if _is_simple(value, place.hint) else _projected(value, place.hint)
     packed = _pack_for(value, place)
-    if place.is_exact:
+    if place.only_declared:
         return _Packed(packed.data, [*packed.losses, *(it._replace(change=_UNDECLARED) for it in packed.hidden)])
     if not packed.losses or place.undeclared is _Undeclared.ALL:
         return packed
@@ -82,22 +82,22 @@ def _pack_for(value: Any, place: _Place) -> _Packed:
         raise (TypeError if isinstance(error, TypeError) else ValueError)(f"{path}: {error}") from error
     if hint is Any and place.is_open:
         hint, is_own = _own_type(value), True
-    if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, (), place.is_exact, 1)):
+    if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, (), place.only_declared, 1)):
         return _Packed(data, [])
     if data is value and losses[0].change != _UNREADABLE:  # bytes go as they are, and may be JSON already
         return _Packed(data, losses if bytes in _options_of(hint) else [])
-    tagger, tags = _Tagger(is_own, place.undeclared, place.is_exact), dict[str, Any]()
+    tagger, tags = _Tagger(is_own, place.undeclared, place.only_declared), dict[str, Any]()
     if not (hint is Any or hint is object or _is_raw(hint, is_own)):
         with contextlib.suppress(Exception):  # such as an annotation that cannot be read
             tags = tagger.tags(value, hint)
     obstacle, remaining = "", None
     if tags or (data is value and bytes in _options_of(hint)):
         richer = _with_additions(_write_json(value), tags)
-        remaining = _losses_of(value, richer, hint, is_own, tagger.in_unions, place.is_exact)
+        remaining = _losses_of(value, richer, hint, is_own, tagger.in_unions, place.only_declared)
         obstacle = place.obstacle or ("make the value smaller" if len(richer) > place.max_bytes else "")
         if not obstacle and not any(it.change == _UNREADABLE for it in remaining):
             return _Packed(richer, remaining, tuple(_first_losses(tagger.hidden)))
-    losses = _losses_of(value, data, hint, is_own, tagger.in_unions, place.is_exact)
+    losses = _losses_of(value, data, hint, is_own, tagger.in_unions, place.only_declared)
     return _Packed(data, [it._replace(remedy=obstacle) for it in losses] if remaining == [] else losses)
 
 
@@ -130,10 +130,10 @@ def _own_type(value: Any) -> Any:
 
 
 def _losses_of(value: Any, data: bytes, hint: Any, is_own: bool, in_unions: Container[int] = (),
-               is_exact: bool = False, limit: int | None = None) -> list[_Loss]:
+               only_declared: bool = False, limit: int | None = None) -> list[_Loss]:
     try:
         copy = _Converter(is_own).read(data, hint)
-        return _first_losses(itertools.islice(_differences(value, copy, "value", in_unions, is_exact), limit))
+        return _first_losses(itertools.islice(_differences(value, copy, "value", in_unions, only_declared), limit))
     except Exception as error:  # also from the code of a user's class, which must not fail what can be stored
         return [_Loss(_masked(getattr(error, "path", "value")), _UNREADABLE, "correct the value or the type")]
 
@@ -144,14 +144,15 @@ def _first_losses(losses: Iterable[_Loss]) -> list[_Loss]:
 
 def _pack_at_client(value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
     """Logs the losses of a value, or raises ValueError."""
-    is_strict, is_exact = getattr(receiver, "strict", False), getattr(receiver, "exact", False)
-    place = _Place(name, hint, undeclared=_Undeclared.ALL if is_strict else _Undeclared.NOTHING, is_exact=is_exact)
+    is_strict, only_declared = getattr(receiver, "strict", False), getattr(receiver, "exact", False)
+    place = _Place(name, hint, undeclared=_Undeclared.ALL if is_strict else _Undeclared.NOTHING,
+                   only_declared=only_declared)
     return _pack(value, place).accept(place, is_strict, _log_once)
 
 
 def _pack_supplied(value: Any) -> bytes:
     """Packs a value as a step of an exact kind does, or raises ValueError."""
-    place = _Place("the supplied result", Any, is_own=True, undeclared=_Undeclared.ALL, is_exact=True)
+    place = _Place("the supplied result", Any, is_own=True, undeclared=_Undeclared.ALL, only_declared=True)
     return _pack(value, place).accept(place, True, _log_once)
 
 

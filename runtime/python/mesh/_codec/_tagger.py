@@ -53,12 +53,12 @@ def _missing_in(dumped: Any, stored: Any, path: str) -> Iterator[str]:
 class _Tagger:
     """Writes the tags that _Converter reads. It tags only what the declared type does not tell."""
 
-    def __init__(self, is_own: bool, undeclared: _Undeclared, is_exact: bool = False) -> None:
+    def __init__(self, is_own: bool, undeclared: _Undeclared, only_declared: bool = False) -> None:
         self.in_unions: set[int] = set()  # the ids of the parts whose declared type is a union
         self.hidden: list[_Loss] = []  # the fields in the tags that the dump of their model leaves out
         self._is_own = is_own
         self._undeclared = undeclared
-        self._is_exact = is_exact
+        self._only_declared = only_declared
 
     def tags(self, value: Any, hint: Any, is_key: bool = False) -> Json:
         if not is_key and (value is None or (type(value) in _SCALARS and (hint is Any or hint is type(value)))):
@@ -71,7 +71,7 @@ class _Tagger:
             return self._of_plain(value, hint, is_key)
         if len(options) > 1:
             self.in_unions.add(id(value))
-        if (actual := _narrowed(hint, kind)) is not None and (not self._is_exact or _is_declared(kind, hint)):
+        if (actual := _narrowed(hint, kind)) is not None and (not self._only_declared or _is_declared(kind, hint)):
             tag = self._of_content(value, actual)
             if self._is_evident(value, options, hint, tag, is_key):
                 return tag
@@ -148,8 +148,8 @@ class _Tagger:
             copy = self._copy(_write_json(model), type(model))
             for name, it in _fields_in(model).items():
                 other = getattr(copy, name)
-                may_be_secret = name in _fields_left_to_dump(kind) if self._is_exact else declared[name].exclude
-                if any(_differences(it, other, is_exact=self._is_exact)) and not may_be_secret:
+                may_be_secret = name in _fields_left_to_dump(kind) if self._only_declared else declared[name].exclude
+                if any(_differences(it, other, only_declared=self._only_declared)) and not may_be_secret:
                     with contextlib.suppress(TypeError, ValueError):
                         fields[name] = self._of_field(it, other, declared[name].annotation)
                         if "json" in fields[name]:

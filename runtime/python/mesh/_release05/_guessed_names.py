@@ -55,7 +55,7 @@ class _GuessedNames(_CallNaming):
             for word in filter(None, map(_USE_IN_NOTE.fullmatch, words)):  # another library has another form
                 self._note(entry, int(word[1]), _Use(word[2], word[3].split(",")))
         self._is_changed, self._has_moved_child = False, _MOVED in self._words
-        if self._rules.has_exact_kind:  # the task may have begun under a kind that was not strict
+        if self._run.mode.has_exact_kind:  # the task may have begun under a kind that was not strict
             self._is_strict = not any(it.is_loosened_by_waits() for it in self._uses.values())
 
     def _uses_of(self, entry: str) -> _Namesakes:

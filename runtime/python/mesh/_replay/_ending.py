@@ -61,7 +61,7 @@ class _Ending:
         try:
             returned = (await self._call(handler)).get()
             self._run.check_goes_on()
-            if not (flow.cancels.is_seen and self._history.is_exact):
+            if not (flow.cancels.is_seen and self._run.mode.is_exact):
                 result = flow.values.write(returned, place)
             (await flow.await_end()).get()
         except Exception as error:
@@ -91,7 +91,7 @@ class _Ending:
                 return
             reason = _Reason("failure", text)
             await self._await_shielded()
-            if self._history.is_exact and flow.failures.has_unknown_outcome(error):
+            if self._run.mode.is_exact and flow.failures.has_unknown_outcome(error):
                 await flow.drain()
                 raise flow.steps.get_stuck(f"{text}. Then supply that outcome, or terminate this task", error)
         if end := await self._finish(reason):
@@ -124,7 +124,7 @@ class _Ending:
         is_unwound = entry in history or bool(due)
         if is_unwound or not is_failure:
             flow.check_replayed(None)
-        if history.is_exact and not is_return:
+        if history.run.mode.is_exact and not is_return:
             self.settled = b"" if is_failure else b"cancelled"
         if is_failure and is_unwound:
             return {"error": reason.error, "permanent": True}

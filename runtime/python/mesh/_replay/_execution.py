@@ -51,7 +51,7 @@ class _Execution:
         self.history = flow.history
         self._key_state = key_state
         self._failure = _AttemptFailure(flow)
-        self._ending = _Ending(flow, self._failure) if flow.rules.has_exact_kind else None
+        self._ending = _Ending(flow, self._failure) if flow.run.mode.has_exact_kind else None
         self._kind = flow.rules.policy if flow.run.has(_Feature.POLICIES) else None
         self._home = home if flow.run.has(_Feature.CACHES) else None
 
@@ -105,7 +105,7 @@ class _Execution:
             if run.end and not run.is_lost:
                 if unsent.late.is_pending():  # a refused end would let the clean-up begin without these results
                     await unsent.send_ahead()
-                if "error" in run.end and self.history.is_exact:
+                if "error" in run.end and self.run.mode.is_exact:
                     await self.flow.steps.lost.await_stops(self.flow.steps.all)
                 self._add_last_requests(run.end, is_own_end)
         self.flow.close()
@@ -140,7 +140,7 @@ class _Execution:
                     try:
                         result = self.flow.values.checked((await handler()).get(), place)
                     except Exception as error:
-                        if not _is_cancel(error) or not self.history.is_cleanup:
+                        if not _is_cancel(error) or not self.history.has_cancel:
                             raise
                         result = b""
                     (await self.flow.await_end()).get()
@@ -168,11 +168,11 @@ class _Execution:
                         and timed_out.lapsed == history.last_call and history.unsent.withdraw(timed_out.lapsed))
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._failure.add_notes(self._kind._policy)
-        if end.get("permanent") and not self.flow.rules.is_exact:
+        if end.get("permanent") and not self.flow.run.mode.is_exact:
             self._key_state.warn_of_failure()
         if "error" in end:
             self.flow.steps.stacks.show(self.flow.steps.thrown)
-            if history.is_exact:
+            if history.run.mode.is_exact:
                 self.flow.steps.lost.leave_behind(self.flow.steps.all)
             if end.get("permanent") or (self._failure.is_last_attempt() and "wrongVersion" not in end):
                 self._key_state.store()
@@ -180,7 +180,7 @@ class _Execution:
         history.add_state()
         if not end.keys() & {"error", "waitFor"}:
             self._key_state.add_requests()
-        if (end.get("result") == "" and self.flow.cancels.is_pending() and not history.is_exact
+        if (end.get("result") == "" and self.flow.cancels.is_pending() and not history.run.mode.is_exact
                 and self.run.has(_Feature.EMPTY_RESULTS)):
             history.unsent.add(_storing(_EntryKind.STATE_COUNTS.entry()))
         if timed_out and is_withdrawn:

@@ -65,7 +65,7 @@ class _AttemptFailure:
     async def finish_shielded_steps(self, error: BaseException) -> None:
         """Runs the steps that were started inside uncancellable(), and no others, before a failure for good."""
         flow, steps = self.flow, self.flow.steps
-        if flow.rules.is_exact or self.run.end or self.run.is_lost or self.run.is_forked():
+        if flow.run.mode.is_exact or self.run.end or self.run.is_lost or self.run.is_forked():
             return
         owed = [it for it in steps.all if it.is_shielded and it.is_wanted and not (it.is_seen or steps.is_settled(it))]
         if not (owed and self.history.is_replayed()
@@ -93,7 +93,7 @@ class _AttemptFailure:
         chain = _with_causes(error)
         end = self._failed(error, self._steps_behind(chain), self._undoable)
         if end.get("wrongVersion"):  # the history of an older task does not say that the undos follow
-            is_own = self.history.is_exact or any(isinstance(it, WrongVersion) for it in chain)
+            is_own = self.run.mode.is_exact or any(isinstance(it, WrongVersion) for it in chain)
             return None if is_own else _describe(error)
         return end["error"] if end["permanent"] or self._is_dead_end(chain) or self.is_last_attempt() else None
 
@@ -105,7 +105,7 @@ class _AttemptFailure:
         """Adds the kind's retries to a failure, and for a child or an exact kind its exception."""
         run, unsent, thrown = self.run, self.history.unsent, self.flow.steps.thrown
         unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
-        is_exact = self.flow.rules.is_exact
+        is_exact = self.flow.run.mode.is_exact
         if isinstance(thrown, Exception) and (is_exact or ":" in run.id or self.history.key_state() is not None):
             for form in _forms_for_callers(thrown, self.flow.values.has_additions, is_exact):
                 note = _FailureNote(run.token, form).encode()
@@ -140,7 +140,7 @@ class _AttemptFailure:
     def _warn_of_repeats(self, failed: list[_Step]) -> None:
         policy = self.flow.rules.policy
         may_retry = policy.retries > 0 if policy else _EntryKind.STACK.entry() in self.history
-        for step in failed if may_retry else ():
+        for step in failed if may_retry and not (self.run.mode.is_exact or self.run.acts_as_0_4) else ():
             if step.names_no_retries:
                 self.flow.values.warn(f"step '{step.name}' has 0 retries, but each retry of its task runs it again;"
                                       " give it final_failure=True or at_most_once=True")
@@ -157,7 +157,7 @@ class _AttemptFailure:
             return {"error": _text_of(error), "permanent": True}
         is_final = any(it.is_final or any(map(it.never_retries, chain)) for it in failed) or any(
             isinstance(it, self.flow.rules.do_not_retry) for it in (error, *_members_of(error)))
-        if is_final or (self.history.is_exact and _is_cancel(error)):
+        if is_final or (self.run.mode.is_exact and _is_cancel(error)):
             return {"error": _describe(error), "permanent": True}
         return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
 

@@ -30,6 +30,7 @@ from .history._history import _History
 from .history._rules import _rules_for
 from .host._kept import _Home
 from .host._run import _Run
+from .host._run_mode import _RunMode
 from .loop._exact_driver import _ExactDriver
 
 _TASK_HINTS = (Task, AsyncTask, "mesh.Task", "mesh.AsyncTask")
@@ -52,7 +53,8 @@ class _Handler:
         inner, parameters = _positional(function, True), _positional(function, False)
         self.is_async = (inspect.iscoroutinefunction(_function_in(function))
                          or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
-        if self.is_async and not (kind and kind.exact):
+        self.serves_exact_kind = bool(kind and kind.exact)
+        if self.is_async and not self.serves_exact_kind:
             _fix_start_order()
         # A plain handler without a Kind may have further parameters, which a default or a decorator fills.
         expects_payload = bool(kind) or self.is_async
@@ -67,7 +69,6 @@ class _Handler:
         if self._takes_payload and self._payload is Any:
             self._payload = _hint_of(function, needed[1])
         self.rules = _rules_for(kind, sticky_cancel, self.is_async or self._takes_payload)
-        self._exact_rules = self.rules.for_exact_run() if self.rules.has_exact_kind else None
 
     async def execute(self, run: _Run, home: _Home | None = None) -> Json | None:
         """Returns the report of the handler's end; None if none is left. Give each run a context of its own.
@@ -78,6 +79,7 @@ class _Handler:
         history = _History(run)
         with contextlib.suppress(_Left):  # the execution reports that end
             await history.load(home.cache if home and run.has(_Feature.CACHES) else None)
+        run.mode = self._mode_for(history)
         flow = self._flow_for(history)
         key_state = _KeyState(flow.history, flow.values, flow.cancels)
         flow.store_key_state = key_state.store
@@ -89,13 +91,19 @@ class _Handler:
             end["steps"] += [_BATCH_NOTE, *await batch.requests_after(end, state)]
         return end
 
+    def _mode_for(self, history: _History) -> _RunMode:
+        if self.serves_exact_kind:
+            return _RunMode.EXACT if history.admits_exact_run() else _RunMode.OLDER_TASK
+        return _RunMode.TYPED if self.rules.policy else _RunMode.UNTYPED
+
     def _flow_for(self, history: _History) -> _Flow:
-        if rules := self._exact_rules:
-            history.run.acts_as_0_4 = False  # also in the kit
-            if history.try_exact():
-                return _Flow(history, rules, self._payload, self.interceptors, _ExactNames, None)
-            if self.is_async:
-                _fix_start_order()
+        mode = history.run.mode
+        history.run.acts_as_0_4 &= not mode.has_exact_kind  # also in the kit
+        if mode.is_exact:
+            history.meet_exact_mark()
+            return _Flow(history, self.rules, self._payload, self.interceptors, _ExactNames, None)
+        if mode is _RunMode.OLDER_TASK and self.is_async:
+            _fix_start_order()
         return _Flow(history, self.rules, self._payload, self.interceptors, _GuessedNames, _match_by_resemblance)
 
     def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
@@ -111,7 +119,7 @@ class _Handler:
     async def _call_async(self, flow: _Flow, key_state: _KeyState) -> _Outcome:
         if not flow.run.may_suspend():
             raise flow.run.leave_closed_loop()
-        driver = _ExactDriver(flow) if flow.rules.has_own_loop else _Driver(flow)
+        driver = _ExactDriver(flow) if flow.run.mode.is_exact else _Driver(flow)
         flow.call_as_handler = driver.call
         task = AsyncTask(flow, key_state, _Checkpoints(flow), driver)
         await task._load_payload(self._takes_payload)

@@ -73,7 +73,7 @@ class _Parking:
     def _may_park(self) -> bool:
         flow = self._flow
         if flow.history.unsent.has_chunks_outside_steps:
-            warn = flow.values.warn if flow.rules.warns_of_correct_programs else _log_once
+            warn = _log_once if self._run.mode.is_exact else flow.values.warn
             if not self._home.min_kept:
                 warn("the handler emits outside steps, so its runs are not kept alive; emit inside a step")
             return False

@@ -94,7 +94,7 @@ class _Slots:
         run = self._new_run(claimed.task, claimed.asked_at)
         self.runs[run] = claimed
         handler = self._handlers[claimed.task["kind"]]
-        run.acts_as_0_4 &= not handler.rules.has_exact_kind
+        run.acts_as_0_4 &= not handler.serves_exact_kind
         if not handler.is_async:
             self._plain_runs.put(run)
             return None

@@ -29,7 +29,7 @@ def durable(task: mesh.AsyncTask, *, name: str = "", emit: bool = True, retries:
         raise RuntimeError(f"openai-agents {agents.__version__} is too old for durable runs; install 0.10.5 or later")
     options = {"retries": retries, "backoff": backoff, "timeout": timeout}
     with _lock:
-        if task._flow.rules.is_exact:
+        if task._flow.run.mode.is_exact:
             return _runner.block(task, name, emit, options)
         from ._release05._runner import block
         return block(task, name, emit, options)

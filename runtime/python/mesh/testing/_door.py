@@ -27,8 +27,8 @@ _STATUSES = ("queued", "awarded", "running", "completed", "failed", "cancelled",
 class _Door:
     """Each route gets the query, the body, and the names in its path. The query also has the headers of a signal."""
 
-    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact: Callable[[str], bool]) -> None:
-        mailbox = _Mailbox(ledger, scheduler, is_exact)
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact_kind: Callable[[str], bool]) -> None:
+        mailbox = _Mailbox(ledger, scheduler, is_exact_kind)
         self._ledger = ledger
         self._scheduler = scheduler
         self._values: dict[str, bytes] = {}

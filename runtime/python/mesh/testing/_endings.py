@@ -29,7 +29,7 @@ class _EndingLedger(_Ledger):
             name, value = request["name"], _bytes_of(request, "value")
             kind, is_new = _kind_of(name), name not in task.history
             super().carry_out(task, [{"name": name} if kind is _EntryKind.SEND else request])
-            if kind is _EntryKind.NEXT_KEY_STATE and task.key and task.is_exact():
+            if kind is _EntryKind.NEXT_KEY_STATE and task.key and task.has_exact_mark():
                 self.keys.states[task.key] = value
             elif is_new and (kind is _EntryKind.UNWIND or (kind is _EntryKind.CHILD and task.stops_as)):
                 self._cancel_children(task)
@@ -66,7 +66,7 @@ class _EndingLedger(_Ledger):
     # -- cancels
 
     def stop(self, task: _Record, status: str) -> list[_Record]:
-        if not task.is_exact():
+        if not task.has_exact_mark():
             return super().stop(task, status)
         task.deadline = math.inf
         if _UNWIND not in task.history and not task.has_ended_for_good():
@@ -104,7 +104,7 @@ class _EndingLedger(_Ledger):
             return self._reopen(task)
         if task.end == "failed" and _UNWIND in task.history:
             raise _conflict(f"task '{task.id}' has undone its work; submit a new task")
-        if task.end == "failed" and parent and parent.is_exact() and (
+        if task.end == "failed" and parent and parent.has_exact_mark() and (
                 parent.has_ended_for_good()
                 or parent.history.keys() & {_UNWIND, _EntryKind.FAILED.entry(task.entry)}):
             raise _conflict(f"the parent of task '{task.id}' has gone on without it; submit a new task")

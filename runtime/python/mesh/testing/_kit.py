@@ -68,7 +68,7 @@ class WorkflowKit:
         self._recordings: dict[str, _Recording] = {}  # of the latest run of each task
         self._ledger = _EndingLedger(_Compat.of_environment().is_0_4)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
-        door = _Door(self._ledger, self._scheduler, self._is_exact)
+        door = _Door(self._ledger, self._scheduler, self._is_exact_kind)
         self.client: Client = _KitClient(door)
         self.async_client: AsyncClient = _AsyncKitClient(door)
         self.worker: Worker = _KitWorker(self.client, lease_process=False)
@@ -84,9 +84,9 @@ class WorkflowKit:
         if interceptors.all:
             self._intercept_clients(interceptors)
 
-    def _is_exact(self, kind: str) -> bool:
+    def _is_exact_kind(self, kind: str) -> bool:
         handler = self.worker._handlers.get(kind)
-        return bool(handler and handler.rules.has_exact_kind)
+        return bool(handler and handler.serves_exact_kind)
 
     def _intercept_clients(self, interceptors: _Interceptors) -> None:
         for client in (self.client, self.async_client, self.async_client._plain):

@@ -82,7 +82,7 @@ class _Ledger:
 
     def _pass_signals_on(self, task: _Record) -> None:
         if left := [it for it in task.unused_signals() if it in task.starting]:
-            headers = {"taskHeaders": task.signals[left[0]].headers} if task.is_exact() else {}
+            headers = {"taskHeaders": task.signals[left[0]].headers} if task.has_exact_mark() else {}
             new = _Record({**task.next_fields, **headers}, self.now)
             new.deadline = new.deadline if new.deadline > self.now else math.inf
             self.replace(task, new)
@@ -156,7 +156,7 @@ class _Ledger:
         task.token, task.awaited, task.gives_up_at = next(self._numbers), [], math.inf
         task.attempt, task.cleans_after, task.has_new_cancel = task.attempt + 1, [], False
         for note in (_EntryKind.NEXT_KEY_STATE, _EntryKind.STATE_COUNTS, _EntryKind.LAST_FAILURE):
-            if not (note is _EntryKind.NEXT_KEY_STATE and task.is_exact()):
+            if not (note is _EntryKind.NEXT_KEY_STATE and task.has_exact_mark()):
                 task.history.pop(note.entry(), None)
         if task.key:
             task.history.setdefault(_EntryKind.KEY_STATE.entry(), self.keys.states.get(task.key, b""))
@@ -237,7 +237,7 @@ class _Ledger:
         self.release_key(task)
         if not task.key or state is None:
             return False
-        if task.is_exact() or self.keys.state_counts(task):
+        if task.has_exact_mark() or self.keys.state_counts(task):
             self.keys.states[task.key] = state
             return True
         task.warn(f"the state that the handler has set for the key '{task.key}' is not stored, because the cancelled"

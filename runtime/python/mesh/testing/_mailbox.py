@@ -21,12 +21,12 @@ _MAX_LISTED = 20
 
 
 class _Mailbox:
-    """is_exact: tells whether the handler of a kind is exact"""
+    """is_exact_kind: tells whether the handler of a kind is exact"""
 
-    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact: Callable[[str], bool]) -> None:
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact_kind: Callable[[str], bool]) -> None:
         self._ledger = ledger
         self._scheduler = scheduler
-        self._is_exact = is_exact
+        self._is_exact_kind = is_exact_kind
 
     def signal(self, query: Json, value: bytes, task_id: str, name: str) -> _Answer:
         letter = self._letter(query, name, value, {})
@@ -42,7 +42,7 @@ class _Mailbox:
         task, sender, name = self._ledger.find_addressed(task_id), letter.sender, letter.name
         if task.cleanup and sender not in task.signals and (not task.cleanup.end or sender in task.cleanup.signals):
             task = task.cleanup
-        if letter.has_own_id or task.is_exact() or (not task.has_begun and self._is_exact(task.kind)):
+        if letter.has_own_id or task.has_exact_mark() or (not task.has_begun and self._is_exact_kind(task.kind)):
             known = task.signals[sender].value if sender in task.signals else None
         else:
             known = task.history.get(_signal_entry(name, 1))
@@ -125,7 +125,7 @@ def _with_unread(view: Json, task: _Record) -> Json:
         reply = task.replies.get(sender)
         reason = {"reason": reply.reason} if isinstance(reply, _Rejection) else {}
         unread.append({**task.signals[sender].view(entry), **reason})
-    if unread and task.end == "completed" and task.is_exact():
+    if unread and task.end == "completed" and task.has_exact_mark():
         warning = f"the task has completed with {len(unread)} unread signals; see its field 'unread'"
         view = {**view, "warnings": [*view.get("warnings", ()), warning]}
     return {**view, "unread": unread[:_MAX_LISTED], "unreadCount": len(unread)} if unread else view

@@ -197,7 +197,7 @@ class _Record:
         self.has_new_cancel = False  # whether that cancel has come after the latest claim
         self.is_settled = False  # whether its last run has left nothing to stop or to undo
 
-    def is_exact(self) -> bool:
+    def has_exact_mark(self) -> bool:
         return _EXACT_STEP in self.history and not self.stopped
 
     def is_stuck(self) -> bool:
@@ -215,12 +215,12 @@ class _Record:
 
     def has_stakes(self) -> bool:
         stakes = (_EntryKind.ANNOUNCED, _EntryKind.CANCEL, _EntryKind.UNWIND, _EntryKind.NEXT_KEY_STATE)
-        return self.is_exact() and not self.is_settled and (
+        return self.has_exact_mark() and not self.is_settled and (
             any(_kind_of(it) in stakes for it in self.history) or any(it.is_attached for it in self.children))
 
     def ends_after_cleanup(self) -> bool:
         """Returns whether the parent hears of a cancel only after the clean-up, which may do all of the work."""
-        return bool(self.key or (self.parent and self.parent.is_exact()))
+        return bool(self.key or (self.parent and self.parent.has_exact_mark()))
 
     def warnings(self) -> list[str]:
         return _parse_warnings(self.history.get(_EntryKind.WARNINGS.entry(), b"").decode())

@@ -59,7 +59,7 @@ class _Replays:
             self.is_due = bool(self._last_step) and not self._working and "error" not in (end or {})
             self._expected, self._expected_after = move if self.is_due else "", self._last_step
         if self.is_due:
-            if self._task.is_exact():  # no try is lost
+            if self._task.has_exact_mark():  # no try is lost
                 self._task.store(_EntryKind.NOTE.entry())
             dropped = (_EntryKind.NOTE.entry(), _EntryKind.NEXT_KEY_STATE.entry(), *marks)
             return [it for it in kept if it["name"] not in dropped]

@@ -9,7 +9,7 @@ from typing import Callable, Container, Iterator
 from .._core._blocks import _block
 from .._core._errors import MeshError
 from .._core._values import Json, Seconds, _seconds
-from .._replay.host._run import _EXACT_MARK, _Run
+from .._replay.host._run import _Run
 from ._ledger import _conflict, _Ledger
 from ._record import _Record, _unmodelled
 from ._replays import _Replays
@@ -54,7 +54,7 @@ class _Scheduler:
 
     def _give_up(self) -> None:
         """Ends an exact run from another thread. Tests of other kinds may rely on runs that outlast a time-out."""
-        if (run := self.run) and self.running and run.begun is _EXACT_MARK:
+        if (run := self.run) and self.running and run.mode.is_exact:
             self.fault = AssertionError(
                 f"task '{run.id}' still runs at the time-out of result(). The kit's clock stands still during a step,"
                 " so no timer ends it; let the step call kit.run_for() and return, or wait longer")

@@ -169,7 +169,7 @@ class _BaseTask:
     def untag(self, name: str) -> None:
         """Removes a tag, from the next step or wait on. It needs an exact kind."""
         with self._flow.call() as flow:
-            flow.require_exact_run("untag()")
+            flow.run.require_exact_run("untag()")
             flow.history.tags[flow.names.checked(name)] = ""
 
     @_block
@@ -248,6 +248,6 @@ class _BaseTask:
     def retire_version(self, name: str) -> None:
         """Stands in the place of a version() whose old way is gone. Later code may leave this call out."""
         with self._flow.call() as flow:
-            flow.require_exact_kind("retire_version()")
-            value = _RETIRED if flow.history.is_exact else b""
+            flow.run.require_exact_kind("retire_version()")
+            value = _RETIRED if flow.run.mode.is_exact else b""
             _has_version(flow, _EntryKind.VERSION.entry(flow.names.checked(name)), value)

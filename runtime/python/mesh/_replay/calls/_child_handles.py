@@ -53,7 +53,7 @@ class _ChildHandle(_Effect[T]):
         self.is_wanted = False
 
     def _require_exact_run(self, call: str) -> None:
-        self._flow.require_exact_run(f"the {call} of '{self._name}'", f"let such tasks use task.{call}_task()")
+        self._flow.run.require_exact_run(f"the {call} of '{self._name}'", f"let such tasks use task.{call}_task()")
 
 
 if TYPE_CHECKING:

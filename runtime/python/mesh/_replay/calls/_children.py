@@ -42,7 +42,7 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
     if undo and is_detached:
         raise flow.run.refuse(f"child '{name}' is detached, and has an undo; choose one of the two")
     place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any),
-                   is_exact=getattr(kind, "exact", False))
+                   only_declared=getattr(kind, "exact", False))
     if flow.run.on_call:
         flow.run.on_call(entry, payload)
     is_started = _EntryKind.START.entry(entry) in flow.history
@@ -58,7 +58,7 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
     if flow.must_start(entry):
         _intercept_child(flow, entry, {**fields, "kind": kind},
                          _ChildStart(is_detached, data, flow.is_handler(), task_id))
-        if undo and flow.history.is_exact:
+        if undo and flow.run.mode.is_exact:
             flow.history.store(_EntryKind.ANNOUNCED.entry(entry), _Announcement(has_undo=True).encode())
     else:
         earlier = _StartedChild.parse(flow.history.text(_EntryKind.START.entry(entry)))
@@ -68,13 +68,13 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
                 f" has started task '{earlier.id}' there, with the kind '{earlier.check}'; {_OLD_WAY}")
     started = handle(flow, entry, hint)
     started.undo, started.call_id, started.is_shielded = undo, call_id, flow.cancels.shields > 0
-    if flow.rules.has_exact_kind and not is_detached:
+    if flow.run.mode.has_exact_kind and not is_detached:
         flow.steps.effects.append(started)
     return started
 
 
 def _choose_id(flow: _Flow, entry: str, task_id: str, fields: Json) -> None:
-    flow.require_exact_run(f"a task_id for '{entry}'")
+    flow.run.require_exact_run(f"a task_id for '{entry}'")
     if not (isinstance(task_id, str) and task_id):
         raise flow.run.refuse(f"'{entry}' has the task_id {task_id!r:.120}; give it a text that is not empty")
     flow.child_ids[entry] = _id_with_key({**fields, "id": task_id})

@@ -17,7 +17,7 @@ async def _continue_as_new(flow: _Flow, payload: Any) -> _Left:
     data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
     _refuse_inside_undo(flow, "continue_as_new()")
     flow.mailbox.refuse_inside_listener("continue_as_new()")
-    if not flow.history.is_exact:
+    if not flow.run.mode.is_exact:
         return await _leave(flow, data)
     with flow.cancels.shielded(-flow.cancels.shields), flow.mailbox.deaf():
         flow.cancels.check_may_start()
@@ -26,15 +26,15 @@ async def _continue_as_new(flow: _Flow, payload: Any) -> _Left:
 
 async def _leave(flow: _Flow, data: bytes) -> _Left:
     call, history = _EntryKind.CONTINUE_AS_NEW.entry(), flow.history
-    if history.is_exact:
+    if flow.run.mode.is_exact:
         flow.cancels.check_may_start()
     flow.cancels.replay(call)
     (await flow.await_started()).get()
-    ends_first = history.is_at_ending() if history.is_exact else _due_undos(flow, True) and not history.is_cleanup
+    ends_first = history.is_at_ending() if flow.run.mode.is_exact else _due_undos(flow, True) and not history.has_cancel
     if not ends_first:  # or else the ending has entries to meet
         await flow.settle_before(call)
         flow.begin_new(call)
-    if history.is_cleanup and not history.is_exact:
+    if history.has_cancel and not flow.run.mode.is_exact:
         raise flow.cancels.cancel()
     data = await flow.host.perform(flow.run.upload_aside("the new payload", data))
     return flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": flow.signals.last_taken()}})

@@ -34,7 +34,7 @@ async def _await_all(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> Non
     for pending in awaited:
         flow.cancels.check_may_await(pending)
     for pending in awaited:
-        if not flow.history.is_exact:
+        if not flow.run.mode.is_exact:
             pending._take()
         if isinstance(pending, _Step):
             flow.steps.want(pending)
@@ -43,7 +43,7 @@ async def _await_all(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> Non
         flow.unhandled = None
     for pending in awaited:
         pending._take()
-        is_unknown = flow.rules.settles and isinstance(pending, _Effect) and flow.steps.is_unknown(pending)
+        is_unknown = flow.run.mode.is_exact and isinstance(pending, _Effect) and flow.steps.is_unknown(pending)
         if not is_unknown or _EntryKind.SUPPLIED.entry(pending._entry()) in flow.history:
             flow.failure_of(pending)  # an unknown outcome counts as got only if it is raised
 

@@ -45,7 +45,7 @@ class _KeyState:
 
     def after_result(self) -> bytes | None:
         """Returns the state that the run's result leaves; None without a key, and in a clean-up, which may drop it."""
-        if self._history.is_cleanup:
+        if self._history.has_cancel:
             return None
         return self._history.key_state() if self._next is None else self._next
 

@@ -64,7 +64,7 @@ def _listen(flow: _Flow, kind: type[_Signal], name: Signal[Any] | str, function:
                                " which may be async only in an async handler")
 
     flow.check_call()
-    flow.require_exact_run("listen()")
+    flow.run.require_exact_run("listen()")
     _refuse_inside_undo(flow, "listen()")
     if not callable(function) or (inspect.iscoroutinefunction(function) and not flow.run.is_async):
         raise refuse()
@@ -99,7 +99,7 @@ class _Condition:
 
 
 async def _until(flow: _Flow, test: Callable[[], object], timeout: Seconds | None) -> bool:
-    flow.require_exact_run("until()")
+    flow.run.require_exact_run("until()")
     flow.mailbox.refuse_inside_listener("until()")
     _refuse_inside_undo(flow, "until()")
     call, timer = flow.names.next(_EntryKind.UNTIL), flow.names.next(_EntryKind.TIMER, "mesh.until")

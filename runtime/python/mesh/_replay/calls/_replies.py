@@ -41,7 +41,7 @@ class Request:
 
     async def _reject(self, reason: str) -> None:
         flow = self._flow
-        flow.require_exact_run(f"reject() for '{self._signal}'")
+        flow.run.require_exact_run(f"reject() for '{self._signal}'")
         if not isinstance(reason, str):
             raise flow.run.refuse(f"the handler rejects '{self._signal}' with {reason!r:.120}; give the reason as text")
         await _store_answer(flow, _EntryKind.REJECTED, self._signal, _text_of(reason).encode(errors="replace"))

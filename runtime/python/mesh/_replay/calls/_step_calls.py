@@ -73,11 +73,11 @@ def _misses_argument(work: Callable[..., Any], args: tuple[Any, ...], keyword: s
 def _take_options(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json) -> Json:
     """Moves the step's options out of some keywords. Outside exact kinds, the work keeps those that it takes."""
     taken: Json = {}
-    is_exact = flow.rules.has_exact_kind
+    owns_options = flow.run.mode.has_exact_kind
     for keyword in ("id", "undo", "repeatable", "heartbeat_timeout", "do_not_retry"):
-        if keyword in keywords and (is_exact or not _takes_keyword(work, args, keyword)):
+        if keyword in keywords and (owns_options or not _takes_keyword(work, args, keyword)):
             taken[keyword] = keywords.pop(keyword)
-            if is_exact and _misses_argument(work, args, keyword, taken[keyword]):
+            if owns_options and _misses_argument(work, args, keyword, taken[keyword]):
                 flow.values.warn(f"step '{name}' takes {keyword}= as its own option, so its work gets no argument for"
                                  f" the parameter '{keyword}'; pass one by position or with functools.partial")
     return taken
@@ -95,7 +95,7 @@ def _checked_limits(flow: _Flow, name: str, options: Json) -> tuple[float | None
 
 
 def _check_repeatable(flow: _Flow, step: _Step) -> None:
-    flow.require_exact_kind(f"repeatable=True for step '{step.name}'")
+    flow.run.require_exact_kind(f"repeatable=True for step '{step.name}'")
     if step.undo or step.is_at_most_once:
         conflict = "has an undo" if step.undo else "may start at most once"
         raise flow.run.refuse(f"step '{step.name}' is repeatable, but {conflict}; leave out one of the two")
@@ -134,7 +134,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     if keywords:
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
             _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
-    if not (ignores_cancel := is_own and flow.rules.settles):
+    if not (ignores_cancel := is_own and flow.run.mode.is_exact):
         flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
     entry = flow.names.of_step(name, work, args, keywords, is_at_most_once, call_id)
@@ -148,13 +148,12 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.heartbeat_timeout, step.do_not_retry = heartbeat_timeout, do_not_retry + flow.rules.do_not_retry
     if is_final:
         step.is_final, step.is_at_most_once = is_final, is_at_most_once
-    step.names_no_retries = (options.get("retries") == 0 and flow.rules.warns_of_correct_programs
-                             and not flow.run.acts_as_0_4)
+    step.names_no_retries = options.get("retries") == 0
     if flow.cancels.shields > 0:
-        step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS) and not flow.rules.settles
+        step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS) and not flow.run.mode.is_exact
     if repeatable:
         _check_repeatable(flow, step)
-        step.is_repeatable = flow.rules.is_exact and not step.is_shielded
+        step.is_repeatable = flow.run.mode.is_exact and not step.is_shielded
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
     if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
         step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)

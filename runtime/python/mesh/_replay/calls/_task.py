@@ -22,6 +22,7 @@ from ..flow._pending import Pending, Step
 from ..flow._signals import _Signal
 from ..flow._tries import _Step
 from ..flow._turns import _MAX_AWAITED
+from ..host._run_mode import _RunMode
 from ._base_task import _BaseTask
 from ._child_handles import Child, _ChildHandle
 from ._children import _child_id, _start_child
@@ -233,7 +234,7 @@ class Task(_BaseTask):
             raise run.refuse(f"the handler waits for the winner '{task_id}', for which all peers need release 0.5;"
                              " finish the upgrade, and retry this task")
         names = self._flow.names
-        name = _WINNER_KIND if self._flow.rules.policy else names.next_step(_WINNER_KIND)
+        name = _WINNER_KIND if run.mode is not _RunMode.UNTYPED else names.next_step(_WINNER_KIND)
         with self._flow.call() as flow:
             return _start_child(flow, name, _WINNER_KIND, task_id, False, {}, names.next_id(_EntryKind.CHILD, name),
                                 hint=getattr(kind, "result", Any))
@@ -367,7 +368,7 @@ class Task(_BaseTask):
         A try that works now goes on. Only an exact task waits for it. In an exact kind, this also cancels a child.
         """
         with self._flow.call([pending]) as flow:
-            if isinstance(pending, _ChildHandle) and flow.rules.has_exact_kind:
+            if isinstance(pending, _ChildHandle) and flow.run.mode.has_exact_kind:
                 return pending._stop()
             if not isinstance(pending, _Step):
                 raise flow.run.refuse(f"the handler gives up '{pending._entry()}', which is no step;"

@@ -54,7 +54,7 @@ def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
         if _Announcement.parse(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))).has_undo:
             raise flow.run.wrong_version(f"'{entry}' has no undo, but an earlier run has begun it with one; {_OLD_WAY}")
         return
-    flow.require_exact_kind(f"an undo for '{entry}'")
+    flow.run.require_exact_kind(f"an undo for '{entry}'")
     _refuse_inside_undo(flow, f"an undo for '{entry}'")
     if not callable(undo) or (inspect.iscoroutinefunction(undo) and not flow.run.is_async):
         raise flow.run.refuse(f"'{entry}' has the undo {undo!r:.120}; give it a function like lambda was:"
@@ -72,7 +72,7 @@ def _due_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
         is_stopped = _EntryKind.STOP.entry(effect._name) in history  # then it fails even if it has never begun
         entries = (kind.entry(effect._name) for kind in (_EntryKind.ANNOUNCED, _EntryKind.FAILED, _EntryKind.STEP)
                    if not (is_stopped and kind is _EntryKind.FAILED))
-        return next((history.position(it) for it in entries if it in history), -1) if history.is_exact else 0
+        return next((history.position(it) for it in entries if it in history), -1) if history.run.mode.is_exact else 0
 
     history = flow.history
     due = [it for it in flow.steps.effects if it.undo and not (it.is_undone or (is_for_return and _is_kept(flow, it)))
@@ -113,7 +113,7 @@ async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
     elif inspect.isawaitable(returned):
         raise TypeError("the undo of a plain handler has returned something to await")
     (await flow.await_started([it for it in flow.steps.effects[first:] if it.is_shielded])).get()
-    if history.is_exact:
+    if history.run.mode.is_exact:
         history.meet(entry := _EntryKind.UNDONE.entry(effect._name))
         if entry not in history:
             flow.cross_border(entry)
@@ -122,7 +122,7 @@ async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
 
 async def _unwind(flow: _Flow) -> None:
     """Stops and undoes all that the handler has started so far."""
-    flow.require_exact_kind("unwind()")
+    flow.run.require_exact_kind("unwind()")
     flow.mailbox.refuse_inside_listener("unwind()")
     _refuse_inside_undo(flow, "unwind()")
     flow.check_may_compensate()
@@ -131,7 +131,7 @@ async def _unwind(flow: _Flow) -> None:
 
 
 async def _settle_and_undo(flow: _Flow) -> None:
-    entry = flow.names.next(_EntryKind.UNWIND) if flow.history.is_exact else ""
+    entry = flow.names.next(_EntryKind.UNWIND) if flow.run.mode.is_exact else ""
     if entry and flow.must_store(entry):
         flow.history.store(entry)
     await flow.host.perform(flow.settle() if entry else flow.drain())

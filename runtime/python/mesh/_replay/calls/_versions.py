@@ -11,7 +11,7 @@ def _has_version(flow: _Flow, mark: str, value: bytes = b"") -> bool:
         flow.cancels.replay(mark)
         history.meet_call(mark)
         if mark not in history and history.is_at_end():
-            with flow.cancels.shielded(int(history.is_exact)):
+            with flow.cancels.shielded(int(history.run.mode.is_exact)):
                 flow.begin_new(mark)
             history.store(mark, value)
         flow.versions[mark] = mark in history

@@ -31,7 +31,7 @@ class _Cancellation:
         self.known: set[Pending[Any]] = set()  # the outcomes that the handler has got
         self._history = history
         self._steps = steps
-        self._wants_sticky = wants_sticky and not history.is_exact
+        self._wants_sticky = wants_sticky and not history.run.mode.is_exact
         self.is_seen = False
         self.has_started_since = False  # whether the handler has started anything after the cancel
         self.is_unwinding = False  # whether an unwind() stops the other branches
@@ -59,20 +59,20 @@ class _Cancellation:
     def is_too_late_to_shield(self) -> bool:
         """The task of an exact clean-up has ended before any uncancellable() block could begin."""
         cleanup = self._history.text(_EntryKind.CANCEL.entry()) + ":cleanup"
-        return self._history.is_exact and self.is_pending() and self._steps.run.id.startswith(cleanup)
+        return self._history.run.mode.is_exact and self.is_pending() and self._steps.run.id.startswith(cleanup)
 
     def needs_settling(self) -> bool:
         """Returns whether a new call has to settle, because it would be the first to get the cancel."""
-        return self.is_due() and self._history.is_exact and _EntryKind.CANCELLED.entry() not in self._history
+        return self.is_due() and self._history.run.mode.is_exact and _EntryKind.CANCELLED.entry() not in self._history
 
     def is_pending(self) -> bool:
-        return not self.is_seen and self._history.is_cleanup
+        return not self.is_seen and self._history.has_cancel
 
     def is_due(self) -> bool:
-        return self._history.is_cleanup and not self.is_seen and self.shields == 0
+        return self._history.has_cancel and not self.is_seen and self.shields == 0
 
     def is_sticking(self) -> bool:
-        return self.is_seen and (self._history.is_exact or _EntryKind.STICKY_CANCEL.entry() in self._history)
+        return self.is_seen and (self._history.run.mode.is_exact or _EntryKind.STICKY_CANCEL.entry() in self._history)
 
     def deliver(self, call: str) -> None:
         """Raises the cancel from a new call, if it is due."""
@@ -93,7 +93,7 @@ class _Cancellation:
         """Ends the steps that were started before the cancel, and returns the exception."""
         self.is_seen = True
         cancelled = Cancelled(self.MESSAGE)
-        if self._history.is_exact:
+        if self._history.run.mode.is_exact:
             self._steps.stop_unfinished(self._history.position(_EntryKind.CANCELLED.entry()), spares_shielded=True)
             return cancelled
         for step in self._steps.all:
@@ -119,7 +119,7 @@ class _Cancellation:
         """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
         position = self._history.position
         entry, cancel = pending._entry(), position(_EntryKind.CANCEL.entry())
-        if self._history.is_exact and 0 <= position(entry) < position(_EntryKind.CANCELLED.entry()) and (
+        if self._history.run.mode.is_exact and 0 <= position(entry) < position(_EntryKind.CANCELLED.entry()) and (
                 pending in self._steps.effects):
             return True
         outcomes = (entry, _EntryKind.FAILED.entry(entry), _EntryKind.ENDED.entry(entry))

@@ -78,7 +78,7 @@ class _CaughtFailures:
 
     def _end_of(self, child: str) -> Exception:
         why = self._history.text(_EntryKind.ENDED.entry(child))
-        if self._rules.settles and _EntryKind.UNKNOWN.entry(child) in self._history:
+        if self._run.mode.is_exact and _EntryKind.UNKNOWN.entry(child) in self._history:
             return OutcomeUnknown(f"the outcome of '{child}' is unknown, because {why}; check its effects")
         ended = NotCompleted(why)
         if winner := self._history.text(_EntryKind.WINNER.entry(child)):

@@ -151,15 +151,6 @@ class _Flow:
         self._is_in_call = was_in_call
         return outcome
 
-    def require_exact_kind(self, what: str) -> None:
-        if not self.rules.has_exact_kind:
-            raise self.run.refuse(f"the handler uses {what}, which needs an exact kind; give its Kind exact=True")
-
-    def require_exact_run(self, what: str, remedy: str = "let such tasks end with their old code") -> None:
-        self.require_exact_kind(what)
-        if not self.history.is_exact:
-            raise self.run.refuse(f"the handler uses {what}, but its task has not begun as an exact one; {remedy}")
-
     def check_own(self, pending: Iterable[Pending[Any]]) -> None:
         if not all(isinstance(it, Pending) and it._flow is self for it in pending):
             raise self.run.refuse("the handler waits for something that is no Pending of this run;"
@@ -206,7 +197,7 @@ class _Flow:
 
     async def await_started(self, effects: list[_Effect[Any]] | None = None) -> _Outcome:
         """Gets the calls that have not lost, and returns the first failure."""
-        is_exact, is_cancelled = self.history.is_exact, self.cancels.is_sticking()
+        is_exact, is_cancelled = self.run.mode.is_exact, self.cancels.is_sticking()
         if effects is None:
             effects = [it for it in (self.steps.effects if is_exact else self.steps.all)
                        if it.is_shielded or not (is_exact and is_cancelled)]
@@ -277,7 +268,7 @@ class _Flow:
     def check_replayed(self, call: str | None) -> None:
         """Stops the run unless it has met the whole history. Then stores what it has seen. call: None at the end"""
         if not self.history.is_replayed():
-            if self.history.is_exact and self.history.is_at_ending():
+            if self.run.mode.is_exact and self.history.is_at_ending():
                 raise self.run.leave(_STOPPED)
             what = "has ended" if call is None else f"asks for '{_EntryKind.START.subject(call)}'"
             raise self.run.wrong_version(self.history.left_out(what))
@@ -303,7 +294,7 @@ class _Flow:
         return True
 
     async def cancel_step(self, step: _Step) -> None:
-        self.require_exact_run(f"the cancel of step '{step.name}'")
+        self.run.require_exact_run(f"the cancel of step '{step.name}'")
         await self.settle_before(_EntryKind.STOP.entry(step.name))
         if self.store_stop(step):
             self.steps.cancel(step)

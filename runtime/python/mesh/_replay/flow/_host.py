@@ -90,7 +90,7 @@ class _Host:
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
         turns, steps = self.turns, self.turns.steps
-        if awaited == due and len(steps.running) == 1 and not (turns.open[0].shields or steps.history.is_cleanup):
+        if awaited == due and len(steps.running) == 1 and not (turns.open[0].shields or steps.history.has_cancel):
             steps.blocking = due[0]
         try:
             if due := await turns.confirm(due):

@@ -116,7 +116,7 @@ class _Mailbox:
 
     async def sort(self) -> _Hearing | None:
         """Returns the hearing that comes before the next turn. After None, no misfit can end that turn."""
-        if not (self._history.is_exact and (self.listeners or any(it.signals for it in self.turns.open))):
+        if not (self._run.mode.is_exact and (self.listeners or any(it.signals for it in self.turns.open))):
             return None
         has_place = self._has_place()
         if has_place and (stored := self._stored()):

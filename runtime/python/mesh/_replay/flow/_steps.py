@@ -56,7 +56,7 @@ class _Steps:
         self._queued: dict[_Step, None] = {}
         self._failed: list[_Step] = []  # whose failure is in no entry
         self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException] | None] = queue.SimpleQueue()
-        if rules.settles:
+        if run.mode.is_exact:
             run.on_stopping, run.cancels_once = self._wake_for_cancel, True
 
     def _wake_for_cancel(self) -> None:
@@ -82,7 +82,7 @@ class _Steps:
             step.unseen += 1
             step.dropped += not history.entries[step.unseen_entry()].value
             history.meet(step.unseen_entry())
-        if self.rules.settles:
+        if self.run.mode.is_exact:
             self.lost.meet(step)
         self._restore(step)
 
@@ -207,7 +207,7 @@ class _Steps:
     def abandon(self, step: _Step) -> None:
         """Gives a step up, and cancels its work on the event loop."""
         self.give_up(step)
-        if step.is_at_most_once and self.rules.settles:  # a cancel would leave its outcome unknown
+        if step.is_at_most_once and self.run.mode.is_exact:  # a cancel would leave its outcome unknown
             return
         if step in self._on_loop and self.run.cancel_work(self._on_loop[step]):
             self._abandoned.add(step)
@@ -308,7 +308,7 @@ class _Steps:
                 if step.may_end_late:
                     _finish(self.history.unsent.late.send_if_lost())
         except BaseException as error:
-            if self.rules.keeps_http_bodies:
+            if self.run.mode.is_exact:
                 _read_http_bodies(error)
             self._end(step, error)
 
@@ -364,7 +364,7 @@ class _Steps:
 
     def _took(self, step: _Step) -> int:
         """Returns the milliseconds of the try that ends now; 0 unless the run times its steps."""
-        return int(1000 * (self.run.clock() - step.began_at)) if self.rules.times_steps else 0
+        return int(1000 * (self.run.clock() - step.began_at)) if self.run.mode.is_exact else 0
 
     def _end(self, step: _Step, outcome: bytes | BaseException) -> None:
         if not isinstance(outcome, bytes):
@@ -404,7 +404,7 @@ class _Steps:
         is_abandoned = step in self._abandoned
         self._abandoned.discard(step)
         is_interrupted, step.is_interrupted, step.async_work = step.is_interrupted, False, None
-        if isinstance(outcome, _GivenUp) and step.is_at_most_once and self.rules.settles:
+        if isinstance(outcome, _GivenUp) and step.is_at_most_once and self.run.mode.is_exact:
             outcome = Cancelled(f"step '{step.name}' was stopped before it began")
         history, used = self.history, step.retried - step.forgiven
         if isinstance(outcome, bytes):
@@ -432,7 +432,7 @@ class _Steps:
         """The first run gets a copy, too, so that it cannot act on more than later runs see."""
         frozen = step._flow.values.freeze(error, f"the failure of step '{step.name}'")
         self.stacks.keep_frames(error, copy := _thaw(frozen))
-        if not self.rules.hides_frames_of_steps:
+        if not self.run.mode.is_exact:
             self.stacks.reveal_frames(copy)
         step.is_final = step.is_final or step.never_retries(error)  # the copy may lack that class
         step.failure = _Failure(next(self.history.positions), copy, frozen, step.took_millis)

@@ -95,7 +95,7 @@ class _Turns:
                 found = history.entries[_EntryKind.SUPPLIED.entry(name)]
             elif not found and history.text(_EntryKind.ENDED.entry(name)):
                 found = history.entries[_EntryKind.ENDED.entry(name)]
-            if found and history.is_cleanup and self._cancels.is_due() and not self._beats_cancel(pending, found):
+            if found and history.has_cancel and self._cancels.is_due() and not self._beats_cancel(pending, found):
                 return None
         return found.position if found and found.position < history.horizon else None
 
@@ -103,7 +103,7 @@ class _Turns:
         """Returns whether a run sees an outcome while the cancel is due."""
         history, has_result = self._history, pending._entry() in self._history
         is_earlier = outcome.position < history.position(_EntryKind.CANCEL.entry())
-        if not history.is_exact:  # the cancel has caused the ends of the children
+        if not self._run.mode.is_exact:  # the cancel has caused the ends of the children
             return has_result and (is_earlier or isinstance(pending, _Step))
         if isinstance(pending, _Effect) and (has_result or (
                 self.steps.is_unknown(pending) and _EntryKind.SUPPLIED.entry(pending._name) not in history)):
@@ -133,7 +133,7 @@ class _Turns:
     def _position_in_all(self, wait: _Wait, source: Pending[Any]) -> int | None:
         """An unknown outcome behind another failure is never stored, so a later cancel or ending must not hide it."""
         history, position = self._history, self.position_of(source)
-        if position is not None or not (history.is_exact and isinstance(source, _Effect) and (
+        if position is not None or not (self._run.mode.is_exact and isinstance(source, _Effect) and (
                 self.steps.is_unknown(source) or _EntryKind.SUPPLIED.entry(source._name) in history)):
             return position
         earlier = (_EntryKind.FAILED.entry(it._entry()) for it in wait.sources[:wait.sources.index(source)])
@@ -169,7 +169,7 @@ class _Turns:
     def choose(self) -> _Wait | None:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""
         wait, self._unsettled = self._next(), None
-        if wait and self._history.is_cleanup and not (self._has_settled or wait.is_unwound or self._is_decided(wait)):
+        if wait and self._history.has_cancel and not (self._has_settled or wait.is_unwound or self._is_decided(wait)):
             if (self._position(wait) is None or wait.is_race) and self._cancels.needs_settling():
                 wait, self._unsettled = None, wait
         return wait
@@ -188,7 +188,7 @@ class _Turns:
         self._noted, self._has_settled = ("", 0), False
 
     def _next(self) -> _Wait | None:
-        if len(self.open) == 1 and not (self._history.is_cleanup or self.open[0].is_unwound):
+        if len(self.open) == 1 and not (self._history.has_cancel or self.open[0].is_unwound):
             return None if self._position(self.open[0]) is None else self.open[0]
         stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
         candidates = [it for it in self.open if it.call == stored] if stored else self.open
@@ -223,12 +223,12 @@ class _Turns:
             self.meet(wait)
             if position is None or (wait.is_race and not has_crossed):
                 self._cross_border(wait.call)
-                if position is None or not self._history.is_exact:
+                if position is None or not self._run.mode.is_exact:
                     self._cancels.deliver(wait.call)
 
     def is_simple(self, wait: _Wait) -> bool:
         """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
-        return len(wait.sources) == 1 and not (wait.needs_all or wait.is_race or self._history.is_cleanup)
+        return len(wait.sources) == 1 and not (wait.needs_all or wait.is_race or self._history.has_cancel)
 
     def finish_simple(self, wait: _Wait) -> None:
         self._crossed.clear()
@@ -281,7 +281,7 @@ class _Turns:
             return
         self._cancels.shields = oldest.shields
         self._cross_border(oldest.call)
-        if not self._history.is_exact:
+        if not self._run.mode.is_exact:
             self._cancels.deliver(oldest.call)
         elif await self._read_cancel():
             return
@@ -333,12 +333,12 @@ class _Turns:
         if not self._history.lacks_cancel():
             return False
         await self._history.refresh()
-        return self._history.is_cleanup
+        return self._history.has_cancel
 
     async def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
         """Returns the steps to start now. A stopping worker leaves those of an exact run to the next worker."""
         steps = self.steps
-        if not (steps.rules.settles and self._run.is_worker_stopping()):
+        if not (self._run.mode.is_exact and self._run.is_worker_stopping()):
             return steps.take_due(may_start)
         if not steps.running and steps.has_due(may_start):
             raise await self.hand_over()
@@ -359,7 +359,7 @@ class _Turns:
     def announce(self, due: list[_Step], awaited: list[str]) -> None:
         """Requests all that has to be stored before some steps work."""
         steps, self._history.awaited, self._noted = self.steps, _bounded(awaited), ("", 0)
-        if steps.rules.settles:
+        if self._run.mode.is_exact:
             steps.announce(due)
             self._note(must_wait=any(it.is_shielded for it in due))
             steps.mark_starts(due)
@@ -380,7 +380,7 @@ class _Turns:
 
     async def wait_for(self, events: list[str]) -> None:
         """Ends the run, unless it is kept alive."""
-        if self.steps.rules.settles:
+        if self._run.mode.is_exact:
             await self.steps.lost.await_stops(self.steps.all)
             self.steps.lost.leave_behind(self.steps.all)
         history, end = self._history, {"waitFor": _bounded(events)}
@@ -396,12 +396,12 @@ class _Turns:
         run, history = self._run, self._history
         has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
         if (run.has_run_step or history.entries or has_long_payload or must_wait) and not self.steps.goes_ahead:
-            if not (run.has_run_step or run.is_begun_stored or history.is_exact):
+            if not (run.has_run_step or run.is_begun_stored or self._run.mode.is_exact):
                 history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
             history.note(self.steps.working())
         else:
             notes = [history.note_of(self.steps.working())] if run.has(_Feature.NOTES) else []
-            history.unsent.add_start(notes if history.is_exact else [_BEGUN, *notes])
+            history.unsent.add_start(notes if self._run.mode.is_exact else [_BEGUN, *notes])
 
 
 def _bounded(entries: list[str]) -> list[str]:

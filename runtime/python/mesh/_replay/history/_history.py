@@ -56,14 +56,13 @@ class _History:
         self._moved: dict[str, int] = {}
         self._late: dict[str, int] = {}  # the reached position at the last late timer, by the timer's prefix
         self.awaited: list[str] = []  # by the latest wait, unless the history shows a later call
-        self.is_cleanup = False  # whether it has the entry CANCEL, which an exact run may also read on its way
+        self.has_cancel = False  # whether it has the entry CANCEL, which an exact run may also read on its way
         self.last_call = ""
         self.state: bytes | None = None
         self.tags: dict[str, str] = {}  # set by the handler, and not yet requested; an empty value removes one
         self.senders: dict[str, bytes] = {}  # the values of the entries SENT, by the entries right behind them
         self.first_fresh = 0  # the first position that this run has added
         self.is_loaded = False
-        self.is_exact = False  # whether it has _EXACT_STEP, or gets that at the first border
         self._lacks_exact_mark = False
         self._reached = -1
         self._last_sender = b""
@@ -147,12 +146,12 @@ class _History:
 
     def lacks_cancel(self) -> bool:
         """Returns whether the mesh has told of a cancel that the run has yet to read."""
-        return self.run.is_stopping and not (self.is_cleanup or _EntryKind.UNWIND.entry() in self.entries)
+        return self.run.is_stopping and not (self.has_cancel or _EntryKind.UNWIND.entry() in self.entries)
 
     def _take_steps(self, steps: list[Json]) -> None:
         for step in steps:
             self._take_entry(*self.read.append(step))
-        self.is_cleanup = _EntryKind.CANCEL.entry() in self.entries
+        self.has_cancel = _EntryKind.CANCEL.entry() in self.entries
 
     def _take_entry(self, name: str, value: bytes) -> None:
         if self._last_sender:
@@ -165,20 +164,19 @@ class _History:
 
     # -- the marks that keep older workers off
 
-    def try_exact(self) -> bool:
-        """Makes the history exact unless it has begun by other rules or the mesh is too old. Returns whether it is."""
-        if _EXACT_STEP in self.entries:
-            self.meet(_EXACT_STEP)
-        elif self.run.has(_Feature.EXACT_RUNS) and not any(
-                _shows_run(name, it.value) for name, it in self.entries.items()):
-            self._lacks_exact_mark = True
-        else:
-            return False
-        self.is_exact, self.run.begun = True, _EXACT_MARK
-        return True
+    def admits_exact_run(self) -> bool:
+        """Returns False if the history has begun by other rules, or if the mesh is too old."""
+        return _EXACT_STEP in self.entries or (self.run.has(_Feature.EXACT_RUNS) and not any(
+            _shows_run(name, it.value) for name, it in self.entries.items()))
+
+    def meet_exact_mark(self) -> None:
+        """Begins an exact run. A history without the mark gets it at the first border."""
+        self.meet(_EXACT_STEP)
+        self._lacks_exact_mark = _EXACT_STEP not in self.entries
 
     def has_exact_mark(self) -> bool:
-        return self.is_exact and not self._lacks_exact_mark
+        """Returns whether an exact run has become a workflow. Until then, the mesh treats its task like any other."""
+        return self.run.mode.is_exact and not self._lacks_exact_mark
 
     def add_exact_mark(self) -> None:
         if self._lacks_exact_mark:
@@ -186,7 +184,7 @@ class _History:
             self.unsent.add_head(_EXACT_MARK)
 
     def admits_workers_of_0_4(self) -> bool:
-        return not (self.is_exact or _ADDITIONS_STEP in self.entries)
+        return not (self.run.mode.is_exact or _ADDITIONS_STEP in self.entries)
 
     # -- replaying
 
@@ -291,7 +289,7 @@ class _History:
 
     def mark_uncancellable(self, call: str) -> None:
         """Marks a step or a child that begins inside uncancellable(), for later repairs."""
-        if self.run.has(_Feature.MARKS) and not self.is_exact:
+        if self.run.has(_Feature.MARKS) and not self.run.mode.is_exact:
             self.unsent.add(_storing(_EntryKind.UNCANCELLABLE.entry(), call.encode()))
 
     def _add(self, request: _Request, value: bytes) -> None:

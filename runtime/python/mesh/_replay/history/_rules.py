@@ -1,4 +1,4 @@
-"""The differences between the handlers of exact kinds, of other typed kinds, and of plain names."""
+"""The rules that a handler chooses by its kind, its options and its signature."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ..._core._values import Seconds
 
 
 class _HandlerRules(NamedTuple):
-    """The rules that hold for one handler. Everything else is the same for all handlers."""
+    """The rules that hold for all runs of one handler. Those of a single run are in its _RunMode."""
 
     has_sticky_cancel: bool  # each new call outside uncancellable() raises Cancelled, and not only the first
     fails_on_unkept_result: bool  # a result that the mesh could not keep fails the task; else it is a NotCompleted
@@ -17,57 +17,6 @@ class _HandlerRules(NamedTuple):
     gets_exceptions_of_children: bool  # a typed child's own exception takes the place of NotCompleted
     trusts_annotations: bool  # a step's result always has its annotated type; else see _LooseAnnotation
     policy: Kind[Any, Any] | None = None  # has the retries, the time-out and the retention that the mesh is told
-    is_exact: bool = False  # whether the run is, which its history decides; see for_exact_run()
-
-    def for_exact_run(self) -> _HandlerRules:
-        return self._replace(is_exact=True, numbers_repeated_names=False)
-
-    @property
-    def has_exact_kind(self) -> bool:
-        return bool(self.policy and self.policy.exact)
-
-    @property
-    def only_warns_of_losses(self) -> bool:
-        """An older task of an exact kind may have begun under a kind that was not strict."""
-        return self.has_exact_kind and not self.is_exact
-
-    @property
-    def refuses_losses(self) -> bool:
-        return self.is_strict and not self.only_warns_of_losses
-
-    @property
-    def hides_frames_of_steps(self) -> bool:
-        return self.is_exact
-
-    @property
-    def keeps_models_in_failures(self) -> bool:
-        return self.is_exact
-
-    @property
-    def has_own_loop(self) -> bool:
-        return self.is_exact
-
-    @property
-    def keeps_http_bodies(self) -> bool:
-        return self.is_exact
-
-    @property
-    def settles(self) -> bool:
-        """Whether the run announces its steps, gets a cancel while its task is open, and waits for all its work."""
-        return self.is_exact
-
-    @property
-    def warns_of_correct_programs(self) -> bool:
-        """Whether mere advice, such as that about 0 retries, is shown as a warning of the task."""
-        return not self.is_exact
-
-    @property
-    def times_steps(self) -> bool:
-        return self.is_exact
-
-    @property
-    def warns_of_copied_failures(self) -> bool:
-        return not self.is_exact
 
     @property
     def is_strict(self) -> bool:

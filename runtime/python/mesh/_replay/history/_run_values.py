@@ -25,6 +25,7 @@ from ..._core._errors import PermanentFailure
 from ..._core._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
 from ..._stored._failures import _freeze
 from ..._stored._old_releases import _Feature
+from ..host._run_mode import _RunMode
 from ._history import _History
 from ._notes import _Choices, _Warnings
 from ._rules import _HandlerRules
@@ -48,7 +49,8 @@ class _RunValues:
         self.choices = _Choices(history)
         self._history = history
         self._run = history.run
-        self._rules = rules
+        # An older task may have begun under a kind that was not strict.
+        self._may_refuse_losses = history.run.mode is not _RunMode.OLDER_TASK
         self._is_strict = is_strict = rules.is_strict
         self._is_plain = history.run.acts_as_0_4 and not is_strict  # whether values are bare JSON, without a warning
         self.has_additions = history.run.has(_Feature.ADDITIONS) and not self._is_plain
@@ -72,7 +74,7 @@ class _RunValues:
 
     def checked(self, value: Any, place: _Place, is_strict: bool = False, subject: str = "") -> bytes:
         """Writes like write(), but raises PermanentFailure. A subject names the value in the errors of its JSON."""
-        if self._rules.is_exact:
+        if self._run.mode.is_exact:
             try:
                 if _is_simple(value, place.hint) and len(data := place.write(value)) <= place.max_bytes:
                     return data
@@ -80,7 +82,8 @@ class _RunValues:
                 pass
         place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
         if is_strict or self._is_strict:
-            place = place._replace(undeclared=_Undeclared.ALL, is_exact=place.is_exact or self._rules.is_exact)
+            place = place._replace(undeclared=_Undeclared.ALL,
+                                   only_declared=place.only_declared or self._run.mode.is_exact)
         is_plain = self._is_plain and place.is_known_to_0_4 and not is_strict
         try:
             packed = _Packed(place.write(value), []) if is_plain else _pack(value, place)
@@ -90,7 +93,7 @@ class _RunValues:
         return self._accept(packed, place, is_strict) if packed.losses or packed.hidden else packed.data
 
     def _accept(self, packed: _Packed, place: _Place, is_strict: bool = False) -> bytes:
-        refuses = (is_strict or self._is_strict) and not self._rules.only_warns_of_losses
+        refuses = (is_strict or self._is_strict) and self._may_refuse_losses
         try:
             return packed.accept(place, refuses, self.warn)
         except ValueError as error:
@@ -117,14 +120,14 @@ class _RunValues:
         with contextlib.suppress(TypeError, ValueError):  # the next state may replace one of another type
             if place.hint is not Any or not _names_other_class(stored, type(state)):
                 old = _Converter(True, defaults).read(stored, hint)
-        if self._rules.is_exact and not stored:  # the handler has removed the state, with its unknown fields
+        if self._run.mode.is_exact and not stored:  # the handler has removed the state, with its unknown fields
             self._unknown_fields = self._new_unknown_fields()
         merged, losses = self._unknown_fields.merge(old, stored, state, data, hint), []
-        if merged.doubts and self._rules.refuses_losses:
+        if merged.doubts and self._is_strict and self._may_refuse_losses:
             raise self._run.wrong_version(". And ".join(it.describe(place.name) for it in _first_losses(merged.doubts)))
         if not isinstance(state, bytes) and _has_foreign_additions(stored):
             unchanged = self._new_unknown_fields()
-            if self._rules.is_exact:
+            if self._run.mode.is_exact:
                 unchanged.remember(old, stored)
             if not (defaults or any(_differences(state, old))) and (
                     merged.data == unchanged.merge(old, stored, old, data, hint).data):
@@ -136,7 +139,7 @@ class _RunValues:
         if not obstacle:
             _log_kept_fields(merged.kept, f"the state of a key of kind '{self._run.claimed['kind']}'",
                              "read and set the state as a dict")
-            is_declared = self._rules.is_exact and place.hint is not Any
+            is_declared = self._run.mode.is_exact and place.hint is not Any
             data = merged.data if is_declared else _with_lineage(merged.data, type(state))
             data = data if len(data) <= place.max_bytes else merged.data
         try:
@@ -146,10 +149,10 @@ class _RunValues:
 
     def freeze(self, error: Exception, place: str) -> bytes:
         """Writes a failure in the forms that the mesh's level asks for."""
-        is_silent = self._is_plain or not self._rules.warns_of_copied_failures
+        is_silent = self._is_plain or self._run.mode.is_exact
         return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
                        lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"),
-                       self._rules.keeps_models_in_failures)
+                       self._run.mode.is_exact)
 
     def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
         """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""
@@ -166,7 +169,7 @@ class _RunValues:
         if self._is_plain:
             return value
         for loss in _first_losses(converter.losses) if converter.losses else ():
-            if self._rules.refuses_losses and hint is not Any:
+            if self._is_strict and self._may_refuse_losses and hint is not Any:
                 raise ValueError(f"{loss.path} {loss.change}")
             self.warn(loss.describe(place))
         if converter.generated and (defaults := self._storable(place, converter.generated)):

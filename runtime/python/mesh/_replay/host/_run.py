@@ -26,6 +26,7 @@ from ..._stored._entries import _EXACT_STEP, _EntryKind
 from ..._stored._old_releases import _Feature, _features_of
 from ._leases import _LeaseKeeper
 from ._reports import _Reports
+from ._run_mode import _RunMode
 
 _REQUEST_BYTES = 800  # the most that the mesh adds to the size of a value
 
@@ -79,6 +80,7 @@ class _Run:
         self.id: str = claimed["id"]
         self.token: int = claimed["token"]
         self.payload = _bytes_of(claimed, "payload")  # or its reference
+        self.mode = _RunMode.UNTYPED  # until its history is loaded
         self.end: Json | None = None
         self.has_returned = False
         self.is_parked = False  # whether it has reported a wait, and has no later claim
@@ -94,7 +96,6 @@ class _Run:
         self.holds_results = True  # whether repeatable steps may follow each other without a report
         self.has_run_step = False
         self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
-        self.begun = _BEGUN  # the request that tells it so
         self.renewed_at = asked_at  # the lease has begun no earlier
         self.renewal_error: MeshError | None = None
         self.line = _Line(client)  # for callers that block
@@ -113,6 +114,11 @@ class _Run:
         self._lock = threading.Lock()
         self._users = 1  # the handler, and each parallel step that works
         self._is_given_back = False
+
+    @property
+    def begun(self) -> _Request:
+        """The request that tells the mesh that the handler uses steps."""
+        return _EXACT_MARK if self.mode.is_exact else _BEGUN
 
     @property
     def is_lost(self) -> bool:
@@ -254,6 +260,15 @@ class _Run:
     def require(self, feature: _Feature, what: str) -> None:
         if not self.has(feature):
             raise self.refuse(f"{what}, for which all peers need release 0.4; upgrade them, and retry this task")
+
+    def require_exact_kind(self, what: str) -> None:
+        if not self.mode.has_exact_kind:
+            raise self.refuse(f"the handler uses {what}, which needs an exact kind; give its Kind exact=True")
+
+    def require_exact_run(self, what: str, remedy: str = "let such tasks end with their old code") -> None:
+        self.require_exact_kind(what)
+        if not self.mode.is_exact:
+            raise self.refuse(f"the handler uses {what}, but its task has not begun as an exact one; {remedy}")
 
     # -- values. Their troubles end the run, because a later run could not repeat them for the handler.
 
