@@ -16,7 +16,7 @@
       <filelist dir="mesh/_replay/host" files="_leases.py _reports.py _run_mode.py _run.py _cache.py _kept.py"/>
       <filelist dir="mesh/_replay/history" files="_rules.py _late.py _unsent.py _history.py _notes.py _stacks.py
           _run_values.py"/>
-      <filelist dir="mesh/_replay/flow" files="_names.py _pending.py _signals.py _variables.py _deadlines.py
+      <filelist dir="mesh/_replay/flow" files="_names.py _scopes.py _pending.py _signals.py _variables.py _deadlines.py
           _tries.py _lost.py _steps.py _caught.py _cancellation.py _turns.py _mailbox.py _host.py _settling.py _flow.py"/>
       <filelist dir="mesh/_replay/calls" files="_undos.py _step_calls.py _joins.py _timers.py _versions.py
           _child_handles.py _votes.py _listening.py _logging.py

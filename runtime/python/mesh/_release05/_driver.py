@@ -53,7 +53,7 @@ class _Driver:
                 outcome = await self._drive(handler)
                 return _Outcome(await _awaited_value_of(outcome.value)) if outcome.error is None else outcome
         finally:
-            self._names.rivals_of, flow.cancels.shields = None, 0
+            self._names.rivals_of = None
             await flow.history.unsent.upload()
 
     # -- for the calls
@@ -204,7 +204,7 @@ class _Driver:
     def _drop_leftovers(self, has_returned: bool) -> bool:
         """Ends the branches of an ended handler, except inside uncancellable(), or after a success in a step."""
         dropped = [it for it in self.flow.turns.open if not (
-            it.is_time_limit or it.shields or self.flow.cancels.is_sticking()
+            it.is_time_limit or it.scope.is_shielded or self.flow.cancels.is_sticking()
             or (has_returned and any(isinstance(source, _Step) for source in it.sources)))]
         if has_returned:
             self._warn_of_lost_work([f"'{it.call}'" for it in dropped] + [it._what for it in self._dormant.values()])

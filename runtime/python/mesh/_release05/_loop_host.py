@@ -17,6 +17,7 @@ from .._replay.calls._versions import _has_version
 from .._replay.flow._flow import _Flow
 from .._replay.flow._host import _Host
 from .._replay.flow._pending import Pending
+from .._replay.flow._scopes import _MAIN_SCOPE, _shielded
 from .._replay.flow._tries import _Step
 from .._replay.flow._turns import _Wait
 from .._stored._entries import _EntryKind
@@ -99,15 +100,15 @@ class _LoopHost(_Host):
 
     def _is_cancel_early(self) -> bool:
         """Returns whether a wait of a clean-up has yet to get Cancelled at its turn."""
-        return self._flow.cancels.is_sticking() and any(not it.shields for it in self._futures)
+        return self._flow.cancels.is_sticking() and any(not it.scope.is_shielded for it in self._futures)
 
     def _check_cut(self, wait: _Wait) -> None:
         """Keeps a cancel in a TaskGroup that was not held back from skipping a compensation in silence."""
         cancels = self._flow.cancels
-        if wait.shields and not (self._is_time_out or isinstance(asyncio.current_task(), _Branch)):
+        if wait.scope.is_shielded and not (self._is_time_out or isinstance(asyncio.current_task(), _Branch)):
             self._run.leave({"error": f"a TaskGroup has cancelled the wait for '{wait.call}' inside uncancellable();"
                                       " run the worker on a loop without a task factory, or use asyncio.gather()"})
-        elif cancels.is_seen and not (wait.shields or self._is_time_out):
+        elif cancels.is_seen and not (wait.scope.is_shielded or self._is_time_out):
             raise Cancelled(cancels.MESSAGE) from None
 
     def abandon(self, what: str, sources: list[Pending[Any]]) -> None:
@@ -320,9 +321,9 @@ class _LoopHost(_Host):
         if all(isinstance(it, _Step) for wait in self._futures for it in wait.sources):
             return False
         flow = self._flow
-        flow.cancels.shields = 1  # a cancel goes to a call
         may_mark = self._run.has(_Feature.TIMERS_AROUND_LOCKS) or self.LOCKS_MARK in flow.history
-        return may_mark and _has_version(flow, self.LOCKS_MARK)
+        with _shielded():  # a cancel goes to a call
+            return may_mark and _has_version(flow, self.LOCKS_MARK)
 
     def follow_time_limits(self) -> bool:
         """Replaces each time-out of asyncio around a call or a lock by a timer of the task, which outlasts the run.
@@ -345,13 +346,13 @@ class _LoopHost(_Host):
             return True
         for limit in found:
             limit.disarm()
-            flow.cancels.shields = 1  # a cancel goes to the call inside
             entry = flow.names.next(_EntryKind.TIMER, "mesh.timeout")
-            timer = _start_timer(flow, entry, limit.deadline - self.loop.time())
-            self.turns.open.append(wait := _Wait(entry, [timer], 0))
+            with _shielded():  # a cancel goes to the call inside
+                timer = _start_timer(flow, entry, limit.deadline - self.loop.time())
+            self.turns.open.append(wait := _Wait(entry, [timer], _MAIN_SCOPE))
             wait.is_time_limit, self._limits[wait] = True, limit
         for wait in self._limits:
-            wait.shields = min((it.shields for it in self._futures), default=1)
+            wait.scope = wait.scope.with_shields(min((it.scope.shields for it in self._futures), default=1))
         return False
 
     def drop(self, wait: _Wait) -> None:

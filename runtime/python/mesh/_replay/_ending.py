@@ -104,13 +104,13 @@ class _Ending:
     async def _await_shielded(self) -> None:
         for effect in self._flow.steps.effects:
             if effect.is_shielded and effect.is_wanted and not effect.is_seen:
-                await self._flow.host.wait(_Wait(effect._name, [effect], 1))
+                await self._flow.host.wait(_Wait(effect._name, [effect], self._flow.scope.with_shields(1)))
 
     async def _finish(self, reason: _Reason) -> Json | None:
         """Returns the last report, unless that is the handler's own."""
         flow, history, entry = self._flow, self._history, _EntryKind.UNWIND.entry()
         is_return, is_failure = reason.is_return, reason.is_failure
-        self._has_begun, flow.cancels.shields = True, 1
+        self._has_begun = True
         if history.has_exact_mark():
             self._begin(reason)
             await flow.settle(is_return)

@@ -17,6 +17,7 @@ from ._failed_attempts import _AttemptFailure
 from ._parking import _cache_history, _Parking
 from .calls._key_state import _KeyState
 from .flow._flow import _Flow
+from .flow._scopes import _MAIN_SCOPE, _current_scope
 from .host._kept import _Home
 from .host._run import _storing
 
@@ -80,7 +81,7 @@ class _Execution:
 
     async def _begin(self) -> None:
         flow, run, home = self.flow, self.run, self._home
-        flow.cancels.shields = 0
+        _current_scope.set(_MAIN_SCOPE)
         if not self.history.is_loaded:
             raise _Left()
         if home:

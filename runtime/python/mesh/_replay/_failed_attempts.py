@@ -75,9 +75,8 @@ class _AttemptFailure:
         self.run.check_goes_on()
         for step in set(steps.all).difference(owed):
             steps.give_up(step)
-        flow.cancels.shields = 1
         for step in owed:
-            await flow.host.wait(_Wait(step.name, [step], flow.cancels.shields))
+            await flow.host.wait(_Wait(step.name, [step], flow.scope.with_shields(1)))
             if not steps.is_settled(step):
                 flow.values.warn(f"step '{step.name}' inside uncancellable has failed, too; fix the cause, and retry"
                                  " this task")

@@ -24,6 +24,7 @@ from ..._http._routes import _tag_value
 from ..._stored._entries import _RETIRED, _EntryKind, _signal_entry
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
+from ..flow._scopes import _set_shields
 from ..flow._signals import _Signal
 from ..flow._tries import _current_try
 from ._checkpoints import _Checkpoints
@@ -180,12 +181,12 @@ class _BaseTask:
         if flow.cancels.is_too_late_to_shield():
             yield
             return
-        flow.cancels.shields += 1
+        _set_shields(flow.scope.shields + 1)
         try:
             with flow.host.holding_cancels():
                 yield
         finally:
-            flow.cancels.shields -= 1
+            _set_shields(flow.scope.shields - 1)
 
     def publish(self, state: Any) -> None:
         """Sets the "state" that readers of the task see from the next step or wait on."""

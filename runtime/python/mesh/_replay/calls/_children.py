@@ -17,11 +17,12 @@ from ..._stored._entry_values import _Announcement, _StartedChild
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
+from ..flow._scopes import _id_or_inherited
 from ..flow._variables import _context_without_steps
 from ..history._history import _OLD_WAY
 from ..host._run import _Run
 from ._child_handles import _ChildHandle
-from ._undos import _check_undo, _id_or_inherited, _Undo
+from ._undos import _check_undo, _Undo
 from ._votes import _VOTE_KIND
 
 
@@ -67,7 +68,7 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
                 f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
                 f" has started task '{earlier.id}' there, with the kind '{earlier.check}'; {_OLD_WAY}")
     started = handle(flow, entry, hint)
-    started.undo, started.call_id, started.is_shielded = undo, call_id, flow.cancels.shields > 0
+    started.undo, started.call_id, started.is_shielded = undo, call_id, flow.scope.is_shielded
     if flow.run.mode.has_exact_kind and not is_detached:
         flow.steps.effects.append(started)
     return started
@@ -110,7 +111,7 @@ def _intercept_child(flow: _Flow, entry: str, task: Json, start: _ChildStart) ->
 
 
 def _request_child(flow: _Flow, entry: str, task: Json, start: _ChildStart) -> None:
-    run, history, is_shielded = flow.run, flow.history, flow.cancels.shields > 0
+    run, history, is_shielded = flow.run, flow.history, flow.scope.is_shielded
     task, what = _checked_child(run, entry, task), f"the payload of '{entry}'"
     payload = start.payload
     is_put_off = _needs_reference(payload) and start.is_on_loop
@@ -122,6 +123,7 @@ def _request_child(flow: _Flow, entry: str, task: Json, start: _ChildStart) -> N
         history.mark_uncancellable(entry)
     size = len(data) + len(_dump(task.get("tags")))
     size += sum(len(_dump(task[it])) for it in ("taskHeaders", "tracestate") if it in task)
+    # The mesh has one word for all children that a cancel of their parent spares.
     request = {"task": task, "check": task["kind"], "detached": start.is_detached or is_shielded}
     history.start(entry, {**request, "taskId": start.task_id} if start.task_id else request, size)
 

@@ -9,6 +9,7 @@ from ..._core._errors import _Left
 from ..._core._values import _field
 from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
+from ..flow._scopes import _shielded
 from ._undos import _due_undos, _refuse_inside_undo
 
 
@@ -19,7 +20,7 @@ async def _continue_as_new(flow: _Flow, payload: Any) -> _Left:
     flow.mailbox.refuse_inside_listener("continue_as_new()")
     if not flow.run.mode.is_exact:
         return await _leave(flow, data)
-    with flow.cancels.shielded(-flow.cancels.shields), flow.mailbox.deaf():
+    with _shielded(-flow.scope.shields), flow.mailbox.deaf():
         flow.cancels.check_may_start()
         return await flow.host.leave_alone(lambda: _leave(flow, data))
 
@@ -28,7 +29,7 @@ async def _leave(flow: _Flow, data: bytes) -> _Left:
     call, history = _EntryKind.CONTINUE_AS_NEW.entry(), flow.history
     if flow.run.mode.is_exact:
         flow.cancels.check_may_start()
-    flow.cancels.replay(call)
+    flow.cancels.replay(call, flow.scope)
     (await flow.await_started()).get()
     ends_first = history.is_at_ending() if flow.run.mode.is_exact else _due_undos(flow, True) and not history.has_cancel
     if not ends_first:  # or else the ending has entries to meet

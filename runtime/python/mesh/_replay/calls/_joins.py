@@ -39,7 +39,7 @@ async def _await_all(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> Non
         if isinstance(pending, _Step):
             flow.steps.want(pending)
     if awaited:
-        await _wait_in_ranks(flow, _Wait(call, awaited, flow.cancels.shields, needs_all=True))
+        await _wait_in_ranks(flow, _Wait(call, awaited, flow.scope, needs_all=True))
         flow.unhandled = None
     for pending in awaited:
         pending._take()
@@ -64,13 +64,13 @@ async def _wait_in_ranks(flow: _Flow, wait: _Wait) -> None:
 async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
     flow.cancels.check_may_start()
     if entry in flow.history:
-        await flow.host.wait(_Wait(entry, awaited, flow.cancels.shields))
+        await flow.host.wait(_Wait(entry, awaited, flow.scope))
         flow.history.meet_call(entry)
     else:
         await _decide_race(flow, entry, awaited)
     stored = flow.history.text(entry)
-    if flow.signals.is_aside(stored) and (earliest := flow.turns.earliest(awaited)):  # the mesh has chosen it unread
-        stored = awaited[earliest[1]]._entry()
+    if flow.signals.is_aside(stored) and (earliest := flow.turns.earliest(awaited, flow.scope)):
+        stored = awaited[earliest[1]]._entry()  # the mesh has chosen the stored one unread
     winner = next((it for it in awaited if it._entry() == stored), None)
     if winner is None:
         raise flow.run.wrong_version(f"in an earlier run, '{stored}' came first at '{entry}',"
@@ -87,9 +87,9 @@ async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pen
 
 
 async def _decide_race(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> None:
-    await flow.host.wait(_Wait(entry, awaited, flow.cancels.shields))
+    await flow.host.wait(_Wait(entry, awaited, flow.scope))
     flow.unhandled = None
-    position, index = flow.turns.earliest(awaited) or (-1, 0)
+    position, index = flow.turns.earliest(awaited, flow.scope) or (-1, 0)
     flow.history.reach(position)
     winner = awaited[index]._entry()
     flow.history.store(entry, winner.encode())

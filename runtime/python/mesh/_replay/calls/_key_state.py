@@ -7,6 +7,7 @@ from typing import Any
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._cancellation import _Cancellation
+from ..flow._scopes import _current_scope
 from ..history._history import _History
 from ..history._run_values import _RunValues
 from ..host._run import _storing
@@ -40,7 +41,7 @@ class _KeyState:
         present = self._present()
         self._next = b"" if state is None else self._values.write_key_state(state, self._type, present)
         self._is_set_after_cancel = self._cancels.is_seen
-        if self._cancels.is_seen or self._cancels.shields:
+        if self._cancels.is_seen or _current_scope.get().is_shielded:
             self._despite_cancel = self._next
 
     def after_result(self) -> bytes | None:

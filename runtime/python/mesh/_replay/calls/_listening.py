@@ -111,7 +111,7 @@ async def _until(flow: _Flow, test: Callable[[], object], timeout: Seconds | Non
     if timeout is not None:
         await flow.settle_before(_EntryKind.START.entry(timer))
         sources.append(_start_timer(flow, timer, timeout))
-    wait = _Wait(call, sources, flow.cancels.shields)
+    wait = _Wait(call, sources, flow.scope)
     wait.holds = condition.ends_wait
     await flow.host.wait(wait)
     flow.unhandled = None

@@ -65,7 +65,7 @@ async def _store_answer(flow: _Flow, kind: _EntryKind, signal: str, data: bytes)
     if any(it.entry(signal) in flow.names.used for it in (_EntryKind.REPLY, _EntryKind.REJECTED)):
         raise flow.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
     await flow.settle_before(entry)
-    flow.cancels.replay(entry)
+    flow.cancels.replay(entry, flow.scope)
     flow.history.meet(entry)
     is_new = entry not in flow.history
     if is_new:

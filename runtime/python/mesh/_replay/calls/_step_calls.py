@@ -17,8 +17,9 @@ from ..._http._interceptors import _Around
 from ..._stored._old_releases import _Feature, _LooseAnnotation
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
+from ..flow._scopes import _id_or_inherited
 from ..flow._tries import _result_hint, _Step
-from ._undos import _check_undo, _id_or_inherited, _Undo
+from ._undos import _check_undo, _Undo
 
 _Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
 
@@ -149,7 +150,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     if is_final:
         step.is_final, step.is_at_most_once = is_final, is_at_most_once
     step.names_no_retries = options.get("retries") == 0
-    if flow.cancels.shields > 0:
+    if flow.scope.is_shielded:
         step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS) and not flow.run.mode.is_exact
     if repeatable:
         _check_repeatable(flow, step)

@@ -19,6 +19,7 @@ from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._names import _CallId
 from ..flow._pending import Pending, Step
+from ..flow._scopes import _id_or_inherited
 from ..flow._signals import _Signal
 from ..flow._tries import _Step
 from ..flow._turns import _MAX_AWAITED
@@ -34,7 +35,7 @@ from ._other_tasks import _OtherTask
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _start_step, _StepOptions
 from ._timers import _comes_in_time, _sleep, _start_timer
-from ._undos import _id_or_inherited, _Undo, _unwind
+from ._undos import _Undo, _unwind
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
 if TYPE_CHECKING:

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-import contextvars
 import inspect
 from typing import Any, Callable, Generic
 
-from ..._codec._classes import _UNSET
 from ..._core._errors import WrongVersion, _describe, _flat_name, _Left, _text_of
 from ..._core._values import T
 from ..._stored._entries import _EntryKind
 from ..._stored._entry_values import _Announcement
 from ..flow._flow import _Flow
-from ..flow._names import _CallId
 from ..flow._pending import _Effect
+from ..flow._scopes import _current_scope, _Scope, _shielded
 from ..flow._tries import _awaited_value_of, _Step
 from ..history._history import _OLD_WAY
-
-_being_undone: contextvars.ContextVar[_Effect[Any] | None] = contextvars.ContextVar("mesh_undone", default=None)
 
 
 class Undone(Generic[T]):
@@ -40,12 +36,8 @@ _Undo = Callable[[Undone[Any]], object]
 
 
 def _refuse_inside_undo(flow: _Flow, what: str) -> None:
-    if undone := _being_undone.get():
-        raise flow.run.refuse(f"the undo of '{undone._name}' uses {what}; leave that out, because an undo is final")
-
-
-def _id_or_inherited(call_id: _CallId) -> _CallId:
-    return undone.call_id if call_id is _UNSET and (undone := _being_undone.get()) else call_id
+    if undone := flow.scope.undone:
+        raise flow.run.refuse(f"the undo of '{undone}' uses {what}; leave that out, because an undo is final")
 
 
 def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
@@ -80,13 +72,22 @@ def _due_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
     return sorted(due, key=position)[::-1]
 
 
+def _scope_of_undo(effect: _Effect[Any], around: _Scope) -> _Scope:
+    """around: the scope of the ending, or of the unwind()"""
+    return _Scope(
+        undone=effect._name, call_id=effect.call_id, shields=1,
+        heard=around.heard,
+        variables=None)  # an undo shares those of the code around it, and gets none from its call
+
+
 async def _run_undos(flow: _Flow, due: list[_Effect[Any]]) -> None:
     """Call it as a part of the handler. An exception of an undo ends the run."""
     for effect in due:
         effect.is_undone = True  # another branch may unwind, too
-    with flow.cancels.shielded(), flow.host.holding_cancels():
+    around = flow.scope
+    with flow.host.holding_cancels():
         for effect in due:
-            _being_undone.set(effect)
+            _current_scope.set(_scope_of_undo(effect, around))
             try:
                 await _run_undo(flow, effect)
             except (_Left, GeneratorExit):
@@ -99,7 +100,7 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]]) -> None:
                                            " cause, and retry its failed child, if any, and this task",
                                            error) from error
             finally:
-                _being_undone.set(None)
+                _current_scope.set(around)
 
 
 async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
@@ -107,7 +108,7 @@ async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
     key = flow.steps.key_of(effect) if isinstance(effect, _Step) else await flow.id_of_child(effect._name)
     has_result = history.has_result(effect._name)
     was = Undone(key, has_result, (await flow.result_of(effect)).get() if has_result else None)
-    returned = effect.undo and effect.undo(was)
+    returned = effect.undo and flow.scope.call(effect.undo, was)
     if flow.run.is_async:
         await _awaited_value_of(returned)
     elif inspect.isawaitable(returned):
@@ -126,7 +127,7 @@ async def _unwind(flow: _Flow) -> None:
     flow.mailbox.refuse_inside_listener("unwind()")
     _refuse_inside_undo(flow, "unwind()")
     flow.check_may_compensate()
-    with flow.cancels.shielded(), flow.host.holding_cancels(), flow.mailbox.deaf():
+    with _shielded(), flow.host.holding_cancels(), flow.mailbox.deaf():
         await flow.host.unwind_alone(lambda: _settle_and_undo(flow))
 
 

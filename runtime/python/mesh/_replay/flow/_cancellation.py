@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-import contextvars
-from typing import Any, Iterator
+from typing import Any
 
-from ..._core._blocks import _block
 from ..._core._errors import Cancelled
 from ..._stored._entries import _EntryKind
 from ..history._history import _History
 from ._pending import Pending
+from ._scopes import _current_scope, _Scope
 from ._signals import _Signal
 from ._steps import _Steps
 from ._tries import _Failure
-
-_shields: contextvars.ContextVar[int] = contextvars.ContextVar("mesh_shields", default=0)
 
 
 class _Cancellation:
@@ -37,54 +34,35 @@ class _Cancellation:
         self.is_unwinding = False  # whether an unwind() stops the other branches
         self._repeats = 0
 
-    @property
-    def shields(self) -> int:
-        """The depth of the blocks that a cancel must not skip. Each branch of an async handler has its own."""
-        return _shields.get()
-
-    @shields.setter
-    def shields(self, depth: int) -> None:
-        if depth != _shields.get():
-            _shields.set(depth)
-
-    @_block
-    def shielded(self, depth: int = 1) -> Iterator[None]:
-        outer = self.shields
-        self.shields = outer + depth
-        try:
-            yield
-        finally:
-            self.shields = outer
-
     def is_too_late_to_shield(self) -> bool:
         """The task of an exact clean-up has ended before any uncancellable() block could begin."""
         cleanup = self._history.text(_EntryKind.CANCEL.entry()) + ":cleanup"
         return self._history.run.mode.is_exact and self.is_pending() and self._steps.run.id.startswith(cleanup)
 
-    def needs_settling(self) -> bool:
+    def needs_settling(self, scope: _Scope) -> bool:
         """Returns whether a new call has to settle, because it would be the first to get the cancel."""
-        return self.is_due() and self._history.run.mode.is_exact and _EntryKind.CANCELLED.entry() not in self._history
+        return self.is_due(scope) and self._history.run.mode.is_exact and _EntryKind.CANCELLED.entry() not in self._history
 
     def is_pending(self) -> bool:
         return not self.is_seen and self._history.has_cancel
 
-    def is_due(self) -> bool:
-        return self._history.has_cancel and not self.is_seen and self.shields == 0
+    def is_due(self, scope: _Scope) -> bool:
+        return self._history.has_cancel and not self.is_seen and not scope.is_shielded
 
     def is_sticking(self) -> bool:
         return self.is_seen and (self._history.run.mode.is_exact or _EntryKind.STICKY_CANCEL.entry() in self._history)
 
-    def deliver(self, call: str) -> None:
+    def deliver(self, call: str, scope: _Scope) -> None:
         """Raises the cancel from a new call, if it is due."""
-        if self.is_due():
+        if self.is_due(scope):
             self._history.store(_EntryKind.CANCELLED.entry(), call.encode())
             if self._wants_sticky:
                 self._history.store(_EntryKind.STICKY_CANCEL.entry())
             raise self.cancel()
 
-    def replay(self, call: str) -> None:
+    def replay(self, call: str, scope: _Scope) -> None:
         """Raises the cancel if an earlier run has got it from this call."""
-        if self.is_due() and self._history.text(_EntryKind.CANCELLED.entry()) == call:
+        if self.is_due(scope) and self._history.text(_EntryKind.CANCELLED.entry()) == call:
             self._history.meet_call(_EntryKind.CANCELLED.entry())
             self._history.meet_call(_EntryKind.STICKY_CANCEL.entry())
             raise self.cancel()
@@ -103,7 +81,7 @@ class _Cancellation:
         return cancelled
 
     def check_may_start(self) -> None:
-        if self.shields == 0 and (self.is_unwinding or self.is_sticking()):
+        if (self.is_unwinding or self.is_sticking()) and not _current_scope.get().is_shielded:
             raise self.repeat()
         self.has_started_since = self.is_seen
 

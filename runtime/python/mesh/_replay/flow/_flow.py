@@ -25,6 +25,7 @@ from ._host import _Host
 from ._mailbox import _Mailbox
 from ._names import _CallNaming
 from ._pending import Pending, _Effect
+from ._scopes import _current_scope, _Scope, _shielded
 from ._settling import _Settling
 from ._signals import _Signals
 from ._steps import _Steps
@@ -115,6 +116,11 @@ class _Flow:
 
     # -- the calls of the handler
 
+    @property
+    def scope(self) -> _Scope:
+        """The scope of the caller."""
+        return _current_scope.get()
+
     def call(self, pending: Iterable[Pending[Any]] = ()) -> _Flow:
         """Begins a call that does not wait. Use it in a `with`, whose end is that of the call."""
         self.check_call(pending)
@@ -201,7 +207,7 @@ class _Flow:
         if effects is None:
             effects = [it for it in (self.steps.effects if is_exact else self.steps.all)
                        if it.is_shielded or not (is_exact and is_cancelled)]
-        with self.cancels.shielded(int(is_cancelled)):  # after a sticky cancel, these are calls of the clean-up
+        with _shielded(int(is_cancelled)):  # after a sticky cancel, these are calls of the clean-up
             for it in effects:
                 if it.is_wanted and not it.is_seen and (end := await self._await_success(it)).error is not None:
                     return end
@@ -218,7 +224,7 @@ class _Flow:
 
     async def settle_before(self, call: str) -> None:
         """Settles for a new call that will get the cancel, so that an async handler need not run again for that."""
-        if self.cancels.needs_settling() and not (call in self.history or self.cancels.is_unwinding):
+        if self.cancels.needs_settling(self.scope) and not (call in self.history or self.cancels.is_unwinding):
             await self.host.perform(self._settle_for_cancel(call))
 
     async def _settle_for_cancel(self, call: str, may_wait: bool = True) -> None:
@@ -235,7 +241,7 @@ class _Flow:
         """Returns whether no earlier run has started a timer or a child, so that this run must."""
         start = _EntryKind.START.entry(entry)
         self.cancels.check_may_start()
-        self.cancels.replay(start)
+        self.cancels.replay(start, self.scope)
         self.history.meet(entry)
         self.history.meet_call(start)
         if start in self.history or entry in self.history:
@@ -246,7 +252,7 @@ class _Flow:
     def must_store(self, entry: str) -> bool:
         """Returns whether no earlier run has stored the entry of a call, so that this run must."""
         self.cancels.check_may_start()
-        self.cancels.replay(entry)
+        self.cancels.replay(entry, self.scope)
         self.history.meet_call(entry)
         if entry in self.history:
             return False
@@ -254,10 +260,10 @@ class _Flow:
         return True
 
     def begin_new(self, call: str) -> None:
-        if self.cancels.needs_settling():
+        if self.cancels.needs_settling(self.scope):
             _finish(self._settle_for_cancel(call, may_wait=not self.run.is_async))
         self.cross_border(call)
-        self.cancels.deliver(call)
+        self.cancels.deliver(call, self.scope)
 
     def cross_border(self, call: str) -> None:
         self.history.add_exact_mark()
@@ -334,13 +340,13 @@ class _Flow:
         return _StartedChild.parse(started).id if (started := self.history.text(start)) else ""
 
     async def _await_success(self, pending: Pending[Any]) -> _Outcome:
-        if isinstance(pending, _Step) and pending.ignores_cancel and not self.cancels.shields:
-            with self.cancels.shielded():
+        if isinstance(pending, _Step) and pending.ignores_cancel and not self.scope.is_shielded:
+            with _shielded():
                 return await self._await_success(pending)
         self.cancels.check_may_await(pending)
-        await self.host.wait(_Wait(pending._call(), [pending], self.cancels.shields))
+        await self.host.wait(_Wait(pending._call(), [pending], self.scope))
         self.unhandled = None
-        if (position := self.turns.position_of(pending)) is not None:
+        if (position := self.turns.position_of(pending, self.scope)) is not None:
             self.history.reach(position)
         pending._take()
         return _outcome_of(self.raise_failure, pending)

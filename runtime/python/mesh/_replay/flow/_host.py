@@ -6,9 +6,11 @@ import contextlib
 from typing import Any, Awaitable, Callable, ContextManager
 
 from ..._core._errors import _Left
+from ..._core._modes import _finish
 from ..._core._values import Seconds, T
 from ._mailbox import _Hearing, _Mailbox
 from ._pending import Pending
+from ._scopes import _current_scope
 from ._tries import _Step
 from ._turns import _Wait
 
@@ -31,12 +33,12 @@ class _Host:
         try:
             while True:
                 while (wait.signals or mailbox.listeners) and (hearing := await mailbox.sort()):
-                    await self._hear(hearing)
+                    self._hear(hearing, wait)
                     if wait.holds and wait.holds():
                         return
                     poll = self.FIRST_POLL
                 if turns.is_simple(wait):
-                    if turns.position_of(wait.sources[0]) is not None:
+                    if turns.position_of(wait.sources[0], wait.scope) is not None:
                         return turns.finish_simple(wait)
                 elif turns.choose():
                     return turns.finish(wait)
@@ -45,10 +47,11 @@ class _Host:
         finally:
             turns.open.clear()
 
-    async def _hear(self, hearing: _Hearing) -> None:
+    def _hear(self, hearing: _Hearing, wait: _Wait) -> None:
         turns, mailbox = self.turns, self.mailbox
         mailbox.paused, turns.open = turns.open, []
-        error = await mailbox.hear(hearing)
+        error = hearing.scope.call(_finish, mailbox.hear(hearing))
+        _current_scope.set(wait.scope._replace(heard=hearing.scope.heard))  # the handler inherits this mark
         turns.open, mailbox.paused = mailbox.paused, []
         if error is not None:
             raise mailbox.fail(error)
@@ -69,7 +72,7 @@ class _Host:
     async def unwind_alone(self, unwind: Callable[[], Awaitable[None]]) -> None:
         """Stops the other branches, and does the work of an unwind()."""
         for wait in self.turns.open:
-            wait.is_unwound = not (wait.shields or wait.is_time_limit)
+            wait.is_unwound = not (wait.scope.is_shielded or wait.is_time_limit)
         await unwind()
 
     def note_timer(self, entry: str, span: Seconds) -> None:
@@ -90,7 +93,8 @@ class _Host:
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
         turns, steps = self.turns, self.turns.steps
-        if awaited == due and len(steps.running) == 1 and not (turns.open[0].shields or steps.history.has_cancel):
+        if awaited == due and len(steps.running) == 1 and not (
+                turns.open[0].scope.is_shielded or steps.history.has_cancel):
             steps.blocking = due[0]
         try:
             if due := await turns.confirm(due):

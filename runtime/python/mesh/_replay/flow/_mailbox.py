@@ -13,9 +13,10 @@ from ..._core._waiting import _Outcome
 from ..._stored._entries import _EntryKind, _signal_in
 from ._cancellation import _Cancellation
 from ._pending import Pending
+from ._scopes import _current_scope, _Scope
 from ._signals import _Signal, _Signals
 from ._tries import _Step
-from ._turns import _being_heard, _Turns, _Wait
+from ._turns import _Turns, _Wait
 
 _LISTENER_FAILED: Json = {"waitFor": []}  # an end that only takes the handler out of its calls
 
@@ -35,7 +36,7 @@ class _Hearing(NamedTuple):
 
     listener: _Listener
     signal: _Signal
-    shields: int
+    scope: _Scope
 
 
 class _Mailbox:
@@ -81,7 +82,7 @@ class _Mailbox:
                                        " give each of them a signal of its own")
 
     def refuse_inside_listener(self, what: str) -> None:
-        if self.running and _being_heard.get() == self.running:
+        if self.running and _current_scope.get().heard == self.running:
             raise self._run.refuse(f"the listener of '{_signal_in(self.running)}' uses {what}; let it set a variable,"
                                    " and let the handler wait for that with until()")
 
@@ -108,7 +109,7 @@ class _Mailbox:
     # -- for the hosts
 
     def is_paused(self, wait: _Wait) -> bool:
-        return bool(self.running) and wait.heard != self.running
+        return bool(self.running) and wait.scope.heard != self.running
 
     def listened(self) -> list[Pending[Any]]:
         """Returns the signals that could be heard at the open waits."""
@@ -124,15 +125,16 @@ class _Mailbox:
         await self._sort_joins()
         while True:
             turn = self.turns.foresee()
-            listener = self._new_before(turn) if has_place else None
-            signal = listener.next if listener else self._signal_that_ends(*turn) if turn else None
+            may_hear = has_place and not (self._history.unreplayed or _EntryKind.UNWIND.entry() in self._history)
+            listener = self._new_before(turn) if may_hear else None
+            signal = listener.next if listener else self._signal_that_ends(*turn, may_hear) if turn else None
             if not (signal and await self._set_aside_misfit(signal)):
                 return self._begin(listener) if listener else None
 
     async def hear(self, hearing: _Hearing) -> BaseException | None:
         """Calls a listener, and returns its exception unless that is the cancel."""
-        self.running, self._cancels.shields = hearing.signal._entry(), hearing.shields
-        _being_heard.set(self.running)
+        self.running = hearing.scope.heard
+        _current_scope.set(hearing.scope)
         try:
             error = (await hearing.listener.call(hearing.signal)).error
         except BaseException as raised:
@@ -153,13 +155,20 @@ class _Mailbox:
             map(self._lacks_place, self.turns.open)))
 
     def _lacks_place(self, wait: _Wait) -> bool:
-        if self._cancels.is_seen and not wait.shields:
+        if self._cancels.is_seen and not wait.scope.is_shielded:
             return True
         return not (wait.is_race or wait.needs_all) and any(
             it in self._cancels.known or (isinstance(it, _Step) and it.ignores_cancel) for it in wait.sources)
 
-    def _shields(self) -> int:
-        return min(it.shields for it in self.turns.open)
+    def _weakest_scope(self) -> _Scope:
+        """Returns the scope of the open wait with the fewest shields."""
+        return min((it.scope for it in self.turns.open), key=lambda it: it.shields)
+
+    def _scope_of(self, listener: _Listener, signal: _Signal) -> _Scope:
+        return _Scope(
+            heard=signal._entry(),
+            shields=self._weakest_scope().shields,  # inherited from the waits that the listener pauses
+            variables=listener.context if self._run.is_async else None)  # a plain one shares those of the handler
 
     def _stored(self) -> _Listener | None:
         """Returns the listener that an earlier run has called next, if it has done so here."""
@@ -179,10 +188,7 @@ class _Mailbox:
     def _new_before(self, turn: tuple[_Wait, int] | None) -> _Listener | None:
         """Returns the listener of the earliest new signal, if that signal comes before the turn."""
         history, turns, listeners = self._history, self.turns, list(self.listeners.values())
-        if history.unreplayed or _EntryKind.UNWIND.entry() in history:
-            return None
-        self._cancels.shields = self._shields()
-        earliest = turns.earliest([it.next for it in listeners])
+        earliest = turns.earliest([it.next for it in listeners], self._weakest_scope())
         if not earliest or (turn and turn[1] < earliest[0]):
             return None
         for wait in [turn[0]] if turn else turns.open:
@@ -199,18 +205,18 @@ class _Mailbox:
         self.turns.begin_again()
         signal._take_number()
         listener.next = listener.ask()
-        return _Hearing(listener, signal, self._shields())
+        return _Hearing(listener, signal, self._scope_of(listener, signal))
 
-    def _signal_that_ends(self, wait: _Wait, position: int) -> _Signal | None:
+    def _signal_that_ends(self, wait: _Wait, position: int, may_hear: bool) -> _Signal | None:
+        scope = self._weakest_scope() if may_hear else wait.scope  # the search then sees only what a listener sees
         winner = self._history.text(wait.call) if wait.is_race else ""
-        return next((it for it in wait.signals if (at := self.turns.position_of(it)) is not None
+        return next((it for it in wait.signals if (at := self.turns.position_of(it, scope)) is not None
                      and (at == position or it._entry() == winner)), None)
 
     async def _sort_joins(self) -> None:
         for wait in self.turns.open:
             for signal in wait.signals if wait.needs_all else ():
-                self._cancels.shields = wait.shields
-                while self.turns.position_of(signal) is not None and await self._set_aside_misfit(signal):
+                while self.turns.position_of(signal, wait.scope) is not None and await self._set_aside_misfit(signal):
                     pass
 
     async def _set_aside_misfit(self, signal: _Signal) -> bool:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextvars
 from typing import Any, Awaitable, Callable, Protocol, Sequence
 
 from ..._core._errors import _Left
@@ -14,27 +13,25 @@ from ..history._history import _Entry, _History
 from ..host._run import _BEGUN, _storing
 from ._cancellation import _Cancellation
 from ._pending import Pending, _Effect, _entries_of
+from ._scopes import _Scope
 from ._signals import _Signal, _Signals
 from ._steps import _Steps
 from ._tries import _Failure, _Step
 
 _MAX_AWAITED = 100
-# The signal whose listener is the caller, or has started the caller's branch.
-_being_heard: contextvars.ContextVar[str] = contextvars.ContextVar("mesh_heard", default="")
 
 
 class _Wait:
     """A call that waits for any of its sources, or for all."""
 
-    def __init__(self, call: str, sources: list[Pending[Any]], shields: int, needs_all: bool = False) -> None:
+    def __init__(self, call: str, sources: list[Pending[Any]], scope: _Scope, needs_all: bool = False) -> None:
         self.call = call
         self.sources = sources
-        self.shields = shields
+        self.scope = scope
         self.needs_all = needs_all
         self.is_race = call.startswith(_EntryKind.FIRST.prefix)  # the history keeps its winner
         self.is_time_limit = False  # it stands for a time-out of asyncio, and so never gets the cancel
         self.is_unwound = False  # whether the unwind() of another branch stops it
-        self.heard = _being_heard.get()
         self.signals = [it for it in sources if isinstance(it, _Signal) and not it._number]
         self.holds: Callable[[], bool] | None = None  # the condition of an until()
         # A wait for all goes from the last source to the first. The last most likely ends last, which saves wake-ups.
@@ -83,8 +80,8 @@ class _Turns:
 
     # -- positions
 
-    def position_of(self, pending: Pending[Any]) -> int | None:
-        """Returns the position of an outcome in the history; None if there is none yet."""
+    def position_of(self, pending: Pending[Any], scope: _Scope) -> int | None:
+        """Returns the position of an outcome in the history; None if code in this scope sees none yet."""
         history, name = self._history, pending._entry()
         found: _Entry | _Failure | None = history.entries.get(_EntryKind.FAILED.prefix + name)
         if not found:
@@ -95,7 +92,7 @@ class _Turns:
                 found = history.entries[_EntryKind.SUPPLIED.entry(name)]
             elif not found and history.text(_EntryKind.ENDED.entry(name)):
                 found = history.entries[_EntryKind.ENDED.entry(name)]
-            if found and history.has_cancel and self._cancels.is_due() and not self._beats_cancel(pending, found):
+            if found and history.has_cancel and self._cancels.is_due(scope) and not self._beats_cancel(pending, found):
                 return None
         return found.position if found and found.position < history.horizon else None
 
@@ -110,29 +107,30 @@ class _Turns:
             return True
         return pending.is_stopped if isinstance(pending, _Step) else is_earlier
 
-    def earliest(self, sources: list[Pending[Any]]) -> tuple[int, int] | None:
+    def earliest(self, sources: list[Pending[Any]], scope: _Scope) -> tuple[int, int] | None:
         """Returns the lowest position of an outcome, with the index of its source."""
-        return min([(at, i) for i, it in enumerate(sources) if (at := self.position_of(it)) is not None], default=None)
+        ended = [(at, i) for i, it in enumerate(sources) if (at := self.position_of(it, scope)) is not None]
+        return min(ended, default=None)
 
     def _position(self, wait: _Wait) -> int | None:
-        """Makes a wait the call at hand, and returns the position at which it is over."""
-        history, self._cancels.shields = self._history, wait.shields
+        """Returns the position at which a wait is over."""
+        history = self._history
         if wait.needs_all:
             while wait.missing and (at := self._position_in_all(wait, wait.missing[-1])) is not None:
                 wait.unmet.append((wait.missing.pop()._entry(), at))
                 wait.highest = max(wait.highest, at)
             return None if wait.missing else wait.highest
         if len(wait.sources) == 1 and not wait.is_race:
-            return self.position_of(wait.sources[0])
+            return self.position_of(wait.sources[0], wait.scope)
         if self._is_decided(wait):
-            winner = self.earliest([it for it in wait.sources if it._entry() == history.text(wait.call)])
+            winner = self.earliest([it for it in wait.sources if it._entry() == history.text(wait.call)], wait.scope)
             return min(history.position(wait.call), winner[0]) if winner else history.position(wait.call)
-        earliest = self.earliest(wait.sources)
+        earliest = self.earliest(wait.sources, wait.scope)
         return earliest[0] if earliest else None
 
     def _position_in_all(self, wait: _Wait, source: Pending[Any]) -> int | None:
         """An unknown outcome behind another failure is never stored, so a later cancel or ending must not hide it."""
-        history, position = self._history, self.position_of(source)
+        history, position = self._history, self.position_of(source, wait.scope)
         if position is not None or not (self._run.mode.is_exact and isinstance(source, _Effect) and (
                 self.steps.is_unknown(source) or _EntryKind.SUPPLIED.entry(source._name) in history)):
             return position
@@ -140,8 +138,7 @@ class _Turns:
         return next((history.position(it) for it in earlier if it in history), None)
 
     def can_end(self, wait: _Wait) -> bool:
-        with self._cancels.shielded(0):
-            return self._position(wait) is not None
+        return self._position(wait) is not None
 
     def _is_decided(self, wait: _Wait) -> bool:
         return wait.is_race and wait.call in self._history
@@ -151,7 +148,7 @@ class _Turns:
         cancels = self._cancels
         if wait.is_unwound:
             return True
-        return cancels.is_sticking() and not (wait.shields or wait.is_time_limit) and (
+        return cancels.is_sticking() and not (wait.scope.is_shielded or wait.is_time_limit) and (
             wait.is_race or not wait.sources or not all(map(cancels.may_await, wait.sources)))
 
     # -- turns
@@ -170,7 +167,7 @@ class _Turns:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""
         wait, self._unsettled = self._next(), None
         if wait and self._history.has_cancel and not (self._has_settled or wait.is_unwound or self._is_decided(wait)):
-            if (self._position(wait) is None or wait.is_race) and self._cancels.needs_settling():
+            if (self._position(wait) is None or wait.is_race) and self._cancels.needs_settling(wait.scope):
                 wait, self._unsettled = None, wait
         return wait
 
@@ -197,7 +194,7 @@ class _Turns:
         if ended:
             return candidates[min(ended)[1]]
         if self._cancels.is_pending():
-            return next((it for it in candidates if not (it.shields or it.is_time_limit)), None)
+            return next((it for it in candidates if not (it.scope.is_shielded or it.is_time_limit)), None)
         return None
 
     def finish(self, wait: _Wait) -> None:
@@ -214,17 +211,15 @@ class _Turns:
         self.open.remove(wait)
         self._crossed.clear()
         self._has_settled = False
-        if wait.is_unwound:
-            raise self._cancels.repeat()
         if is_barred:
-            self._cancels.check_may_start()
+            raise self._cancels.repeat()
         if not self._is_decided(wait):
-            self._cancels.replay(wait.call)
+            self._cancels.replay(wait.call, wait.scope)
             self.meet(wait)
             if position is None or (wait.is_race and not has_crossed):
                 self._cross_border(wait.call)
                 if position is None or not self._run.mode.is_exact:
-                    self._cancels.deliver(wait.call)
+                    self._cancels.deliver(wait.call, wait.scope)
 
     def is_simple(self, wait: _Wait) -> bool:
         """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
@@ -248,7 +243,8 @@ class _Turns:
         if position is None:
             return False
         history = self._history
-        ended = [(it, at) for it in wait.sources if (at := self.position_of(it)) is not None and at <= position]
+        ended = [(it, at) for it in wait.sources
+                 if (at := self.position_of(it, wait.scope)) is not None and at <= position]
         if any(it._entry() not in history or _EntryKind.FAILED.entry(it._entry()) in history for it, _ in ended):
             return False
         is_fresh = any(isinstance(it, _Step) and at >= history.first_fresh for it, at in ended)
@@ -279,10 +275,9 @@ class _Turns:
             await self._settle(self._unsettled.call)
             self._has_settled = True
             return
-        self._cancels.shields = oldest.shields
         self._cross_border(oldest.call)
         if not self._run.mode.is_exact:
-            self._cancels.deliver(oldest.call)
+            self._cancels.deliver(oldest.call, oldest.scope)
         elif await self._read_cancel():
             return
         if not (awaited or listened):
@@ -322,8 +317,8 @@ class _Turns:
     def _may_go_ahead(self) -> bool:
         """Returns whether a repeatable step is alone, follows another step of this claim, and needs no commit."""
         steps, wait = self.steps, self.open[0]
-        is_alone = len(self.open) == len(steps.running) == 1 and not (steps.paused or wait.heard)
-        if not (is_alone and self._noted[0] and self._run.holds_results) or wait.shields:
+        is_alone = len(self.open) == len(steps.running) == 1 and not (steps.paused or wait.scope.heard)
+        if not (is_alone and self._noted[0] and self._run.holds_results) or wait.scope.is_shielded:
             return False
         self._history.add_state()
         return self._history.unsent.holds_only_repeatable()
@@ -373,7 +368,7 @@ class _Turns:
             await self._history.flush()
         if await self._read_cancel():
             for step in due:
-                if not (step.is_shielded or any(it.shields and step in it.sources for it in self.open)):
+                if not (step.is_shielded or any(it.scope.is_shielded and step in it.sources for it in self.open)):
                     self.steps.put_back(step)
             return [it for it in due if it in self.steps.running]
         return due

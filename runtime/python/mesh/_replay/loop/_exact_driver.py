@@ -56,7 +56,7 @@ class _ExactDriver:
         finally:
             self._report_mistakes()
             host.close(self._main)
-            self._main, self._end, flow.cancels.shields = None, None, 0
+            self._main = self._end = None
             await flow.history.unsent.upload()
 
     def _report_mistakes(self) -> None:
@@ -126,7 +126,7 @@ class _ExactDriver:
     def _drop_leftovers(self, has_returned: bool) -> bool:
         """Ends the waits of an ended handler, except inside uncancellable(), or after a success for a step."""
         dropped = [it for it in self._host.calls if not (
-            it.shields or self.flow.cancels.is_sticking()
+            it.scope.is_shielded or self.flow.cancels.is_sticking()
             or (has_returned and any(isinstance(source, _Step) for source in it.sources)))]
         for wait in dropped:
             self._host.drop(wait, has_returned)

@@ -136,7 +136,7 @@ class _ExactHost(_Host):
 
     def _awaits_cancel(self, branch: _LoopTask) -> bool:
         return self._flow.cancels.is_sticking() and not branch.block and (self.timers.has_unshielded(branch) or any(
-            future is branch.watched.awaited and not wait.shields for wait, future in self.calls.items()))
+            future is branch.watched.awaited and not wait.scope.is_shielded for wait, future in self.calls.items()))
 
     def note_timer(self, entry: str, span: Seconds) -> None:
         self.timers.note_start(entry, _millis(span) / 1000)
@@ -194,7 +194,7 @@ class _ExactHost(_Host):
     def stop_branches(self) -> bool:
         """Stops the waits outside uncancellable() for an unwind(). Returns whether that call may now go on."""
         for wait in self.calls:
-            wait.is_unwound = not wait.shields
+            wait.is_unwound = not wait.scope.is_shielded
         if self.calls or not self._alone or self._alone.done() or self.timers.stop_newest(self._unwinders):
             return False
         self.loop.inject(self._alone.set_result, None)
@@ -232,7 +232,7 @@ class _ExactHost(_Host):
                 return self._finish(wait)
             await turns.advance(self, poll, self.mailbox.listened())
             poll = min(2 * poll, self.LONGEST_POLL)
-        hearing.listener.context.run(self.loop.inject, self._start_listener, hearing)
+        hearing.scope.call(self.loop.inject, self._start_listener, hearing)
 
     def _start_listener(self, hearing: _Hearing) -> None:
         async def hear() -> None:

@@ -6,9 +6,9 @@ from typing import Collection
 
 from ..._stored._entries import _EntryKind
 from ..calls._timers import _check_place_of_timer, _is_late_timer, _start_timer
-from ..flow._cancellation import _shields
 from ..flow._flow import _Flow
-from ..flow._turns import _being_heard, _Wait
+from ..flow._scopes import _MAIN_SCOPE, _current_scope, _Scope, _shielded
+from ..flow._turns import _Wait
 from ._event_loop import _HandlerLoop, _LoopTimer
 from ._loop_tasks import _LoopTask
 
@@ -59,12 +59,12 @@ class _DurableTimers:
 
     def _start(self, timer: _LoopTimer) -> None:
         flow = self._flow
-        flow.cancels.shields = 1  # a cancel goes to a wait, and not to this start
         entry = flow.names.next(_EntryKind.TIMER, "mesh.timeout")
         is_late = _is_late_timer(flow, entry)
-        flow.turns.open.append(wait := _Wait(entry, [_start_timer(flow, entry, timer.seconds)], 0))
+        with _shielded():  # a cancel goes to a wait, and not to this start
+            started = _start_timer(flow, entry, timer.seconds)
+        flow.turns.open.append(wait := _Wait(entry, [started], _scope_of_timer(timer).with_shields(0)))
         self.open[wait], self._deadlines[entry] = timer, timer.deadline
-        wait.heard = timer.context.get(_being_heard, "")
         if is_late:
             self._late.add(wait)
 
@@ -81,9 +81,9 @@ class _DurableTimers:
         calls = [it for it in calls if not is_paused(it)]
         timers = {wait: it for wait, it in self.open.items() if not is_paused(wait)}
         newest = None if calls else _newest_to_stop(timers)
-        shields = 0 if newest else min((it.shields for it in calls), default=1)
+        shields = 0 if newest else min((it.scope.shields for it in calls), default=1)
         for wait, timer in timers.items():
-            wait.is_time_limit, wait.shields = wait is not newest, _shields_of(timer) or shields
+            wait.is_time_limit, wait.scope = wait is not newest, wait.scope.with_shields(_shields_of(timer) or shields)
 
     def finish(self, wait: _Wait, cancel: BaseException | None) -> None:
         """Fires the timer whose wait has had its turn, or gives the cancel to the branch that has set it."""
@@ -97,8 +97,12 @@ class _DurableTimers:
         self._loop.ready.append(timer)
 
 
+def _scope_of_timer(timer: _LoopTimer) -> _Scope:
+    return timer.context.get(_current_scope, _MAIN_SCOPE)
+
+
 def _shields_of(timer: _LoopTimer) -> int:
-    return timer.context.get(_shields, 0)
+    return _scope_of_timer(timer).shields
 
 
 def _newest_to_stop(timers: dict[_Wait, _LoopTimer]) -> _Wait | None:
