@@ -17,17 +17,17 @@
       <filelist dir="mesh/_replay/history" files="_rules.py _late.py _unsent.py _history.py _notes.py _stacks.py
           _run_values.py"/>
       <filelist dir="mesh/_replay/flow" files="_names.py _scopes.py _pending.py _signals.py _variables.py _deadlines.py
-          _tries.py _lost.py _steps.py _caught.py _cancellation.py _turns.py _mailbox.py _host.py _settling.py _flow.py"/>
+          _tries.py _lost.py _steps.py _caught.py _cancellation.py _turns.py _mailbox.py _host.py _settling.py _flow.py
+          _failed_attempts.py"/>
       <filelist dir="mesh/_replay/calls" files="_undos.py _step_calls.py _joins.py _timers.py _versions.py
           _child_handles.py _votes.py _listening.py _logging.py
-          _children.py _replies.py _chunks.py _checkpoints.py _key_state.py _continuation.py _base_task.py
+          _children.py _replies.py _chunks.py _checkpoints.py _key_state.py _endings.py _continuation.py _base_task.py
           _other_tasks.py _task.py _awaiting.py _async_task.py"/>
       <filelist dir="mesh/_replay/loop" files="_event_loop.py _loop_tasks.py _loop_timers.py _race_losers.py
           _exact_host.py _exact_driver.py"/>
       <filelist dir="mesh/_release05" files="_origins.py _fingerprints.py _namesakes.py _guessed_names.py _branches.py
-          _start_order.py _loop_host.py _driver.py"/>
-      <filelist dir="mesh/_replay" files="_parking.py _failed_attempts.py _ending.py _execution.py _batches.py
-          _handlers.py"/>
+          _start_order.py _loop_host.py _driver.py _cleanup_cancels.py _cleanups.py _older_tasks.py"/>
+      <filelist dir="mesh/_replay" files="_parking.py _exact_endings.py _execution.py _batches.py _handlers.py"/>
       <filelist dir="mesh/_checks" files="_inputs.py _traces.py _dry_run.py _dry_replay.py"/>
       <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _signal_calls.py _schedules.py _passes.py
           _handles.py _watches.py _memory.py _locks.py _client.py"/>

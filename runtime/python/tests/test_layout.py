@@ -30,6 +30,9 @@ ORDER = [f"{it.attrib['dir']}/{file.removesuffix('.py')}"
 KIT_ORDER = [f"mesh/testing/{it}" for it in ("_letters", "_record", "_keys", "_ledger", "_endings", "_replays",
                                              "_scheduler", "_mailbox", "_door", "_unread", "_exports", "_clocks",
                                              "_new_process", "_kit", "pytest_plugin", "__init__")]
+EXACT_ENDING = ["_execution", "_exact_endings", "calls/_endings", "calls/_undos", "calls/_continuation",
+                "calls/_key_state", "flow/_flow", "flow/_scopes", "flow/_cancellation", "flow/_settling", "flow/_lost",
+                "flow/_failed_attempts"]
 # The modules by which release 0.5 names classes in stored failures and pickles.
 HOMES = {"_async_task": "AsyncRequest AsyncTask", "_awaiting": "AsyncPending", "_client": "AsyncClient Client",
          "_errors": "_Left", "_handles": "AsyncHandle Handle", "_json_forms": "_OrderedFrozenSet _OrderedSet",
@@ -88,6 +91,17 @@ class Layout(unittest.TestCase):
                      if "/_release05/" not in module and any("/_release05/" in it for it in imports_of(module))]
         self.assertCountEqual(["mesh/_replay/_handlers", "mesh/_clients/_memory", "mesh/openai_agents/_durable"],
                               importers)
+
+    def test_only_the_module_that_puts_a_run_together_imports_the_endings(self) -> None:
+        endings = {"mesh/_replay/_exact_endings",
+                   *(f"mesh/_release05/{it}" for it in ("_cleanup_cancels", "_cleanups", "_older_tasks"))}
+        imported = {it: found for it in TREES.keys() - endings if (found := endings.intersection(imports_of(it)))}
+        self.assertEqual({"mesh/_replay/_handlers": endings}, imported)
+
+    def test_the_exact_ending_asks_for_no_mode(self) -> None:
+        question = r"\b(?:_RunMode|is_exact|has_exact_kind|acts_as_0_4|has_sticky_cancel)\b|\.(?:mode|exact)\b"
+        for module in EXACT_ENDING:
+            self.assertEqual([], re.findall(question, ast.unparse(TREES[f"mesh/_replay/{module}"])), module)
 
     def test_the_adapter_for_exact_agents_names_no_private_part_of_a_library(self) -> None:
         nodes = [it for module, tree in TREES.items() if "/openai_agents/" in module and "/_release05/" not in module

@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Awaitable, Callable, ContextManager
+from typing import Any, Callable, ContextManager
 
 from .._codec._packing import _Place
-from .._core._errors import PermanentFailure, WrongVersion, _is_cancel, _Left
-from .._core._values import Json, _field
-from .._core._waiting import _Outcome
+from .._core._errors import PermanentFailure, WrongVersion, _Left
+from .._core._values import Json
 from .._http._interceptors import TaskRun, _Around
 from .._stored._entries import _EntryKind
-from .._stored._old_releases import _Feature, _warn_of_ignored_policy, _warn_of_inexact_runs
-from ._ending import _Ending
-from ._failed_attempts import _AttemptFailure
+from .._stored._old_releases import _Feature
 from ._parking import _cache_history, _Parking
-from .calls._key_state import _KeyState
+from .calls._endings import _Endings, _HandlerCall
 from .flow._flow import _Flow
 from .flow._scopes import _MAIN_SCOPE, _current_scope
 from .host._kept import _Home
@@ -46,21 +43,20 @@ class _AroundRun(_Around):
 class _Execution:
     """Calls a handler once, and turns what it returns or raises into the run's last report."""
 
-    def __init__(self, flow: _Flow, key_state: _KeyState, home: _Home | None) -> None:
-        self.flow = flow
+    def __init__(self, endings: _Endings, home: _Home | None) -> None:
+        self.flow = flow = endings.flow
         self.run = flow.run
         self.history = flow.history
-        self._key_state = key_state
-        self._failure = _AttemptFailure(flow)
-        self._ending = _Ending(flow, self._failure) if flow.run.mode.has_exact_kind else None
+        self._endings = endings
+        self._failure = endings.failure
         self._kind = flow.rules.policy if flow.run.has(_Feature.POLICIES) else None
         self._home = home if flow.run.has(_Feature.CACHES) else None
 
-    async def execute(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json | None:
+    async def execute(self, handler: _HandlerCall) -> Json | None:
         """Calls the handler, and returns the report of its end; None if the run is lost, or has sent that report."""
         run, home, parking, is_own_end = self.run, self._home, None, False
         if home and self._kind and (bound := self._kind.keep_alive or home.min_kept):
-            parking = _Parking(self.flow, home, bound, self._announce_policy)
+            parking = _Parking(self._endings, home, bound, self._announce_policy)
             self.flow.turns.outlast = parking.outlast
         try:
             await self._begin()
@@ -92,10 +88,6 @@ class _Execution:
         await flow.values.choices.load()
         flow.names.load()
         self._announce_policy()
-        if flow.rules.policy and not run.has(_Feature.POLICIES):
-            _warn_of_ignored_policy(flow.rules.policy)
-        if flow.rules.policy and flow.rules.policy.exact and not run.has(_Feature.EXACT_RUNS):
-            _warn_of_inexact_runs(flow.rules.policy)
 
     async def _last_report(self, is_own_end: bool) -> Json | None:
         run, unsent, decided = self.run, self.history.unsent, self.run.end
@@ -104,10 +96,7 @@ class _Execution:
             steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", steps.thrown)
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
-                if unsent.late.is_pending():  # a refused end would let the clean-up begin without these results
-                    await unsent.send_ahead()
-                if "error" in run.end and self.run.mode.is_exact:
-                    await self.flow.steps.lost.await_stops(self.flow.steps.all)
+                await self._endings.before_report(run.end)
                 self._add_last_requests(run.end, is_own_end)
         self.flow.close()
         await unsent.close()
@@ -115,12 +104,12 @@ class _Execution:
             if run.end and not run.is_lost:
                 await unsent.make_room_for(run.end)
         if run.is_lost:
-            await unsent.late.send_if_lost()
+            await self._endings.after_loss()
             return None
         end, home = run.end or {}, self._home
         requests = unsent.rest(end)
-        if self._ending and self._ending.settled is not None and end is decided:
-            requests.append(_storing(_EntryKind.SETTLED.entry(), self._ending.settled).body)
+        if end is decided:
+            requests += self._endings.last_requests()
         if "waitFor" in end and home and home.cache.wants(self.history.read) and home.stays_known(run):
             requests.append(_cache_history(home, self.history))
         return {**end, "steps": requests}
@@ -131,31 +120,21 @@ class _Execution:
         if kind and (noted != kind._policy if noted else kind.timeout or self.run.claimed.get("needsPolicy")):
             self.history.unsent.add_policy(_storing(_EntryKind.POLICY.entry(), kind._policy.encode()))
 
-    async def _call_handler(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json:
+    async def _call_handler(self, handler: _HandlerCall) -> Json:
         place = _Place("the result", self.flow.rules.policy.result if self.flow.rules.policy else Any)
         try:
             with self._interceptors():
                 try:
-                    if self._ending:
-                        return await self._ending.after(handler, place)
-                    try:
-                        result = self.flow.values.checked((await handler()).get(), place)
-                    except Exception as error:
-                        if not _is_cancel(error) or not self.history.has_cancel:
-                            raise
-                        result = b""
-                    (await self.flow.await_end()).get()
-                    self.flow.check_replayed(None)
-                    return _field("result", await self.run.upload_aside("the result", result))
+                    end: Json = (await self._endings.finish(handler, place)).get()
+                    return end
                 except BaseException as error:
                     self.flow.steps.stacks.reveal_frames(error)
-                    await self._failure.finish_shielded_steps(error)
+                    await self._endings.before_failure(error)
                     if self.flow.interceptors.runs or self.run.end:
                         await self.flow.drain()  # the steps may use what an interceptor has opened
                     raise
         except BaseException as error:
-            if self._ending:  # an interceptor may have made the failure final
-                await self._ending.after_failure(error)
+            await self._endings.after_failure(error)  # an interceptor may have made the failure final
             return await self._failure.end_with(error)
 
     def _interceptors(self) -> ContextManager[None]:
@@ -169,21 +148,13 @@ class _Execution:
                         and timed_out.lapsed == history.last_call and history.unsent.withdraw(timed_out.lapsed))
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._failure.add_notes(self._kind._policy)
-        if end.get("permanent") and not self.flow.run.mode.is_exact:
-            self._key_state.warn_of_failure()
         if "error" in end:
             self.flow.steps.stacks.show(self.flow.steps.thrown)
-            if history.run.mode.is_exact:
-                self.flow.steps.lost.leave_behind(self.flow.steps.all)
-            if end.get("permanent") or (self._failure.is_last_attempt() and "wrongVersion" not in end):
-                self._key_state.store()
+            self._endings.add_to_failure(end)
         history.add_tags()
         history.add_state()
         if not end.keys() & {"error", "waitFor"}:
-            self._key_state.add_requests()
-        if (end.get("result") == "" and self.flow.cancels.is_pending() and not history.run.mode.is_exact
-                and self.run.has(_Feature.EMPTY_RESULTS)):
-            history.unsent.add(_storing(_EntryKind.STATE_COUNTS.entry()))
+            self._endings.add_to_success(end)
         if timed_out and is_withdrawn:
             history.unsent.add(_storing(_EntryKind.NOTE.entry(), timed_out.encode()))
         elif "error" in end and (self.run.has_run_step or self._failure.has_undone):

@@ -1,8 +1,9 @@
-"""Calls a user's function as its signature asks, and plugs the guesses of release 0.5 into inexact runs."""
+"""Decides the mode of a run, puts that run together, and calls a user's function as its signature asks."""
 
 from __future__ import annotations
 
 import contextlib
+import functools
 import inspect
 from typing import Any, Callable
 
@@ -12,17 +13,22 @@ from .._core._errors import _Left
 from .._core._values import Json
 from .._core._waiting import _Outcome
 from .._http._interceptors import _NO_INTERCEPTORS, _Interceptors
+from .._release05._cleanup_cancels import _CleanupCancellation
+from .._release05._cleanups import _Cleanups
 from .._release05._driver import _Driver
 from .._release05._guessed_names import _GuessedNames
+from .._release05._older_tasks import _OlderTasks
 from .._release05._origins import _match_by_resemblance
 from .._release05._start_order import _fix_start_order
-from .._stored._old_releases import _Feature
+from .._stored._old_releases import _Feature, _warn_of_ignored_policy, _warn_of_inexact_runs
 from ._batches import _BATCH_NOTE, _Batch, _has_result
+from ._exact_endings import _ExactEndings
 from ._execution import _Execution
 from .calls._async_task import AsyncTask
 from .calls._checkpoints import _Checkpoints
-from .calls._key_state import _KeyState
+from .calls._endings import _Endings
 from .calls._task import Task
+from .flow._cancellation import _ExactCancellation
 from .flow._flow import _Flow
 from .flow._names import _ExactNames
 from .flow._tries import _value_of
@@ -80,14 +86,14 @@ class _Handler:
         with contextlib.suppress(_Left):  # the execution reports that end
             await history.load(home.cache if home and run.has(_Feature.CACHES) else None)
         run.mode = self._mode_for(history)
-        flow = self._flow_for(history)
-        key_state = _KeyState(flow.history, flow.values, flow.cancels)
-        flow.store_key_state = key_state.store
+        if history.is_loaded:
+            self._warn_of_old_mesh(run)
+        endings = self._put_together(history)
         call = self._call_async if self.is_async else self._call_plain
         kind = self.rules.policy
         batch = _Batch(run, self.execute) if home and kind and kind.only_state and run.has(_Feature.BATCHES) else None
-        end = await _Execution(flow, key_state, home).execute(lambda: call(flow, key_state))
-        if batch and end and _has_result(end) and (state := key_state.after_result()) is not None:
+        end = await _Execution(endings, home).execute(lambda: call(endings.flow, endings))
+        if batch and end and _has_result(end) and (state := endings.key_state.after_result()) is not None:
             end["steps"] += [_BATCH_NOTE, *await batch.requests_after(end, state)]
         return end
 
@@ -96,31 +102,41 @@ class _Handler:
             return _RunMode.EXACT if history.admits_exact_run() else _RunMode.OLDER_TASK
         return _RunMode.TYPED if self.rules.policy else _RunMode.UNTYPED
 
-    def _flow_for(self, history: _History) -> _Flow:
-        mode = history.run.mode
-        history.run.acts_as_0_4 &= not mode.has_exact_kind  # also in the kit
-        if mode.is_exact:
+    def _put_together(self, history: _History) -> _Endings:
+        """Makes the parts of a run for its mode."""
+        run, new_flow = history.run, functools.partial(_Flow, history, self.rules, self._payload, self.interceptors)
+        run.acts_as_0_4 &= not run.mode.has_exact_kind  # also in the kit
+        if run.mode is _RunMode.EXACT:
             history.meet_exact_mark()
-            return _Flow(history, self.rules, self._payload, self.interceptors, _ExactNames, None)
-        if mode is _RunMode.OLDER_TASK and self.is_async:
+            return _ExactEndings(new_flow(_ExactNames, _ExactCancellation, None))
+        flow = new_flow(_GuessedNames, _CleanupCancellation, _match_by_resemblance)
+        if run.mode is not _RunMode.OLDER_TASK:
+            return _Cleanups(flow)
+        if self.is_async:
             _fix_start_order()
-        return _Flow(history, self.rules, self._payload, self.interceptors, _GuessedNames, _match_by_resemblance)
+        return _OlderTasks(flow)
+
+    def _warn_of_old_mesh(self, run: _Run) -> None:
+        if (kind := self.rules.policy) and not run.has(_Feature.POLICIES):
+            _warn_of_ignored_policy(kind)
+        if kind and kind.exact and not run.has(_Feature.EXACT_RUNS):
+            _warn_of_inexact_runs(kind)
 
     def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
         return (task, task.payload) if self._takes_payload else (task,)
 
-    async def _call_plain(self, flow: _Flow, key_state: _KeyState) -> _Outcome:
-        task = Task(flow, key_state, _Checkpoints(flow))
+    async def _call_plain(self, flow: _Flow, endings: _Endings) -> _Outcome:
+        task = Task(flow, endings, _Checkpoints(flow))
         try:
             return _Outcome(_value_of(self._function(*self._arguments(task)), flow.run))
         except StopIteration as error:
             return _Outcome(None, error)
 
-    async def _call_async(self, flow: _Flow, key_state: _KeyState) -> _Outcome:
+    async def _call_async(self, flow: _Flow, endings: _Endings) -> _Outcome:
         if not flow.run.may_suspend():
             raise flow.run.leave_closed_loop()
         driver = _ExactDriver(flow) if flow.run.mode.is_exact else _Driver(flow)
         flow.call_as_handler = driver.call
-        task = AsyncTask(flow, key_state, _Checkpoints(flow), driver)
+        task = AsyncTask(flow, endings, _Checkpoints(flow), driver)
         await task._load_payload(self._takes_payload)
         return await driver.call(lambda: self._function(*self._arguments(task)))

@@ -9,7 +9,7 @@ from .._core._errors import MeshError
 from .._core._values import Json
 from .._stored._entries import _EntryKind
 from .._stored._entry_values import _CacheNote
-from .flow._flow import _Flow
+from .calls._endings import _Endings
 from .history._history import _History
 from .host._cache import _CachedClaim
 from .host._kept import _Home, _Stay
@@ -33,10 +33,11 @@ class _Parking:
 
     LONGEST_STAY = 600  # seconds
 
-    def __init__(self, flow: _Flow, home: _Home, bound: int, on_resume: Callable[[], None]) -> None:
+    def __init__(self, endings: _Endings, home: _Home, bound: int, on_resume: Callable[[], None]) -> None:
         self.has_reported = False  # whether the end of the run has left already
-        self._flow = flow
-        self._run = flow.run
+        self._endings = endings
+        self._flow = endings.flow
+        self._run = endings.flow.run
         self._home = home
         self._bound = bound
         self._on_resume = on_resume
@@ -87,8 +88,7 @@ class _Parking:
 
     async def _prepare_report(self, end: Json) -> None:
         history, unsent = self._flow.history, self._flow.history.unsent
-        if unsent.late.is_pending():  # a refused end would let the clean-up begin without these results
-            await unsent.send_ahead()
+        await self._endings.before_report(end)
         history.add_tags()
         history.add_state()
         await unsent.close()

@@ -44,11 +44,8 @@ def _freeze(error: Exception, needs_form_of_0_3: bool = False, keeps_library_obj
     return _freeze(Exception(_describe(error)), needs_form_of_0_3)
 
 
-def _forms_for_callers(error: Exception, keeps_library_objects: bool, is_exact: bool) -> Iterator[bytes]:
-    """Returns ever shorter forms of a handler's exception. In exact runs, they have "error" for other languages."""
-    if not is_exact:
-        yield from (_freeze(error, False, it) for it in (keeps_library_objects, False))
-        return
+def _forms_for_callers(error: Exception, keeps_library_objects: bool) -> Iterator[bytes]:
+    """Returns ever shorter forms of a handler's exception. They have "error" for other languages."""
     shown = {"type": type(error).__name__, "fields": dict(_plain_fields(error))}
     for keeps in (keeps_library_objects, False):
         yield _dump_failure({**json.loads(_freeze(error, False, keeps, lambda _: None)), "error": shown})

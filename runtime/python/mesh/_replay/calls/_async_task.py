@@ -26,15 +26,14 @@ from ._child_handles import Child, _ChildHandle
 from ._children import _child_id
 from ._chunks import _sparing
 from ._continuation import _continue_as_new
+from ._endings import _Endings
 from ._joins import _all_results
-from ._key_state import _KeyState
 from ._listening import Listening, _listen, _until
 from ._other_tasks import _OtherTask
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _StepOptions
 from ._task import Task
 from ._timers import _next_sleep, _sleep, _start_timer
-from ._undos import _unwind
 from ._votes import Verdict
 
 if TYPE_CHECKING:
@@ -156,10 +155,10 @@ class AsyncTask(_BaseTask):
 
     __module__ = _flat_name(__name__)
 
-    def __init__(self, flow: _Flow, key_state: _KeyState, checkpoints: _Checkpoints, driver: _AsyncDriver) -> None:
-        super().__init__(flow, key_state, checkpoints)
+    def __init__(self, flow: _Flow, endings: _Endings, checkpoints: _Checkpoints, driver: _AsyncDriver) -> None:
+        super().__init__(flow, endings, checkpoints)
         self._driver = driver
-        self._plain = Task(flow, key_state, checkpoints)
+        self._plain = Task(flow, endings, checkpoints)
         flow.wrap_request = functools.partial(AsyncRequest, self)
 
     async def _load_payload(self, is_needed: bool) -> None:
@@ -375,7 +374,7 @@ class AsyncTask(_BaseTask):
 
     def unwind(self) -> AsyncPending[None]:
         """Stops and undoes the steps and children of all branches so far. See Task.unwind()."""
-        return self._later("unwind()", lambda: _unwind(self._flow))
+        return self._later("unwind()", self._endings.unwind)
 
     def _listed(self, pending: Iterable[AsyncPending[T]]) -> list[AsyncPending[T]]:
         listed = list(pending)
@@ -390,6 +389,6 @@ class AsyncTask(_BaseTask):
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
         async def leave() -> NoReturn:
             self._driver.raise_failure_of_branch()
-            raise await _continue_as_new(self._flow, payload)
+            raise await _continue_as_new(self._flow, self._endings, payload)
 
         return self._later("continue_as_new()", leave)

@@ -29,7 +29,7 @@ from ..flow._signals import _Signal
 from ..flow._tries import _current_try
 from ._checkpoints import _Checkpoints
 from ._chunks import _is_spared
-from ._key_state import _KeyState
+from ._endings import _Endings
 from ._listening import Listening, _listen
 from ._logging import _QuietLogger
 from ._versions import _has_version
@@ -44,9 +44,10 @@ def _default_and_hint(default: Any, hint: Any) -> tuple[Any, Any]:
 class _BaseTask:
     """The part that Task and AsyncTask share."""
 
-    def __init__(self, flow: _Flow, key_state: _KeyState, checkpoints: _Checkpoints) -> None:
+    def __init__(self, flow: _Flow, endings: _Endings, checkpoints: _Checkpoints) -> None:
         self._flow = flow
-        self._key_state = key_state
+        self._endings = endings
+        self._key_state = endings.key_state
         self._checkpoints = checkpoints
         claimed = flow.run.claimed
         cancel = flow.history.entries.get(_EntryKind.CANCEL.entry())

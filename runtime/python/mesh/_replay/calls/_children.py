@@ -22,7 +22,8 @@ from ..flow._variables import _context_without_steps
 from ..history._history import _OLD_WAY
 from ..host._run import _Run
 from ._child_handles import _ChildHandle
-from ._undos import _check_undo, _Undo
+from ._step_calls import _check_undo
+from ._undos import _Undo
 from ._votes import _VOTE_KIND
 
 

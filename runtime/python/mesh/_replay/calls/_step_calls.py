@@ -14,12 +14,15 @@ from ..._codec._hints import _function_in, _signature_of
 from ..._codec._kinds import Kind, _error_classes, _ErrorClasses
 from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
+from ..._stored._entries import _EntryKind
+from ..._stored._entry_values import _Announcement
 from ..._stored._old_releases import _Feature, _LooseAnnotation
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
 from ..flow._scopes import _id_or_inherited
 from ..flow._tries import _result_hint, _Step
-from ._undos import _check_undo, _Undo
+from ..history._history import _OLD_WAY
+from ._undos import _refuse_inside_undo, _Undo
 
 _Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
 
@@ -93,6 +96,19 @@ def _checked_limits(flow: _Flow, name: str, options: Json) -> tuple[float | None
         return None if span is None else _seconds(span), _error_classes(f"step '{name}'", classes or ())
     except (TypeError, ValueError) as error:
         raise flow.run.refuse(str(error)) from None
+
+
+def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
+    """Ends the run unless a call may have this undo, or may lack one."""
+    if undo is None:
+        if _Announcement.parse(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))).has_undo:
+            raise flow.run.wrong_version(f"'{entry}' has no undo, but an earlier run has begun it with one; {_OLD_WAY}")
+        return
+    flow.run.require_exact_kind(f"an undo for '{entry}'")
+    _refuse_inside_undo(flow, f"an undo for '{entry}'")
+    if not callable(undo) or (inspect.iscoroutinefunction(undo) and not flow.run.is_async):
+        raise flow.run.refuse(f"'{entry}' has the undo {undo!r:.120}; give it a function like lambda was:"
+                              " task.step(...), which may be async only in an async handler")
 
 
 def _check_repeatable(flow: _Flow, step: _Step) -> None:

@@ -35,7 +35,7 @@ from ._other_tasks import _OtherTask
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _start_step, _StepOptions
 from ._timers import _comes_in_time, _sleep, _start_timer
-from ._undos import _Undo, _unwind
+from ._undos import _Undo
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
 if TYPE_CHECKING:
@@ -382,8 +382,8 @@ class Task(_BaseTask):
         The handler may then go on. Call it before a compensation by hand. It needs an exact kind.
         """
         self._flow.check_call()
-        _finish(_unwind(self._flow))
+        _finish(self._endings.unwind())
 
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
-        raise self._flow.block(_continue_as_new, self._flow, payload)
+        raise self._flow.block(_continue_as_new, self._flow, self._endings, payload)

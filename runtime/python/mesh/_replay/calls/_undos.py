@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 import inspect
-from typing import Any, Callable, Generic
+from typing import Any, Awaitable, Callable, Generic
 
 from ..._core._errors import WrongVersion, _describe, _flat_name, _Left, _text_of
 from ..._core._values import T
 from ..._stored._entries import _EntryKind
-from ..._stored._entry_values import _Announcement
 from ..flow._flow import _Flow
 from ..flow._pending import _Effect
 from ..flow._scopes import _current_scope, _Scope, _shielded
 from ..flow._tries import _awaited_value_of, _Step
-from ..history._history import _OLD_WAY
 
 
 class Undone(Generic[T]):
@@ -33,6 +31,7 @@ class Undone(Generic[T]):
 
 
 _Undo = Callable[[Undone[Any]], object]
+_UndoRunner = Callable[[_Flow, _Effect[Any]], Awaitable[None]]
 
 
 def _refuse_inside_undo(flow: _Flow, what: str) -> None:
@@ -40,36 +39,27 @@ def _refuse_inside_undo(flow: _Flow, what: str) -> None:
         raise flow.run.refuse(f"the undo of '{undone}' uses {what}; leave that out, because an undo is final")
 
 
-def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
-    """Ends the run unless a call may have this undo, or may lack one."""
-    if undo is None:
-        if _Announcement.parse(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))).has_undo:
-            raise flow.run.wrong_version(f"'{entry}' has no undo, but an earlier run has begun it with one; {_OLD_WAY}")
-        return
-    flow.run.require_exact_kind(f"an undo for '{entry}'")
-    _refuse_inside_undo(flow, f"an undo for '{entry}'")
-    if not callable(undo) or (inspect.iscoroutinefunction(undo) and not flow.run.is_async):
-        raise flow.run.refuse(f"'{entry}' has the undo {undo!r:.120}; give it a function like lambda was:"
-                              " task.step(...), which may be async only in an async handler")
-
-
 def _is_kept(flow: _Flow, effect: _Effect[Any]) -> bool:
     """Returns whether a handler that has returned has got the result of a call."""
     return flow.history.has_result(effect._name) and (effect.is_wanted or effect.is_told)
 
 
+def _open_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
+    """Returns the steps and the completed children whose undos have not run, in the order of their calls."""
+    return [it for it in flow.steps.effects if it.undo and not (it.is_undone or (is_for_return and _is_kept(flow, it)))
+            and (isinstance(it, _Step) or flow.history.has_result(it._name))]
+
+
 def _due_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
-    """Returns the calls whose undos are to run, latest first."""
+    """Returns those of the open undos whose work has begun, latest first."""
     def position(effect: _Effect[Any]) -> int:
         is_stopped = _EntryKind.STOP.entry(effect._name) in history  # then it fails even if it has never begun
         entries = (kind.entry(effect._name) for kind in (_EntryKind.ANNOUNCED, _EntryKind.FAILED, _EntryKind.STEP)
                    if not (is_stopped and kind is _EntryKind.FAILED))
-        return next((history.position(it) for it in entries if it in history), -1) if history.run.mode.is_exact else 0
+        return next((history.position(it) for it in entries if it in history), -1)
 
     history = flow.history
-    due = [it for it in flow.steps.effects if it.undo and not (it.is_undone or (is_for_return and _is_kept(flow, it)))
-           and (position(it) >= 0 if isinstance(it, _Step) else history.has_result(it._name))]
-    return sorted(due, key=position)[::-1]
+    return sorted([it for it in _open_undos(flow, is_for_return) if position(it) >= 0], key=position)[::-1]
 
 
 def _scope_of_undo(effect: _Effect[Any], around: _Scope) -> _Scope:
@@ -80,7 +70,7 @@ def _scope_of_undo(effect: _Effect[Any], around: _Scope) -> _Scope:
         variables=None)  # an undo shares those of the code around it, and gets none from its call
 
 
-async def _run_undos(flow: _Flow, due: list[_Effect[Any]]) -> None:
+async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner) -> None:
     """Call it as a part of the handler. An exception of an undo ends the run."""
     for effect in due:
         effect.is_undone = True  # another branch may unwind, too
@@ -89,7 +79,7 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]]) -> None:
         for effect in due:
             _current_scope.set(_scope_of_undo(effect, around))
             try:
-                await _run_undo(flow, effect)
+                await run_one(flow, effect)
             except (_Left, GeneratorExit):
                 raise
             except BaseException as error:
@@ -103,7 +93,7 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]]) -> None:
                 _current_scope.set(around)
 
 
-async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
+async def _call_undo(flow: _Flow, effect: _Effect[Any]) -> None:
     history, first = flow.history, len(flow.steps.effects)
     key = flow.steps.key_of(effect) if isinstance(effect, _Step) else await flow.id_of_child(effect._name)
     has_result = history.has_result(effect._name)
@@ -114,29 +104,28 @@ async def _run_undo(flow: _Flow, effect: _Effect[Any]) -> None:
     elif inspect.isawaitable(returned):
         raise TypeError("the undo of a plain handler has returned something to await")
     (await flow.await_started([it for it in flow.steps.effects[first:] if it.is_shielded])).get()
-    if history.run.mode.is_exact:
-        history.meet(entry := _EntryKind.UNDONE.entry(effect._name))
-        if entry not in history:
-            flow.cross_border(entry)
-            history.store(entry)
 
 
-async def _unwind(flow: _Flow) -> None:
-    """Stops and undoes all that the handler has started so far."""
-    flow.run.require_exact_kind("unwind()")
+async def _call_and_mark_undo(flow: _Flow, effect: _Effect[Any]) -> None:
+    await _call_undo(flow, effect)
+    flow.history.meet(entry := _EntryKind.UNDONE.entry(effect._name))
+    if entry not in flow.history:
+        flow.cross_border(entry)
+        flow.history.store(entry)
+
+
+async def _run_last_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner) -> None:
+    """Runs undos after the handler has ended, and its work has stopped."""
+    flow.steps.stop_unfinished(flow.history.position(_EntryKind.UNWIND.entry()))
+    flow.has_result = False
+    (await flow.call_as_handler(lambda: _run_undos(flow, due, run_one))).get()
+    flow.run.check_goes_on()
+
+
+async def _unwind(flow: _Flow, stop_and_undo: Callable[[], Awaitable[None]]) -> None:
+    """Makes the call unwind(), which neither a cancel nor a listener disturbs."""
     flow.mailbox.refuse_inside_listener("unwind()")
     _refuse_inside_undo(flow, "unwind()")
     flow.check_may_compensate()
     with _shielded(), flow.host.holding_cancels(), flow.mailbox.deaf():
-        await flow.host.unwind_alone(lambda: _settle_and_undo(flow))
-
-
-async def _settle_and_undo(flow: _Flow) -> None:
-    entry = flow.names.next(_EntryKind.UNWIND) if flow.run.mode.is_exact else ""
-    if entry and flow.must_store(entry):
-        flow.history.store(entry)
-    await flow.host.perform(flow.settle() if entry else flow.drain())
-    flow.steps.stop_unfinished(flow.history.position(entry))
-    for effect in flow.steps.effects:
-        effect.is_wanted = False
-    await _run_undos(flow, _due_undos(flow))
+        await flow.host.unwind_alone(stop_and_undo)

@@ -32,7 +32,7 @@ from ._steps import _Steps
 from ._tries import _current_try, _Step, _Try
 from ._turns import _Turns, _Wait
 
-_STOPPED: Json = {"waitFor": []}  # an end that only takes the handler out of its calls; _Ending goes on from there
+_STOPPED: Json = {"waitFor": []}  # only takes the handler out of its calls; _ExactEndings goes on from there
 
 
 class _Flow:
@@ -46,11 +46,12 @@ class _Flow:
     The other rules are in its parts: the place of a replay in _History, waits in _Turns, retries in _Steps, marks in
     _Signals, names in _CallNaming, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
     _RunValues. _Mailbox serves listeners, and _Settling waits for all work. The room `calls` has the rules of each
-    family of calls.
+    family of calls, and _Endings those of the ways out.
     """
 
     def __init__(self, history: _History, rules: _HandlerRules, payload_type: Any, interceptors: _Interceptors,
-                 naming: type[_CallNaming], match_parts: _PartMatcher | None) -> None:
+                 naming: type[_CallNaming], cancellation: type[_Cancellation],
+                 match_parts: _PartMatcher | None) -> None:
         self.run = run = history.run
         self.rules = rules
         self.payload_type = payload_type
@@ -62,7 +63,7 @@ class _Flow:
         self.signals = _Signals(self.history)
         self.names = naming(self.history, rules, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
-        self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
+        self.cancels = cancellation(self.history, self.steps)
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.cross_border, self._settle_for_cancel)
         self.mailbox = _Mailbox(self.turns, self.signals, self.cancels, self.cross_border)
         self.store_key_state: Callable[[], object] = bool  # at each border of an exact run
@@ -186,13 +187,13 @@ class _Flow:
 
     # -- the end of the handler
 
-    async def await_end(self) -> _Outcome:
-        """Waits for the started steps of a handler that has returned."""
+    async def await_end(self, effects: Iterable[_Effect[Any]]) -> _Outcome:
+        """Waits for the started calls of a handler that has returned."""
         self.has_result = True
         self.run.check_goes_on()
         if self.knows_attempt:
             self.history.open_steps.clear()
-        return await self.await_started()
+        return await self.await_started(effects)
 
     async def drain(self) -> None:
         """Records the ends of the steps of an attempt that has failed in any way, so that a retry finds them."""
@@ -201,14 +202,10 @@ class _Flow:
             with contextlib.suppress(_Left):  # the trouble of one step must not abandon the others
                 await self.host.await_work(None)
 
-    async def await_started(self, effects: list[_Effect[Any]] | None = None) -> _Outcome:
+    async def await_started(self, effects: Iterable[_Effect[Any]]) -> _Outcome:
         """Gets the calls that have not lost, and returns the first failure."""
-        is_exact, is_cancelled = self.run.mode.is_exact, self.cancels.is_sticking()
-        if effects is None:
-            effects = [it for it in (self.steps.effects if is_exact else self.steps.all)
-                       if it.is_shielded or not (is_exact and is_cancelled)]
-        with _shielded(int(is_cancelled)):  # after a sticky cancel, these are calls of the clean-up
-            for it in effects:
+        with _shielded(int(self.cancels.is_sticking())):  # after a sticky cancel, these are calls of the clean-up
+            for it in list(effects):
                 if it.is_wanted and not it.is_seen and (end := await self._await_success(it)).error is not None:
                     return end
         return _Outcome(None)
@@ -274,7 +271,7 @@ class _Flow:
     def check_replayed(self, call: str | None) -> None:
         """Stops the run unless it has met the whole history. Then stores what it has seen. call: None at the end"""
         if not self.history.is_replayed():
-            if self.run.mode.is_exact and self.history.is_at_ending():
+            if self.history.is_at_ending():
                 raise self.run.leave(_STOPPED)
             what = "has ended" if call is None else f"asks for '{_EntryKind.START.subject(call)}'"
             raise self.run.wrong_version(self.history.left_out(what))

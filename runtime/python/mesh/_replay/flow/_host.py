@@ -71,8 +71,6 @@ class _Host:
 
     async def unwind_alone(self, unwind: Callable[[], Awaitable[None]]) -> None:
         """Stops the other branches, and does the work of an unwind()."""
-        for wait in self.turns.open:
-            wait.is_unwound = not (wait.scope.is_shielded or wait.is_time_limit)
         await unwind()
 
     def note_timer(self, entry: str, span: Seconds) -> None:

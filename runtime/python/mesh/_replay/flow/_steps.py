@@ -234,6 +234,12 @@ class _Steps:
                 step.is_stopped = True
                 step.failure = _Failure(position, Cancelled(f"step '{step.name}' was stopped"), b"")
 
+    def give_up_all(self, position: int) -> None:
+        """Stops the steps without an outcome for an unwind(), after which the task needs no earlier call."""
+        self.stop_unfinished(position)
+        for effect in self.effects:
+            effect.is_wanted = False
+
     def put_back(self, step: _Step) -> None:
         """Keeps a step that was taken from beginning."""
         self._record(step, _GivenUp())

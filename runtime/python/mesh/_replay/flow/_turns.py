@@ -92,20 +92,10 @@ class _Turns:
                 found = history.entries[_EntryKind.SUPPLIED.entry(name)]
             elif not found and history.text(_EntryKind.ENDED.entry(name)):
                 found = history.entries[_EntryKind.ENDED.entry(name)]
-            if found and history.has_cancel and self._cancels.is_due(scope) and not self._beats_cancel(pending, found):
+            if found and history.has_cancel and self._cancels.is_due(scope) and not self._cancels.yields_to(
+                    pending, found.position < history.position(_EntryKind.CANCEL.entry())):
                 return None
         return found.position if found and found.position < history.horizon else None
-
-    def _beats_cancel(self, pending: Pending[Any], outcome: _Entry | _Failure) -> bool:
-        """Returns whether a run sees an outcome while the cancel is due."""
-        history, has_result = self._history, pending._entry() in self._history
-        is_earlier = outcome.position < history.position(_EntryKind.CANCEL.entry())
-        if not self._run.mode.is_exact:  # the cancel has caused the ends of the children
-            return has_result and (is_earlier or isinstance(pending, _Step))
-        if isinstance(pending, _Effect) and (has_result or (
-                self.steps.is_unknown(pending) and _EntryKind.SUPPLIED.entry(pending._name) not in history)):
-            return True
-        return pending.is_stopped if isinstance(pending, _Step) else is_earlier
 
     def earliest(self, sources: list[Pending[Any]], scope: _Scope) -> tuple[int, int] | None:
         """Returns the lowest position of an outcome, with the index of its source."""
@@ -218,8 +208,10 @@ class _Turns:
             self.meet(wait)
             if position is None or (wait.is_race and not has_crossed):
                 self._cross_border(wait.call)
-                if position is None or not self._run.mode.is_exact:
+                if position is None:
                     self._cancels.deliver(wait.call, wait.scope)
+                else:
+                    self._cancels.before_winner(wait.call, wait.scope)
 
     def is_simple(self, wait: _Wait) -> bool:
         """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
@@ -276,9 +268,7 @@ class _Turns:
             self._has_settled = True
             return
         self._cross_border(oldest.call)
-        if not self._run.mode.is_exact:
-            self._cancels.deliver(oldest.call, oldest.scope)
-        elif await self._read_cancel():
+        if await self._cancels.before_work(oldest.call, oldest.scope):
             return
         if not (awaited or listened):
             raise self._run.refuse("the handler calls until(), but nothing can change the condition; open a listener"
@@ -307,7 +297,7 @@ class _Turns:
         if steps.running:
             await host.await_work(poll if events or listened or steps.paused else None)
         self._run.check_goes_on()
-        await self._read_cancel()
+        await self._history.read_cancel()
 
     def _can_keep_window(self, wait: _Wait) -> bool:
         """Returns whether signals wait outside the history, and the only open wait is an all() of all steps."""
@@ -322,13 +312,6 @@ class _Turns:
             return False
         self._history.add_state()
         return self._history.unsent.holds_only_repeatable()
-
-    async def _read_cancel(self) -> bool:
-        """Reads on if the mesh has told of a cancel, and returns whether that cancel is new."""
-        if not self._history.lacks_cancel():
-            return False
-        await self._history.refresh()
-        return self._history.has_cancel
 
     async def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
         """Returns the steps to start now. A stopping worker leaves those of an exact run to the next worker."""
@@ -366,7 +349,7 @@ class _Turns:
         """Waits until the mesh has all that the steps need. Returns those that may still begin after its answer."""
         if not self.steps.goes_ahead:
             await self._history.flush()
-        if await self._read_cancel():
+        if await self._history.read_cancel():
             for step in due:
                 if not (step.is_shielded or any(it.scope.is_shielded and step in it.sources for it in self.open)):
                     self.steps.put_back(step)

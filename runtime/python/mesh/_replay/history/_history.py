@@ -144,9 +144,12 @@ class _History:
             if not page.get("moreSteps"):
                 return
 
-    def lacks_cancel(self) -> bool:
-        """Returns whether the mesh has told of a cancel that the run has yet to read."""
-        return self.run.is_stopping and not (self.has_cancel or _EntryKind.UNWIND.entry() in self.entries)
+    async def read_cancel(self) -> bool:
+        """Reads on if the mesh has told of a cancel, and returns whether that cancel is new."""
+        if not self.run.is_stopping or self.has_cancel or _EntryKind.UNWIND.entry() in self.entries:
+            return False
+        await self.refresh()
+        return self.has_cancel
 
     def _take_steps(self, steps: list[Json]) -> None:
         for step in steps:

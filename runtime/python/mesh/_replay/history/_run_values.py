@@ -152,7 +152,7 @@ class _RunValues:
         is_silent = self._is_plain or self._run.mode.is_exact
         return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
                        lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"),
-                       self._run.mode.is_exact)
+                       keeps_models=self._run.mode.is_exact)
 
     def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
         """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""

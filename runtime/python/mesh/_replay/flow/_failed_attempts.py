@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Callable
+from typing import Callable, Iterator
 
-from .._core._errors import (
+from ..._core._errors import (
     PermanentFailure,
     WrongVersion,
     _describe,
@@ -14,16 +14,15 @@ from .._core._errors import (
     _text_of,
     _with_causes,
 )
-from .._core._values import Json
-from .._http._transport import OutcomeUnknown
-from .._stored._entries import _EntryKind, _kind_of, _starts_pause
-from .._stored._entry_values import _FailureNote
-from .._stored._failures import _forms_for_callers
-from .._stored._old_releases import _Feature
-from .flow._flow import _Flow
-from .flow._tries import _Step
-from .flow._turns import _Wait
-from .host._run import _storing
+from ..._core._values import Json
+from ..._http._transport import OutcomeUnknown
+from ..._stored._entries import _EntryKind, _kind_of, _starts_pause
+from ..._stored._entry_values import _FailureNote
+from ..._stored._failures import _forms_for_callers
+from ..._stored._old_releases import _Feature
+from ..host._run import _storing
+from ._flow import _Flow
+from ._tries import _Step
 
 
 class _AttemptFailure:
@@ -56,44 +55,29 @@ class _AttemptFailure:
             end["permanent"] = False
             self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
         elif not (end.get("permanent") or end.get("wrongVersion")):
-            if self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS) and not self.run.acts_as_0_4:
-                self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
-            else:
-                self._warn_of_repeats(failed)
+            self._prepare_retry(chain, failed)
         return end
 
-    async def finish_shielded_steps(self, error: BaseException) -> None:
-        """Runs the steps that were started inside uncancellable(), and no others, before a failure for good."""
-        flow, steps = self.flow, self.flow.steps
-        if flow.run.mode.is_exact or self.run.end or self.run.is_lost or self.run.is_forked():
-            return
-        owed = [it for it in steps.all if it.is_shielded and it.is_wanted and not (it.is_seen or steps.is_settled(it))]
-        if not (owed and self.history.is_replayed()
-                and self._failed(error, self._steps_behind(_with_causes(error)), self._undoable).get("permanent")):
-            return
-        await flow.drain()
-        self.run.check_goes_on()
-        for step in set(steps.all).difference(owed):
-            steps.give_up(step)
-        for step in owed:
-            await flow.host.wait(_Wait(step.name, [step], flow.scope.with_shields(1)))
-            if not steps.is_settled(step):
-                flow.values.warn(f"step '{step.name}' inside uncancellable has failed, too; fix the cause, and retry"
-                                 " this task")
+    def _prepare_retry(self, chain: list[BaseException], failed: list[_Step]) -> bool:
+        """Returns False if it has told the mesh that a retry would be in vain."""
+        if is_last := self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS):
+            self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
+        return not is_last
+
+    def verdict(self, error: BaseException) -> Json:
+        """Returns the report for an exception, without regard to the task's key. Changes nothing."""
+        return self._failed(error, self._steps_behind(_with_causes(error)), self._undoable)
 
     def foresee(self, error: BaseException) -> Json:
         """Returns the report to which an exception will lead, and changes nothing."""
-        chain = _with_causes(error)
-        end = self._failed(error, self._steps_behind(chain), self._undoable)
+        chain, end = _with_causes(error), self.verdict(error)
         return {**end, "permanent": False} if self._must_block_key(chain) else end
 
     def final_text(self, error: BaseException) -> str | None:
-        """Returns the text of an exception after which the task of an exact kind will not be retried; else None."""
-        chain = _with_causes(error)
-        end = self._failed(error, self._steps_behind(chain), self._undoable)
-        if end.get("wrongVersion"):  # the history of an older task does not say that the undos follow
-            is_own = self.run.mode.is_exact or any(isinstance(it, WrongVersion) for it in chain)
-            return None if is_own else _describe(error)
+        """Returns the text of an exception after which the task will not be retried; else None."""
+        chain, end = _with_causes(error), self.verdict(error)
+        if end.get("wrongVersion"):
+            return None
         return end["error"] if end["permanent"] or self._is_dead_end(chain) or self.is_last_attempt() else None
 
     def is_last_attempt(self) -> bool:
@@ -101,16 +85,16 @@ class _AttemptFailure:
         return bool(kind and claimed.get("failures", 0) >= claimed.get("ownRetries", kind.retries))
 
     def add_notes(self, policy: str) -> None:
-        """Adds the kind's retries to a failure, and for a child or an exact kind its exception."""
-        run, unsent, thrown = self.run, self.history.unsent, self.flow.steps.thrown
+        """Adds the kind's retries and the exception to a failure."""
+        unsent, thrown = self.history.unsent, self.flow.steps.thrown
         unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
-        is_exact = self.flow.run.mode.is_exact
-        if isinstance(thrown, Exception) and (is_exact or ":" in run.id or self.history.key_state() is not None):
-            for form in _forms_for_callers(thrown, self.flow.values.has_additions, is_exact):
-                note = _FailureNote(run.token, form).encode()
-                if len(note) <= self.MAX_FAILURE_BYTES:
-                    unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
-                    return
+        for form in self._forms_of(thrown) if isinstance(thrown, Exception) else ():
+            if len(note := _FailureNote(self.run.token, form).encode()) <= self.MAX_FAILURE_BYTES:
+                unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
+                return
+
+    def _forms_of(self, error: Exception) -> Iterator[bytes]:
+        return _forms_for_callers(error, self.flow.values.has_additions)
 
     def _keep_final_failures(self) -> None:
         """Keeps permanent failures of steps as after an exception of the handler, if a call has failed the attempt."""
@@ -128,21 +112,14 @@ class _AttemptFailure:
     def _must_block_key(self, chain: list[BaseException]) -> bool:
         """Returns whether the state of the task's key may lack an effect. A permanent failure would pass the key on."""
         return (self.run.has(_Feature.UNKNOWN_OUTCOMES) and bool(self.run.claimed.get("serialKey"))
-                and not self.history.has_exact_mark()
-                and any(isinstance(it, OutcomeUnknown) for it in chain)
-                and (not self.run.acts_as_0_4 or any(it.is_at_most_once for it in self.flow.steps.all)))
+                and not self.history.has_exact_mark() and any(isinstance(it, OutcomeUnknown) for it in chain))
 
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
         """Returns whether each retry would only meet the same failed child."""
         return any(map(self.flow.failures.is_of_child, chain)) and not self.flow.knows_attempt
 
-    def _warn_of_repeats(self, failed: list[_Step]) -> None:
-        policy = self.flow.rules.policy
-        may_retry = policy.retries > 0 if policy else _EntryKind.STACK.entry() in self.history
-        for step in failed if may_retry and not (self.run.mode.is_exact or self.run.acts_as_0_4) else ():
-            if step.names_no_retries:
-                self.flow.values.warn(f"step '{step.name}' has 0 retries, but each retry of its task runs it again;"
-                                      " give it final_failure=True or at_most_once=True")
+    def _is_final_cancel(self, error: BaseException) -> bool:
+        return _is_cancel(error)
 
     def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
         chain = _with_causes(error)
@@ -156,7 +133,7 @@ class _AttemptFailure:
             return {"error": _text_of(error), "permanent": True}
         is_final = any(it.is_final or any(map(it.never_retries, chain)) for it in failed) or any(
             isinstance(it, self.flow.rules.do_not_retry) for it in (error, *_members_of(error)))
-        if is_final or (self.run.mode.is_exact and _is_cancel(error)):
+        if is_final or self._is_final_cancel(error):
             return {"error": _describe(error), "permanent": True}
         return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
 
