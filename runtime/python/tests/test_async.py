@@ -16,6 +16,7 @@ import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
 import internals
 import mesh
@@ -364,6 +365,22 @@ class Reports(unittest.TestCase):
             return [await asyncio.wait_for(runs[2], PATIENCE), runs[0].cancelled(), runs[1].cancelled()]
 
         self.assertEqual([True] * 3, asyncio.run(main()))
+
+
+class Losses(unittest.TestCase):
+    def test_all_async_work_is_cancelled_in_one_round_however_slow_the_losing_thread_is(self) -> None:
+        def call_at_once(*call: Any) -> None:
+            loop.call_soon(*call)
+            loop.run_until_complete(asyncio.sleep(0))
+            rounds.append([it.cancelled() for it in work])
+
+        run, loop, rounds = Run(Mesh()), asyncio.new_event_loop(), list[list[bool]]()
+        self.addCleanup(loop.close)
+        work = [loop.create_future(), loop.create_future()]
+        with run.cancelled_by_loss(work[0]), run.cancelled_by_loss(work[1]):
+            with mock.patch.object(loop, "call_soon_threadsafe", call_at_once):
+                run.is_lost = True
+        self.assertEqual([[True, True]], rounds)
 
 
 if __name__ == "__main__":

@@ -160,16 +160,16 @@ class _Run:
         return answer
 
     def cancel_async_work(self) -> None:
+        """Cancels all in one round of the run's loop. A cancel that came later could cut the `finally` of a step."""
         self._is_cancelling = True
-        for task, is_cancellable in self._on_loop.copy().items():
-            if is_cancellable:
-                self.cancel_soon(task)
+        if tasks := [it for it, is_cancellable in self._on_loop.copy().items() if is_cancellable]:
+            _call_on(tasks[0].get_loop(), self._cancel, *tasks)
 
     def cancel_soon(self, task: asyncio.Task[Any]) -> None:
         _call_on(task.get_loop(), self._cancel, task)
 
-    def _cancel(self, task: asyncio.Task[Any]) -> None:
-        if self._on_loop.get(task):
+    def _cancel(self, *tasks: asyncio.Task[Any]) -> None:
+        for task in filter(self._on_loop.get, tasks):
             self.cancel_work(task)
 
     def cancel_work(self, task: asyncio.Task[Any]) -> bool:
