@@ -147,6 +147,11 @@ abstract class ManyKindsCases extends RemoteFixture {
     gate.countDown();
     ids.forEach(id -> assertEquals(1, mesh.result(id, LONG).attempt()));
     assertEquals(1, sessions().size());
+    assertTrue(
+        proxy.requests.stream()
+            .filter(it -> it.startsWith("/v1/work "))
+            .allMatch(it -> it.matches(".*\"max\":[1-%s],.*".formatted(SLOTS))),
+        "a burst of one kind could fill a whole claim");
   }
 
   @Test
