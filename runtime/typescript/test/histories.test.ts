@@ -8,7 +8,8 @@ import { execute } from "../src/replay/execution.js";
 import { Started } from "../src/replay/flow/pending.js";
 import { freeze, thaw, unknownOutcome } from "../src/replay/history/failures.js";
 import type { OtherTasks } from "../src/replay/host/other-tasks.js";
-import type { End, Run, StepRequest, WireEntry } from "../src/replay/host/run.js";
+import type { WireEntry } from "../src/replay/host/pages.js";
+import type { End, Run, StepRequest } from "../src/replay/host/run.js";
 import { Cancelled, kind, MeshError, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, signal, StepStopped, TimedOut } from "../src/workflow/index.js";
 import type { ChildHandle, ExactContext, ExactRequest, Pending, RunningStep, Schema, Signal } from "../src/workflow/index.js";
 

@@ -1,5 +1,6 @@
 import { execute } from "../src/replay/execution.js";
-import type { Execution, Report, StepRequest, WireEntry } from "../src/replay/host/run.js";
+import type { WireEntry } from "../src/replay/host/pages.js";
+import type { Execution, Report, StepRequest } from "../src/replay/host/run.js";
 import type { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
 import type { ExactHandler, Kind, TaskHeaders } from "../src/workflow/index.js";
 import { type Interceptor, Interceptors } from "../src/workflow/interceptors.js";

@@ -28,6 +28,15 @@ test("a room uses only the rooms before it", () => {
   assert.deepEqual(importsWhere((file, target) => floorOf(target) > floorOf(file)), []);
 });
 
+test("no file imports itself through others", () => {
+  const reaches = (start: string, goal: string): boolean => {
+    const found = new Set([start]);
+    for (const file of found) for (const it of imports) if (it.file === file) found.add(it.target);
+    return found.has(goal);
+  };
+  assert.deepEqual(importsWhere((file, target) => reaches(target, file)), []);
+});
+
 test("only three files plug in the guesses of release 0.5", () => {
   assert.deepEqual(importsWhere((file, target) => target.includes("release05/") && posix.dirname(file) !== posix.dirname(target)), [
     "ai-sdk/index.ts -> ai-sdk/release05/index.ts",

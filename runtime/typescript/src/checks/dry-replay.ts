@@ -2,7 +2,8 @@
 
 import { createHash } from "node:crypto";
 import { ignore } from "../replay/host/host.js";
-import type { Claimed, Execution, Report, Run, StepRequest, WireEntry } from "../replay/host/run.js";
+import type { WireEntry } from "../replay/host/pages.js";
+import type { Claimed, Execution, Report, Run, StepRequest } from "../replay/host/run.js";
 import { dataOf, textOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
 import { variable } from "../workflow/compat.js";

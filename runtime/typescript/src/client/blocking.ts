@@ -1,10 +1,9 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Lock } from "./lock.js";
 
 /** A handler's run, as the calls of a client see it. */
 export interface CallingRun {
   /** The locks that the run has taken. */
-  readonly locks: Set<Lock>;
+  readonly locks: Set<{ readonly name: string }>;
   /** Tells the worker that the run waits for a task of a kind. Returns what to call after the wait. */
   block(kind: string): () => void;
 }

@@ -7,9 +7,10 @@
 
 import { Guesses } from "../release05/index.js";
 import { type Data, dataOf, field, needsReference } from "../values/data.js";
-import { encode, soon } from "../values/encoding.js";
+import { encode } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { isNewToLog } from "../values/losses.js";
+import { soon } from "../values/soon.js";
 import { Cancelled, describe, PermanentFailure, withCauses } from "../workflow/errors.js";
 import type { Kind } from "../workflow/kinds.js";
 import type { ExactHandler } from "../workflow/task.js";

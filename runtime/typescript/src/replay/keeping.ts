@@ -4,8 +4,7 @@ import type { History } from "./history/history.js";
 import { storing } from "./history/unsent-requests.js";
 import { CACHED, deltaOf } from "./host/history-cache.js";
 import { type Host, LEFT } from "./host/host.js";
-import type { End, Report, Run, StepRequest } from "./host/run.js";
-import type { Parked, WaitingTasks } from "./host/waiting-tasks.js";
+import type { End, KeptTasks, Parked, Report, Run, StepRequest } from "./host/run.js";
 import { Stint, type Working } from "./stint.js";
 
 /** A run that ends sooner needs no report of its kind's time-out. */
@@ -20,7 +19,7 @@ export interface Keepable extends Working {
 }
 
 /** Returns undefined if the worker keeps nothing of this task. */
-function waitingOf({ isAtLevel3, run: { waiting } }: Host): WaitingTasks | undefined {
+function waitingOf({ isAtLevel3, run: { waiting } }: Host): KeptTasks | undefined {
   return isAtLevel3 && !waiting?.isClosed ? waiting : undefined;
 }
 
@@ -103,7 +102,7 @@ export class Keeping {
   }
 
   /** Resolves with true if a claim resumes the run. */
-  private park(waiting: WaitingTasks, end: End, report: Report): Promise<boolean> {
+  private park(waiting: KeptTasks, end: End, report: Report): Promise<boolean> {
     const { history, host, kind, steps } = this.flow;
     const { id, token } = host.run.claimed;
     return new Promise((resolve) => {

@@ -2,13 +2,21 @@
 
 import type { Repair, RepairPlan } from "../client/repairs.js";
 import { type Data, dataOf } from "../values/data.js";
-import type { Ledger } from "./ledger.js";
 import { redeliver } from "./mailbox.js";
 import { partOf, type TaskRecord } from "./record.js";
 import { check, NotModelled, Refusal } from "./refusals.js";
 
+/** The parts of a ledger that these rules use. */
+interface Tasks {
+  readonly now: number;
+  readonly states: Map<string, Data>;
+  reopen(task: TaskRecord): void;
+  stopChild(child: TaskRecord): void;
+  endStopped(task: TaskRecord, status: "cancelled"): void;
+}
+
 /** Stores `cancel:`, unless the ending has begun. A stuck task goes on only after its own cancel. */
-export function cancelExact(ledger: Ledger, task: TaskRecord, status: "cancelled" | "expired", isOwn: boolean): void {
+export function cancelExact(ledger: Tasks, task: TaskRecord, status: "cancelled" | "expired", isOwn: boolean): void {
   if ((task.end && task.end !== "failed") || task.history.has("unwind:")) return;
   if (task.end && isOwn) ledger.reopen(task);
   if (task.history.has("cancel:")) return;
@@ -17,12 +25,12 @@ export function cancelExact(ledger: Ledger, task: TaskRecord, status: "cancelled
   cancelChildren(ledger, task);
 }
 
-export function cancelChildren(ledger: Ledger, parent: TaskRecord): void {
+export function cancelChildren(ledger: Tasks, parent: TaskRecord): void {
   for (const child of parent.children) if (child.isAttached) ledger.stopChild(child);
 }
 
 /** Does what a new entry asks for besides being stored. Returns the value for the history. */
-export function applyEntry(ledger: Ledger, task: TaskRecord, name: string, value: Data): Data {
+export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value: Data): Data {
   if (name === "note:key" && task.key) ledger.states.set(task.key, value);
   if (task.history.has(name)) return value;
   if (name.startsWith("unwind:")) cancelChildren(ledger, task);
@@ -43,7 +51,7 @@ export function checkRetry(task: TaskRecord): void {
   }
 }
 
-export function repair(ledger: Ledger, task: TaskRecord, asked: Repair & { readonly preview?: boolean }): RepairPlan {
+export function repair(ledger: Tasks, task: TaskRecord, asked: Repair & { readonly preview?: boolean }): RepairPlan {
   const plan = { task: task.id, again: [], cancels: [], unlisted: 0, stopsRun: task.token > 0, check: "", done: true };
   if (asked.preview) throw new NotModelled("the plan of a repair");
   if (asked.action === "redeliver") {
@@ -58,7 +66,7 @@ export function repair(ledger: Ledger, task: TaskRecord, asked: Repair & { reado
 }
 
 /** Returns the calls whose undos never run. */
-function terminate(ledger: Ledger, task: TaskRecord, prefix: string): string[] {
+function terminate(ledger: Tasks, task: TaskRecord, prefix: string): string[] {
   const announced = [...task.history.keys()].filter((it) => it.startsWith("announced:") && task.text(it).includes(" undo"));
   const skipped = announced.map((it) => it.slice("announced:".length)).filter((it) => !task.history.has(`undone:${it}`) && (!it.startsWith("child:") || task.history.has(it)));
   task.append("terminated:", skipped.join(" "));
@@ -67,7 +75,7 @@ function terminate(ledger: Ledger, task: TaskRecord, prefix: string): string[] {
   return [...skipped.map((it) => prefix + it), ...below];
 }
 
-function supply(ledger: Ledger, task: TaskRecord, asked: Repair): void {
+function supply(ledger: Tasks, task: TaskRecord, asked: Repair): void {
   const { history } = task;
   if (task.token) throw new Refusal(`task '${task.id}' runs now; supply the outcome when it waits or is stuck`);
   const { entry: given = "", failure } = asked;

@@ -1,10 +1,17 @@
 /** Starts a task with signals, under an id that an ended task has. */
 
-import type { Ledger } from "./ledger.js";
 import { TaskRecord } from "./record.js";
 
+/** The parts of a ledger that these rules use. */
+interface Tasks {
+  readonly now: number;
+  readonly tasks: Map<string, TaskRecord>;
+  isAs04(task: TaskRecord): boolean;
+  accept(task: TaskRecord): TaskRecord;
+}
+
 /** Adds a task in the place of an ended one, which hands its signals' ids, its replies and its stream on. */
-export function replace(ledger: Ledger, ended: TaskRecord, fresh: TaskRecord): void {
+export function replace(ledger: Tasks, ended: TaskRecord, fresh: TaskRecord): void {
   const earlier = `${ended.id.slice(0, 200)}:earlier.${ledger.tasks.size}`;
   for (const suffix of ["", ":cleanup"]) {
     const old = ledger.tasks.get(ended.id + suffix);
@@ -29,7 +36,7 @@ export function unusedSignals(task: TaskRecord): Map<string, string> {
 }
 
 /** Starts the next task with the signals of signalOrStart that a completed task has left. */
-export function passSignalsOn(ledger: Ledger, task: TaskRecord): void {
+export function passSignalsOn(ledger: Tasks, task: TaskRecord): void {
   const left = [...unusedSignals(task)].filter(([sender]) => task.starting.has(sender));
   if (!task.nextFields || left.length === 0) return;
   const fields = task.isExact ? { ...task.nextFields, taskHeaders: task.signals.get(left[0]![0])?.headers } : task.nextFields;

@@ -1,7 +1,8 @@
 /** A task of the kit: its fields, its history and its stream. */
 
 import { randomUUID } from "node:crypto";
-import type { Claimed, WireEntry } from "../replay/host/run.js";
+import type { WireEntry } from "../replay/host/pages.js";
+import type { Claimed } from "../replay/host/run.js";
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import { type Duration, millis } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";

@@ -5,15 +5,16 @@
  * back, and losses.ts has the words for a change. unknown-fields.ts keeps what only other code knows.
  */
 
-import { isUtf8 } from "node:buffer";
 import { builtinOf, isObject } from "./builtins.js";
 import { bytesOf, type Data, MAX_LARGE_BYTES, sizeOf, textOf } from "./data.js";
 import { type Difference, differences, isEqual, isSameJson, type Path } from "./differences.js";
-import { InvalidValue, messageOf } from "./errors.js";
+import { InvalidValue } from "./errors.js";
 import { describeLosses, isSibling, placeOf } from "./losses.js";
 import { project } from "./projection.js";
-import { bytes, inputFor, type Issue, type Schema, type Validated } from "./schema.js";
-import { parseTagged, withoutTags } from "./tags.js";
+import { parse, validate } from "./reading.js";
+import { bytes, inputFor, type Issue, type Schema } from "./schema.js";
+import { type Soon, soon } from "./soon.js";
+import { withoutTags } from "./tags.js";
 import { undeclaredAmong, wasWrittenBy04 } from "./undeclared.js";
 import { write, type Written } from "./writer.js";
 
@@ -48,13 +49,6 @@ export function hasValuesOf04({ isAs04 = false, isStrict }: Rules): boolean {
 
 export function refusesLosses({ isStrict, onlyWarns }: Rules): boolean {
   return isStrict && !onlyWarns;
-}
-
-/** Only an asynchronous schema leads to a promise. */
-export type Soon<T> = T | Promise<T>;
-
-export function soon<T, U>(value: Soon<T>, next: (it: T) => Soon<U>): Soon<U> {
-  return value instanceof Promise ? value.then(next) : next(value);
 }
 
 /** One way to write a value, and how that reads back. */
@@ -190,36 +184,12 @@ export async function decode<T>(what: string, data: Data, schema?: Schema<T>): P
   return read.value;
 }
 
-/** Reads data without a schema. */
-export function parse(data: Data): unknown {
-  if (data.length === 0) return undefined;
-  if (typeof data !== "string" && !isUtf8(data)) return new Uint8Array(data);
-  const text = textOf(data);
-  try {
-    return parseTagged(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return text;
-    throw error;
-  }
-}
-
 /** Returns whether stored data means the same value as new data. The stored data may lack the tags. */
 export async function isSameValue(stored: Data, data: Data, schema: Schema<unknown> | undefined): Promise<boolean> {
   if (isEqual(parse(stored), parse(data)) || isEqual(parse(stored), parse(withoutTags(textOf(data))))) return true;
   if (!schema) return false;
   const [one, other] = [await validate(schema, parse(stored)), await validate(schema, parse(data))];
   return !one.issues && !other.issues && isEqual(one.value, other.value);
-}
-
-/** Applies a schema. An error of its transform counts as an issue. */
-export function validate<T>(schema: Schema<T>, value: unknown): Soon<Validated<T>> {
-  const failed = (error: unknown): Validated<T> => ({ issues: [{ message: messageOf(error) }] });
-  try {
-    const read = schema["~standard"].validate(value);
-    return "then" in read ? Promise.resolve(read).catch(failed) : read;
-  } catch (error) {
-    return failed(error);
-  }
 }
 
 function pathOf(issue: Issue | undefined): Path {

@@ -1,9 +1,10 @@
 /** Cuts a value down to its schema, for exact kinds. It only leaves fields out, and changes nothing in place. */
 
 import { builtinOf, isObject, isRecord } from "./builtins.js";
-import { parse, type Soon, soon, validate } from "./encoding.js";
 import { membersOf, rebuilt } from "./origins.js";
+import { parse, validate } from "./reading.js";
 import { inputFor, type Schema } from "./schema.js";
+import { type Soon, soon } from "./soon.js";
 import { write } from "./writer.js";
 
 /** Returns a value without the fields that its schema strips. Throws InvalidValue. */

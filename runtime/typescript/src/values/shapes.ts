@@ -1,7 +1,7 @@
 /** Finds the unions and records in a schema of Zod or Valibot. A Standard Schema itself does not show them. */
 
 import { isObject } from "./builtins.js";
-import { validate } from "./encoding.js";
+import { validate } from "./reading.js";
 import type { Schema } from "./schema.js";
 
 const MAX_WRAPPERS = 50;

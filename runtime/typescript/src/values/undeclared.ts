@@ -2,10 +2,11 @@
 
 import { builtinOf, isObject, isRecord, ownJsonOf } from "./builtins.js";
 import { type Difference, type Path, replaced } from "./differences.js";
-import { parse, type Soon, soon, validate } from "./encoding.js";
 import { ExactNumber } from "./json.js";
 import { placeOf } from "./losses.js";
+import { parse, validate } from "./reading.js";
 import type { Schema } from "./schema.js";
+import { type Soon, soon } from "./soon.js";
 
 /** Each place costs a reading of the whole value. */
 const MAX_PLACES = 32;

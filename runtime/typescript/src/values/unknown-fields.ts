@@ -6,12 +6,13 @@
 
 import { type Data, textOf } from "./data.js";
 import { type Difference, differences, isSameJson } from "./differences.js";
-import { encode, hasValuesOf04, parse, reportLosses, refusesLosses, type Rules, validate } from "./encoding.js";
+import { encode, hasValuesOf04, refusesLosses, reportLosses, type Rules } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
 import { Origins, type Trace } from "./origins.js";
 import type { Doubt, PartMatcher } from "./part-matcher.js";
 import { fieldsOf, type Part, partOf, partsIn, withFields, withoutFields } from "./parts.js";
+import { parse, validate } from "./reading.js";
 import { bytes, type Schema } from "./schema.js";
 import { shapeOf } from "./shapes.js";
 import { hasForeignTypes, parseTagged } from "./tags.js";

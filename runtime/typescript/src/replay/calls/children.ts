@@ -3,9 +3,9 @@
 import { inspect } from "node:util";
 import { type Data, field, sizeOf } from "../../values/data.js";
 import { millis } from "../../values/durations.js";
-import type { Soon } from "../../values/encoding.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
+import type { Soon } from "../../values/soon.js";
 import { PermanentFailure } from "../../workflow/errors.js";
 import { checkOptions, checkRange, type Kind, kindOf, type Signal } from "../../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../../workflow/options.js";

@@ -1,8 +1,8 @@
 /** The calls that steer the course of a task: past a cancel, past a deploy, or into a fresh start. */
 
 import { type Data, field } from "../../values/data.js";
-import type { Soon } from "../../values/encoding.js";
 import { InvalidValue } from "../../values/errors.js";
+import type { Soon } from "../../values/soon.js";
 import { Cancelled } from "../../workflow/errors.js";
 import { checkName } from "../../workflow/kinds.js";
 import { STOPPED } from "../flow/cancellation.js";

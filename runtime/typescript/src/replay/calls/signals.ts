@@ -3,8 +3,8 @@
 import { inspect } from "node:util";
 import { type Data, MAX_VALUE_BYTES } from "../../values/data.js";
 import { type Duration, millis } from "../../values/durations.js";
-import type { Soon } from "../../values/encoding.js";
 import { InvalidValue } from "../../values/errors.js";
+import type { Soon } from "../../values/soon.js";
 import { TimedOut } from "../../workflow/errors.js";
 import { checkName, checkOptions, type Signal, signalOf } from "../../workflow/kinds.js";
 import type { ExactRequest } from "../../workflow/task.js";

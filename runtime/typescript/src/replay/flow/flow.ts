@@ -1,4 +1,4 @@
-import { soon, type Soon } from "../../values/encoding.js";
+import { type Soon, soon } from "../../values/soon.js";
 import { isOutcomeUnknown, NotCompleted, OutcomeUnknown, PermanentFailure, type WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
 import { summaryIn, thaw } from "../history/failures.js";

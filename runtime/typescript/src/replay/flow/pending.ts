@@ -1,7 +1,7 @@
 /** The door between a handler and the engine. */
 
-import type { Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
+import type { Soon } from "../../values/soon.js";
 import { Cancelled, PermanentFailure } from "../../workflow/errors.js";
 import type { Pending } from "../../workflow/task.js";
 import { Source } from "../history/sources.js";

@@ -1,6 +1,6 @@
 import type { Data } from "../../values/data.js";
-import { soon, type Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
+import { type Soon, soon } from "../../values/soon.js";
 import { hasTags } from "../../values/tags.js";
 import { Cancelled, PermanentFailure, type TimedOut } from "../../workflow/errors.js";
 import type { Checkpoint, RunningStep, StepContext } from "../../workflow/task.js";

@@ -1,4 +1,4 @@
-import { soon, type Soon } from "../../values/encoding.js";
+import { type Soon, soon } from "../../values/soon.js";
 import { Cancelled } from "../../workflow/errors.js";
 import { isStep, NextSignal, type Source, type Step } from "../history/sources.js";
 import { type Host, ignore, RunEnded } from "../host/host.js";

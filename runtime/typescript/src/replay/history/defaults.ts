@@ -1,10 +1,12 @@
 import { builtinOf, isObject, isRecord } from "../../values/builtins.js";
 import { type Data, sizeOf, textOf } from "../../values/data.js";
 import { type Difference, differences, isSameJson, type Path, replaced } from "../../values/differences.js";
-import { encode, parse, type Soon, validate } from "../../values/encoding.js";
+import { encode } from "../../values/encoding.js";
 import { InvalidValue } from "../../values/errors.js";
 import { placeOf } from "../../values/losses.js";
+import { parse, validate } from "../../values/reading.js";
 import type { Schema } from "../../values/schema.js";
+import type { Soon } from "../../values/soon.js";
 import type { Host } from "../host/host.js";
 import type { History } from "./history.js";
 import { storing } from "./unsent-requests.js";

@@ -3,8 +3,9 @@
 import { types } from "node:util";
 import { isObject } from "../../values/builtins.js";
 import { sizeOf } from "../../values/data.js";
-import { encode, parse } from "../../values/encoding.js";
+import { encode } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
+import { parse } from "../../values/reading.js";
 import { parseTagged } from "../../values/tags.js";
 import { write } from "../../values/writer.js";
 import { NotCompleted, OutcomeUnknown, PermanentFailure, StepStopped, WrongVersion } from "../../workflow/errors.js";

@@ -1,7 +1,9 @@
 import type { Data } from "../../values/data.js";
-import { decode, encode, hasValuesOf04, parse, type Rules, type Soon } from "../../values/encoding.js";
+import { decode, encode, hasValuesOf04, type Rules } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
+import { parse } from "../../values/reading.js";
 import { bytes, type Schema } from "../../values/schema.js";
+import type { Soon } from "../../values/soon.js";
 import type { Kind } from "../../workflow/kinds.js";
 import type { Host } from "../host/host.js";
 import { Defaults } from "./defaults.js";

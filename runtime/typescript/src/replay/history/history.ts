@@ -1,8 +1,8 @@
 import { type Data, dataOf, field, textOf } from "../../values/data.js";
-import type { Soon } from "../../values/encoding.js";
+import type { Soon } from "../../values/soon.js";
 import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/history-cache.js";
 import { EXACT, type Host } from "../host/host.js";
-import type { HistoryPage, WireEntry } from "../host/run.js";
+import type { HistoryPage, WireEntry } from "../host/pages.js";
 import { STACK_NOTE } from "./stacks.js";
 import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, UnsentRequests } from "./unsent-requests.js";
 

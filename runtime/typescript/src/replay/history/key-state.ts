@@ -1,10 +1,10 @@
 import { Buffer } from "node:buffer";
 import { bytesOf, type Data, field, MAX_VALUE_BYTES } from "../../values/data.js";
-import type { Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { Origins, type Trace } from "../../values/origins.js";
 import type { PartMatcher } from "../../values/part-matcher.js";
 import type { Schema } from "../../values/schema.js";
+import type { Soon } from "../../values/soon.js";
 import { keepUnknownFields, UncertainField } from "../../values/unknown-fields.js";
 import { type Host, ignore } from "../host/host.js";
 import type { HandlerValues } from "./handler-values.js";

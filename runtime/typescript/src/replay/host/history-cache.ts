@@ -1,7 +1,7 @@
 /** The histories that a worker keeps between the runs of its tasks. See "Cached histories" in docs/internals/histories.md. */
 
 import { sizeOf } from "../../values/data.js";
-import type { HistoryPage, WireEntry } from "./run.js";
+import type { HistoryPage, WireEntry } from "./pages.js";
 
 /** In a report, the number of entries that the worker has. In a claim, the head of a `Delta`. */
 export const CACHED = "note:cached";

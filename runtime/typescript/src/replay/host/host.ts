@@ -1,6 +1,6 @@
 import { bytesOf, type Data, MAX_VALUE_BYTES, needsReference, referenceIn, referenceTo, sizeOf } from "../../values/data.js";
-import type { Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
+import type { Soon } from "../../values/soon.js";
 import { Cancelled, MeshError, withCauses } from "../../workflow/errors.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import type { Kind } from "../../workflow/kinds.js";

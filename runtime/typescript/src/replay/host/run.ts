@@ -4,16 +4,11 @@ import type { Data } from "../../values/data.js";
 import type { Schema } from "../../values/schema.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import type { Interceptors } from "../../workflow/interceptors.js";
+import type { Kind } from "../../workflow/kinds.js";
+import type { HistoryCache } from "./history-cache.js";
 import type { Orders } from "./orders.js";
 import type { OtherTasks } from "./other-tasks.js";
-import type { WaitingTasks } from "./waiting-tasks.js";
-
-/** An entry of a history. */
-export interface WireEntry {
-  readonly name: string;
-  readonly value?: string;
-  readonly valueBase64?: string;
-}
+import type { HistoryPage, WireEntry } from "./pages.js";
 
 /** A request that stores an entry, or starts a timer or a child. */
 export interface StepRequest extends WireEntry {
@@ -25,11 +20,6 @@ export interface StepRequest extends WireEntry {
   readonly check?: string;
   readonly detached?: boolean;
   readonly taskId?: string;
-}
-
-export interface HistoryPage {
-  readonly steps?: readonly WireEntry[];
-  readonly moreSteps?: boolean;
 }
 
 /** A task from the answer to a claim that has asked for references. */
@@ -98,7 +88,7 @@ export interface Run {
   /** Whether MESH_COMPAT asks for the behaviour of release 0.4. */
   readonly isAs04?: boolean;
   /** Without this, each wait leads to a replay of a history that comes from the mesh. */
-  readonly waiting?: WaitingTasks;
+  readonly waiting?: KeptTasks;
   /** Replaces the `keepAlive` of the kind. */
   readonly keepAlive?: number;
   /** Learns that this claim resumes the handler of an earlier one. */
@@ -167,4 +157,24 @@ export interface Execution {
   evict?(): void;
   /** Resolves when the run is over, none of its code works any more, and its late results are sent. */
   idle(): Promise<void>;
+}
+
+/** A kept run in one of its waits. Only the first call of `resume` or `evict` has an effect. */
+export interface Parked {
+  /** The token of the claim that has ended with this wait. */
+  readonly token: number;
+  /** Lets the handler go on under a claim. Returns undefined if that claim does not continue this wait. */
+  resume(run: Run): Execution | undefined;
+  /** Ends the run as a wait does without `keepAlive`. Resolves when its interceptors have ended. */
+  evict(): Promise<unknown>;
+}
+
+/** The part of a worker's `WaitingTasks` that a run uses. */
+export interface KeptTasks {
+  readonly histories: HistoryCache;
+  readonly isClosed: boolean;
+  park(id: string, kind: Pick<Kind, "name" | "keepAlive">, parked: Parked): void;
+  resume(run: Run): Execution | undefined;
+  remove(id: string, parked: Parked): void;
+  evict(id: string): Promise<void> | undefined;
 }

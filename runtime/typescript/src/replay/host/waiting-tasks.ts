@@ -1,21 +1,11 @@
 import type { Kind } from "../../workflow/kinds.js";
 import { HistoryCache } from "./history-cache.js";
-import type { Execution, Run } from "./run.js";
+import type { Execution, KeptTasks, Parked, Run } from "./run.js";
 
 const MAX_PARKED_MILLIS = 600_000;
 /** A shorter wait causes no request. */
 const UNCHECKED_MILLIS = 2_000;
 const UNWIND_MILLIS = 1_000;
-
-/** A kept run in one of its waits. Only the first call of `resume` or `evict` has an effect. */
-export interface Parked {
-  /** The token of the claim that has ended with this wait. */
-  readonly token: number;
-  /** Lets the handler go on under a claim. Returns undefined if that claim does not continue this wait. */
-  resume(run: Run): Execution | undefined;
-  /** Ends the run as a wait does without `keepAlive`. Resolves when its interceptors have ended. */
-  evict(): Promise<unknown>;
-}
 
 interface Kept {
   readonly parked: Parked;
@@ -27,7 +17,7 @@ interface Kept {
 }
 
 /** The histories and the parked runs that a worker keeps of its waiting tasks. */
-export class WaitingTasks {
+export class WaitingTasks implements KeptTasks {
   readonly histories: HistoryCache;
   isClosed = false;
   /** In the order of their parking or their latest check. */
