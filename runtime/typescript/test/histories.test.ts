@@ -316,7 +316,7 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
   const run: Run = {
     claimed: { id, kind: "program", token: 1, attempt: 1, payload: JSON.stringify(given.part), notes, level, seed, failures, ownRetries, serialKey, steps: history.map(entryOf) },
     isSerial: true,
-    cancelsOnce: !given.sticky && !given.exact,
+    isUntyped: !given.sticky,
     store: async (requests) => requests.forEach((it) => isTraced(it.name) && trace.push(lineOf(it))),
     read: async (from) => ({ steps: [...history, ...arrives].slice(from).map(entryOf) }),
     upload: async (data) => {

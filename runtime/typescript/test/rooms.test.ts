@@ -6,7 +6,7 @@ import { test } from "node:test";
 
 const SOURCES = new URL("../../src/", import.meta.url);
 /** From the bottom up. All other folders stand above these. */
-const ROOMS = ["values", "workflow", "replay/host", "replay/history", "replay/flow", "release05", "replay/calls", "replay"];
+const ROOMS = ["values", "workflow", "replay/host", "replay/history", "replay/flow", "replay/calls", "replay/endings", "release05", "replay"];
 
 const files = readdirSync(SOURCES, { recursive: true, encoding: "utf8" }).filter((it) => it.endsWith(".ts")).map((it) => it.replaceAll(sep, "/"));
 const imports = files.flatMap((file) => {
@@ -16,6 +16,10 @@ const imports = files.flatMap((file) => {
 
 function importsWhere(matches: (file: string, target: string) => boolean): string[] {
   return imports.filter((it) => matches(it.file, it.target)).map((it) => `${it.file} -> ${it.target}`).sort();
+}
+
+function filesWith(pattern: RegExp, among = files): string[] {
+  return among.filter((it) => pattern.test(readFileSync(new URL(it, SOURCES), "utf8")));
 }
 
 function floorOf(file: string): number {
@@ -45,6 +49,17 @@ test("only three files plug in the guesses of release 0.5", () => {
   ]);
 });
 
+test("only the file that puts a run together decides its mode, and knows the endings of older kinds", () => {
+  assert.deepEqual(filesWith(/\b(Cleanups|OlderTasks)\b/).filter((it) => !it.startsWith("release05/")), ["replay/execution.ts"]);
+  assert.deepEqual(filesWith(/kind\.exact|\.isUntyped|\.mode = /).filter((it) => /^(replay|release05)\//.test(it)), ["replay/execution.ts"]);
+});
+
+test("the files of the exact ending ask for no mode", () => {
+  const shared = ["calls/course", "calls/undos", "flow/cancellation", "flow/endings", "flow/flow", "flow/listeners", "flow/lost-tries", "flow/settling", "history/key-state"];
+  const ending = [...files.filter((it) => it.startsWith("replay/endings/")), ...shared.map((it) => `replay/${it}.ts`)];
+  assert.deepEqual(filesWith(/\b(mode|RunMode\.|isExact|isAs04)\b|kind\.exact/, ending), []);
+});
+
 test("the core does not load the SDK, and the adapter uses only the core's public names", () => {
   const isAdapter = (file: string): boolean => file.startsWith("ai-sdk/");
   assert.deepEqual(importsWhere((file, target) => isAdapter(file) !== isAdapter(target) && target !== "index.ts"), []);
@@ -54,5 +69,5 @@ test("the core does not load the SDK, and the adapter uses only the core's publi
 test("the adapter of exact runs uses no internal module and no private name of the SDK", () => {
   const internal = /["'](ai|@ai-sdk)\/|node:(inspector|v8|vm)|\b_[a-z]\w*|Symbol\.for/;
   const adapter = files.filter((it) => it.startsWith("ai-sdk/") && !it.includes("release05/"));
-  assert.deepEqual(adapter.filter((it) => internal.test(readFileSync(new URL(it, SOURCES), "utf8"))), []);
+  assert.deepEqual(filesWith(internal, adapter), []);
 });

@@ -26,7 +26,7 @@ test("exact runs need nothing of release05", (t) => {
   for (const it of ["node_modules", "../conformance"]) symlinkSync(join(PACKAGE, it), join(copy, it), "junction");
   for (const it of ["dist/src/release05", "dist/src/ai-sdk/release05"]) {
     mkdirSync(join(copy, it));
-    writeFileSync(join(copy, it, "index.js"), "export let Guesses, adapterOf05, matchByResemblance;");
+    writeFileSync(join(copy, it, "index.js"), "export let Cleanups, Guesses, OlderTasks, adapterOf05, matchByResemblance;");
   }
   const env = { SEEDS: "20", ...process.env, NODE_TEST_CONTEXT: undefined };
   for (const [file, names] of Object.entries(TESTS)) {

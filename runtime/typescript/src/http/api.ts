@@ -95,7 +95,7 @@ export class Api {
 
   /** Returns the rules for the values that a client sends to a kind. A client can only log a loss. */
   rules({ strict = false, exact = false }: { readonly strict?: boolean; readonly exact?: boolean } = {}): Rules {
-    return { isStrict: strict || exact, isExact: exact, keepsTypes: true, isAs04: this.isAs04, warn: (it) => isNewToLog(this, it) && this.warn(it) };
+    return { isStrict: strict || exact, projects: exact, keepsTypes: true, isAs04: this.isAs04, warn: (it) => isNewToLog(this, it) && this.warn(it) };
   }
 
   /** Stores a large value for a task, and returns its name. A new task needs its kind. */

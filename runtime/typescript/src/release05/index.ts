@@ -1,5 +1,5 @@
 /**
- * FROZEN: the guesses of release 0.5 about what a handler means. Programs and stored tasks depend on their results.
+ * FROZEN: the guesses of release 0.5 about what a handler means, and its endings. Programs and stored tasks depend on their results.
  * Add no guess, and change one only where it harms a correct program. Other folders import only this file.
  *
  * | Guess | Interface | Files |
@@ -8,6 +8,8 @@
  * | the order of branches, and the losers of races | `BranchObserver` | branches.ts, points.ts |
  * | a signal is swallowed, a branch is forgotten, or an ended run holds a permit | `CallObserver` | suspicions.ts, leftovers.ts |
  * | whose unknown fields these are | `PartMatcher` | merger.ts, doubts.ts |
+ *
+ * cleanups.ts and older-tasks.ts implement `Endings`. They get mends of wrong results, and no new feature or warning.
  */
 
 import type { CallNaming, CallObserver, Plugins } from "../replay/flow/plugins.js";
@@ -21,6 +23,9 @@ import { Merger } from "./merger.js";
 import { Names } from "./names.js";
 import { Suspicions } from "./suspicions.js";
 
+export { Cleanups } from "./cleanups.js";
+export { OlderTasks } from "./older-tasks.js";
+
 export const matchByResemblance: PartMatcher = (root, ids, { value, trace, schema }) => new Merger(root, ids).merge(value, trace, schema);
 
 /** The guesses about one run. */
@@ -28,8 +33,8 @@ export class Guesses implements Plugins {
   readonly branches = new Branches();
   readonly matchParts = matchByResemblance;
 
-  createNaming(host: Host, history: History, kind: Kind): CallNaming {
-    return new Names(host, history, this.branches, kind.exact === true);
+  createNaming(host: Host, history: History): CallNaming {
+    return new Names(host, history, this.branches, host.mode.hasExactKind);
   }
 
   createObserver(host: Host, history: History, warnings: Warnings, kind: Kind): CallObserver {

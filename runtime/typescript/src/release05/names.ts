@@ -96,11 +96,11 @@ export class Names implements CallNaming {
    */
   named(prefix: string, name: string, _id?: unknown, args?: unknown, isStrict = true): string {
     const base = prefix + checkName(name);
-    const isExact = isStrict && !(prefix === "child:" && this.needsLenience(base));
-    const fingerprint = args !== undefined && this.usesFingerprints(base, isExact) ? fingerprintOf(args) : "";
+    const isFirm = isStrict && !(prefix === "child:" && this.needsLenience(base));
+    const fingerprint = args !== undefined && this.usesFingerprints(base, isFirm) ? fingerprintOf(args) : "";
     const uses = this.usesOf(base);
     const previous = this.uncertain.has(base) ? undefined : this.series.get(base)?.last;
-    const isInSequence = !isExact && uses.waits !== this.waits && previous !== undefined && follows(this.branches.point, previous);
+    const isInSequence = !isFirm && uses.waits !== this.waits && previous !== undefined && follows(this.branches.point, previous);
     uses.waits = this.waits;
     if (isInSequence) uses.displaced.clear();
     const number = isInSequence ? uses.lowestFree : this.choose(base, fingerprint);
@@ -111,7 +111,7 @@ export class Names implements CallNaming {
     const isMatch = owners.length > 0 && others.length === 0;
     const isOpen = this.isOpen(entry);
     if ((!isMatch && uses.displaced.has(fingerprint)) || (others.length > 0 && uses.highestTaken > number)) {
-      if (isExact || isOpen || this.noted.get(base)?.some((it) => it.startsWith(LOOSE))) throw this.stopForSwap(base);
+      if (isFirm || isOpen || this.noted.get(base)?.some((it) => it.startsWith(LOOSE))) throw this.stopForSwap(base);
       this.suspect ??= base;
     }
     if (this.suspect !== undefined && isOpen && number > 1) throw this.stopForSwap(this.suspect);
@@ -139,8 +139,8 @@ export class Names implements CallNaming {
   }
 
   /** Release 0.4 knew children only by their order. A name that has fingerprints from an earlier run keeps its rules. */
-  private usesFingerprints(base: string, isExact: boolean): boolean {
-    return this.host.isAtLevel3 && (isExact || !this.host.isAs04 || this.noted.has(base));
+  private usesFingerprints(base: string, isFirm: boolean): boolean {
+    return this.host.isAtLevel3 && (isFirm || !this.host.isAs04 || this.noted.has(base));
   }
 
   noteUnnamed(prefix: string, entry: string): void {

@@ -1,33 +1,34 @@
 /**
  * The start and the end of a run, by the rules of docs/internals/histories.md.
  *
- * The engine's rooms are host, history, flow and calls; the README has their map. Above them, this file calls the handler,
- * ending.ts settles and undoes, run-report.ts decides what the last report says, and keeping.ts takes a run from one claim to the next.
+ * The engine's rooms are host, history, flow, calls and endings; the README has their map. Above them, this file puts a run
+ * together by its mode and calls the handler, and keeping.ts takes a run from one claim to the next.
  */
 
-import { Guesses } from "../release05/index.js";
+import { Cleanups, Guesses, OlderTasks } from "../release05/index.js";
 import { type Data, dataOf, field, needsReference } from "../values/data.js";
 import { encode } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { isNewToLog } from "../values/losses.js";
 import { soon } from "../values/soon.js";
-import { Cancelled, describe, PermanentFailure, withCauses } from "../workflow/errors.js";
+import { Cancelled, describe, PermanentFailure } from "../workflow/errors.js";
 import type { Kind } from "../workflow/kinds.js";
 import type { ExactHandler } from "../workflow/task.js";
 import { Calls } from "./calls/calls.js";
-import { Ending } from "./ending.js";
+import { ExactEndings } from "./endings/exact-endings.js";
+import { fitError, RunReport } from "./endings/run-report.js";
+import type { Endings, HandlerCode } from "./flow/endings.js";
 import { EXACT_PLUGINS } from "./flow/exact.js";
 import { Flow } from "./flow/flow.js";
 import { Door } from "./flow/pending.js";
-import { Turns, untilRejectionsAreKnown } from "./flow/turns.js";
+import { Turns } from "./flow/turns.js";
 import { PAYLOAD } from "./history/defaults.js";
 import { History } from "./history/history.js";
 import { EXACT, Host, ignore, LEFT } from "./host/host.js";
-import { EXACT_RULES, RULES_OF_05, type RunRules } from "./host/rules.js";
+import { RunMode } from "./host/run-mode.js";
 import type { End, Execution, Report, Run, StepRequest } from "./host/run.js";
-import { scopes, watchRejections } from "./host/scope.js";
+import { runIn, watchRejections } from "./host/scope.js";
 import { type Keepable, Keeping, readHistory } from "./keeping.js";
-import { fitError, RunReport } from "./run-report.js";
 import { resting, Stint } from "./stint.js";
 
 const warnedOfLevel1 = new WeakSet<Kind>();
@@ -35,7 +36,7 @@ const warnedOfLevel1 = new WeakSet<Kind>();
 /** Calls a handler once, or resumes its kept run. Turns what it returns or throws into the run's last report. */
 export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ExactHandler<P, R>): Execution {
   watchRejections();
-  return run.waiting?.resume(run) ?? begin(new Host(run, kind), kind, handler as ExactHandler);
+  return run.waiting?.resume(run) ?? begin(new Host(run), kind, handler as ExactHandler);
 }
 
 /** Reads the history first, because the history decides by which rules the handler runs. */
@@ -45,8 +46,8 @@ function begin(host: Host, kind: Kind, handler: ExactHandler): Execution {
   const stint = new Stint(resting(host, (reason) => host.lose(reason)));
   reading.then(() => {
     host.checkGoesOn();
-    host.rules = rulesOf(host.run, history, kind);
-    const plugins = host.rules.guesses ? new Guesses() : EXACT_PLUGINS;
+    host.mode = modeOf(host.run, history, kind);
+    const plugins = host.mode.guesses ? new Guesses() : EXACT_PLUGINS;
     host.branches = plugins.branches;
     new HandlerRun(new Flow(host, history, kind, plugins), handler, stint);
   }).catch((error: unknown) => stint.end(host.loss ? undefined : reportOf(host.end ?? { error: describe(error) }, [])));
@@ -54,20 +55,25 @@ function begin(host: Host, kind: Kind, handler: ExactHandler): Execution {
 }
 
 /** Lets a task end by the rules that it has begun with. */
-function rulesOf(run: Run, history: History, kind: Kind): RunRules {
-  if (!kind.exact) return RULES_OF_05;
-  if (history.has(EXACT)) return EXACT_RULES;
-  if ((run.claimed.level ?? 0) >= 4) return history.hasBegun ? RULES_OF_05 : EXACT_RULES;
+function modeOf(run: Run, history: History, kind: Kind): RunMode {
+  if (!kind.exact) return run.isUntyped ? RunMode.UNTYPED : RunMode.TYPED;
+  if (history.has(EXACT)) return RunMode.EXACT;
+  if ((run.claimed.level ?? 0) >= 4) return history.hasBegun ? RunMode.OLDER_TASK : RunMode.EXACT;
   const warning = `the exact kind '${kind.name}' needs feature level 4, so its tasks follow the rules of 0.5, and ignore the ids of calls; finish the upgrade`;
   if (isNewToLog(kind, warning)) run.warn(warning);
-  return RULES_OF_05;
+  return RunMode.OLDER_TASK;
+}
+
+function endingsOf(mode: RunMode, door: Door, report: RunReport): Endings {
+  if (mode === RunMode.EXACT) return new ExactEndings(door, report);
+  return mode === RunMode.OLDER_TASK ? new OlderTasks(door, report) : new Cleanups(door, report);
 }
 
 function reportOf(end: End | undefined, steps: StepRequest[]): Report {
   return end?.error === undefined ? { steps, ...end } : { steps, ...end, error: fitError(end.error) };
 }
 
-class HandlerRun implements Keepable {
+class HandlerRun implements Keepable, HandlerCode {
   readonly keeping: Keeping;
   readonly ended: Promise<void>;
   private readonly host: Host;
@@ -75,7 +81,6 @@ class HandlerRun implements Keepable {
   private readonly turns: Turns;
   private readonly report: RunReport;
   private readonly door: Door;
-  private readonly ending: Ending | undefined;
   private readonly loss = new AbortController();
   /** Resolves when the handler has ended, or has got a promise that stays pending. */
   private resting: Promise<unknown> | undefined;
@@ -89,12 +94,12 @@ class HandlerRun implements Keepable {
     this.turns = new Turns(this.flow, (end) => this.keeping.wait(end));
     this.report = new RunReport(this.flow);
     this.door = new Door(flow, this.turns);
-    if (flow.kind.exact) this.ending = new Ending(this.door, this.report);
+    flow.endings = endingsOf(host.mode, this.door, this.report);
     this.keeping = new Keeping(this.flow, this, stint);
     host.onLoss = (reason) => {
-      scopes.run({ owner: host }, () => this.loss.abort(reason));
+      runIn(host.main, () => this.loss.abort(reason));
       this.flow.steps.tries.abort(() => reason, true);
-      this.flow.history.requests.late.sendIfLost();
+      this.flow.history.requests.late?.sendIfLost();
     };
     this.ended = this.execute().then((report) => this.keeping.stint.end(report));
   }
@@ -152,7 +157,7 @@ class HandlerRun implements Keepable {
 
   private async execute(): Promise<Report | undefined> {
     const { host } = this;
-    const { history, interception, steps } = this.flow;
+    const { endings, history, interception, steps } = this.flow;
     let own: End | undefined;
     try {
       this.keeping.announcePolicy();
@@ -164,21 +169,16 @@ class HandlerRun implements Keepable {
     } catch (error) {
       if (error !== LEFT) host.leave({ error: describe(error) });
     }
-    if (host.end?.error !== undefined && host.end !== own && this.drainsAfterEnd) await this.drainAfterEnd(host.end);
+    if (host.end?.error !== undefined && host.end !== own && endings.drainsAfterEnd) await this.drainAfterEnd(host.end);
     host.isDrained = true;
     this.keeping.rest();
     if (interception?.failure && interception.failure.end === host.end) ({ end: own, thrown: this.report.thrown } = interception.failure);
     steps.tries.abort(() => new Cancelled("the run has ended without this step"), host.loss !== undefined);
-    if (host.rules.settles && host.end?.error !== undefined) await steps.tries.awaitStops();
+    if (host.end?.error !== undefined && endings.awaitAborted) await endings.awaitAborted();
     if (host.end) this.report.addLastRequests(host.end, host.end === own);
     const rest = await history.requests.close(host.end);
     this.leaveHandler();
     return host.loss ? undefined : reportOf(host.end, this.keeping.withCache(host.end, rest));
-  }
-
-  /** Release 0.4 aborted the steps at once, but it had neither interceptors nor steps that start at most once. */
-  private get drainsAfterEnd(): boolean {
-    return !this.host.isAs04 || this.flow.interception !== undefined || this.flow.steps.working.some((it) => it.plan.isAtMostOnce);
   }
 
   /** Treats the steps as after an error of the handler. */
@@ -204,48 +204,23 @@ class HandlerRun implements Keepable {
 
   /** An interceptor may have turned the handler's error into a final one, for which the task has yet to unwind. */
   private async fail(error: unknown): Promise<End> {
-    if (this.flow.interception && this.resting) await this.ending?.afterFailure(error).catch((stuck: unknown) => (error = stuck));
+    if (this.flow.interception && this.resting) await this.flow.endings.afterFailure?.(error).catch((stuck: unknown) => (error = stuck));
     return this.report.fail(error);
-  }
-
-  /** Returns the handler's result, once its started calls have ended. */
-  private async handle(): Promise<Data> {
-    const { flow, host, turns } = this;
-    let result: Data = "";
-    try {
-      result = await this.encoded(await this.callHandler());
-      if (host.rules.settles && flow.notGot().length > 0) await turns.run(turns.awaitStarted(false));
-    } catch (error) {
-      if (!this.isCancel(error)) {
-        const owed = this.report.stepsOwedAfter(error);
-        if (owed.length > 0) await turns.finishOnly(owed);
-        throw error;
-      }
-    }
-    if (flow.notGot().length > 0) await turns.run(turns.awaitStarted(false));
-    await untilRejectionsAreKnown(host);
-    for (const error of host.unhandled.values()) if (!this.isCancel(error) && !(this.kind.exact && error instanceof Cancelled)) throw error;
-    return result;
   }
 
   private async complete(): Promise<End> {
     const { flow, host, turns } = this;
-    const result = await (this.ending ? this.ending.after(this.handle()) : this.handle());
+    const result = await flow.endings.run(this);
     host.checkGoesOn();
     flow.checkReplayed("has ended");
     if (flow.sequel) return flow.sequel();
-    if (flow.history.has("key:")) await flow.keyState.finish(flow.cancels);
+    if (flow.history.has("key:")) await flow.endings.finishKeyState();
     const stored = needsReference(result) ? await host.upload("the result", result) : result;
     if (!flow.history.has("cancel:")) flow.observer.noteOpenWaits(turns.openWaits);
     return field("result", stored);
   }
 
-  private isCancel(error: unknown): boolean {
-    const { cancels, halted, history, host } = this.flow;
-    return !halted && (host.rules.settles ? cancels.isSeen : history.has("cancel:")) && withCauses(error).some((it) => it instanceof Cancelled);
-  }
-
-  private async callHandler(): Promise<unknown> {
+  async callHandler(): Promise<unknown> {
     const { door, flow, host, handler } = this;
     const data = host.download("the payload", dataOf(host.run.claimed, "payload"));
     const payload = await soon(data, (it) => flow.values.read("the payload", PAYLOAD, it, this.kind.payload));
@@ -253,7 +228,7 @@ class HandlerRun implements Keepable {
     this.resting = new Promise<void>((resolve) => (door.onPark = resolve));
     host.branches.beginTurn();
     this.isInHandler = true;
-    const running = scopes.run({ owner: host }, async () => await handler(payload, new Calls(door, this.loss)));
+    const running = runIn(host.main, async () => await handler(payload, new Calls(door, this.loss)));
     const leave = (): void => {
       this.isInHandler = false;
       door.onPark();
@@ -262,7 +237,7 @@ class HandlerRun implements Keepable {
     return this.turns.run(running).finally(() => (flow.halted ?? this.turns.listeners.failure) && leave());
   }
 
-  private async encoded(result: unknown): Promise<Data> {
+  async encoded(result: unknown): Promise<Data> {
     try {
       return await encode("the result", result, this.kind.result, this.flow.values.rules);
     } catch (error) {

@@ -78,7 +78,7 @@ export class Keeping {
     host.leave(end);
     if (!(host.run.keepAlive ?? kind.keepAlive) || !waitingOf(host)) throw LEFT;
     if (chunks.hasEmittedOutside && kind.keepAlive) {
-      const warn = host.rules.guesses ? values.warnings.add : values.warnings.log;
+      const warn = host.mode.guesses ? values.warnings.add : values.warnings.log;
       warn(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
     }
     if (!this.isIntact(end)) throw LEFT;

@@ -24,8 +24,8 @@ export interface Rules {
   readonly isStrict: boolean;
   /** Whether a loss is a warning despite `isStrict`, because the task may have begun under a kind that was not strict. */
   readonly onlyWarns?: boolean;
-  /** Whether the rules of exact kinds hold: the fields that a schema strips are not stored, and are no loss. */
-  readonly isExact?: boolean;
+  /** Whether the fields that a schema strips are not stored, and are no loss, as in exact kinds. */
+  readonly projects?: boolean;
   /** Whether tags may follow the JSON. */
   readonly keepsTypes: boolean;
   /** Whether a value that its schema rejects is a mere loss. Its reader may have another schema. */
@@ -66,7 +66,7 @@ export function encode(what: string, value: unknown, schema: Schema<unknown> | u
     if (!(value instanceof Uint8Array)) throw new InvalidValue(`${what} has the schema 'bytes', but is no Uint8Array; convert it`);
     return checkSize(what, new Uint8Array(value), rules);
   }
-  if (schema && rules.isExact) return encodeProjected(what, value, schema, rules);
+  if (schema && rules.projects) return encodeProjected(what, value, schema, rules);
   const json = hasValuesOf04(rules) ? jsonOf04(what, value, schema) : undefined;
   if (json === undefined) return encodeClosest(what, value, schema, rules);
   return soon(schema && validate(schema, parse(json)), (read) => (read?.issues ? encodeClosest(what, value, schema, rules) : checkSize(what, json, rules)));

@@ -38,7 +38,7 @@ export interface NextState {
 export async function keepUnknownFields(what: string, stored: Data, next: NextState, match: PartMatcher, rules: Rules): Promise<Data> {
   const { data, schema } = next;
   if (schema === bytes || stored.length === 0 || data.length === 0 || hasValuesOf04(rules)) return data;
-  if (rules.isExact && isOtherVariant(stored, next)) return keepUnknownFields(what, stored, { ...next, schema: next.readWith }, match, rules);
+  if (rules.projects && isOtherVariant(stored, next)) return keepUnknownFields(what, stored, { ...next, schema: next.readWith }, match, rules);
   const root = schema && (isOtherVariant(stored, next) ? undefined : await divide(stored, schema, rules.keepsTypes));
   const { merged, unchanged } = root ? await merge(what, root, { ...next, schema }, match, rules) : { merged: undefined, unchanged: undefined };
   if (hasForeignTypes(textOf(stored))) {

@@ -11,7 +11,7 @@ import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { scopes } from "../host/scope.js";
 import { followerKind, resultOf, startChild, VOTE, votePayload, WINNER } from "./children.js";
-import { continueAsNew, retireVersion, uncancellable, version } from "./course.js";
+import { continueAsNew, uncancellable } from "./course.js";
 import { listen, until } from "./listeners.js";
 import { silenced } from "./logging.js";
 import { cancelling, SEND_RETRIES, signalling, signallingOrStarting } from "./other-tasks.js";
@@ -20,6 +20,7 @@ import { takeRequest, takeSignal, type Within } from "./signals.js";
 import { giveUp, now, startStep, startUnnamedStep } from "./steps.js";
 import { sleep, timer } from "./timers.js";
 import { Unwinds } from "./undos.js";
+import { retireVersion, version } from "./versions.js";
 import { awaitAll, awaitFirst } from "./waits.js";
 
 /** The calls of a handler. `TaskContext` says what they mean, and the other files of this folder have their rules. */
@@ -64,7 +65,7 @@ export class Calls implements ExactContext {
   }
 
   get isExact(): boolean {
-    return !this.#flow.host.rules.guesses;
+    return this.#flow.host.mode.isExact;
   }
 
   get isReplaying(): boolean {
@@ -228,7 +229,10 @@ export class Calls implements ExactContext {
   }
 
   setKeyState<T>(state: T | undefined, schema?: Schema<T>): void {
-    this.#door.call(() => this.#flow.keyState.set(state, schema, this.#flow.cancels));
+    this.#door.call(() => {
+      const written = this.#flow.keyState.set(state, schema);
+      this.#flow.endings.afterKeyWrite?.(written);
+    });
   }
 
   emit(chunk: string | Uint8Array): Promise<void> {

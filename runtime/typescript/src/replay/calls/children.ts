@@ -36,14 +36,14 @@ export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | st
     const entry = names.named("child:", name, id, [its.name, payload], values.rules.isStrict);
     host.run.noteCall?.(entry, payload);
     checkPolicy(kind, (it) => host.run.warn(it));
-    const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true, isExact: values.rules.isExact === true || its.exact === true };
+    const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true, projects: values.rules.projects === true || its.exact === true };
     const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
     checkUndo(door.flow, entry, undo);
     if (undo && detached) throw new InvalidValue(`'${entry}' has an undo, but its parent does not wait for a detached child; remove one of these options`);
     const isNew = !history.has(`start:${entry}`);
     const source = new ChildTask(entry, its.result, !detached, wholeId(door.flow, entry, taskId, fields.key));
     requestChild(door.flow, source, its.name, fields, data, taskId);
-    if (undo && isNew && host.rules.settles) history.store(`announced:${entry}`, "- undo");
+    if (undo && isNew && host.mode.isExact) history.store(`announced:${entry}`, "- undo");
     if (source.isOwned) door.flow.addStarted(source);
     if (undo) door.flow.undos.push({ source, id, run: undo });
     return source;
@@ -75,11 +75,12 @@ function requestChild(flow: Flow, child: ChildTask, kind: string, options: TaskO
   }
   if (Object.keys(fields["tags"] ?? {}).length > 0) flow.host.requireNotes(`'${name}' has tags`);
   checkHeaders(flow, name, fields);
-  const detached = !child.isOwned || flow.cancels.isShielded;
+  // The mesh has one word for each child that no cancel reaches. Only the run knows that it still waits for a shielded one.
+  const detached = !child.isOwned || flow.cancels.scope.isShielded;
   const request = (it: Data, all = fields): StepRequest => ({ name, task: { kind, ...all, ...field("payload", it) }, check: kind, detached, ...(taskId && { taskId }) });
   const data = flow.host.upload(`the payload of '${name}'`, payload());
   const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
-  if (flow.cancels.isShielded) flow.history.markUncancellable(name);
+  if (flow.cancels.scope.isShielded) flow.history.requests.late?.expect(name);
   const interception = kind === VOTE || kind === WINNER ? undefined : flow.interception;
   const changed = interception?.child(child, kind, options, (it) => checkHeaders(flow, name, { ...fields, tracestate: undefined, ...taskFields(it) }));
   if (!changed) return flow.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
@@ -107,7 +108,7 @@ export function votePayload(door: Door, name: string, vote: Vote, options?: Call
     const what = `vote '${name}'`;
     door.flow.host.requireNotes(`the handler asks for the ${what}`);
     checkOptions(what, vote, ["question", "voters", "needed", "within"]);
-    if (door.flow.kind.exact && options !== undefined) checkOptions(what, options, ["id"]);
+    if (door.flow.host.mode.hasExactKind && options !== undefined) checkOptions(what, options, ["id"]);
     const { question, voters, needed, within } = vote;
     if (typeof voters !== "object" || new Set(voters).size !== voters.length) {
       throw new InvalidValue(`${what} has the voters '${String(voters)}'; give an array that names each voter once`);

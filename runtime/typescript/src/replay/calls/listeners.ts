@@ -8,7 +8,6 @@ import type { ExactRequest, Listening, SignalListener } from "../../workflow/tas
 import type { Listener } from "../flow/listeners.js";
 import type { Door } from "../flow/pending.js";
 import { UntilWait } from "../flow/waits.js";
-import { scopes } from "../host/scope.js";
 import { refuseInListener, refuseInUndo, requireExact } from "./refusals.js";
 import { nextRequest, type Within } from "./signals.js";
 import { startUnnamedTimer } from "./timers.js";
@@ -26,12 +25,12 @@ function openListener<T, R>(door: Door, signal: Signal<T, R>, onSignal: SignalLi
   refuseInUndo(flow, what);
   if (typeof onSignal !== "function") throw new InvalidValue(`${what} without a function; pass (value, request) => ...`);
   if (turns.listeners.open.has(signal.name)) throw new InvalidValue(`${what} twice; close the first listener before you open another`);
-  const context = new AsyncResource("mesh.listener");
   const call = async (request: ExactRequest<T, R>): Promise<unknown> => await onSignal(request.value, request);
   const listener: Listener = {
     next: nextRequest(door, signal),
     follow: () => nextRequest(door, signal),
-    call: (scope, request) => context.runInAsyncScope(() => scopes.run(scope, call, request as ExactRequest<T, R>)),
+    carried: new AsyncResource("mesh.listener"),
+    call: (request) => call(request as ExactRequest<T, R>),
   };
   if (turns.hasRival(listener.next)) throw new InvalidValue(`${what} while it waits for that signal; let the listener set a variable, and wait with task.until`);
   if (signal.value) flow.host.run.noteSchema?.(listener.next.name, signal.value);

@@ -6,7 +6,7 @@ import { PermanentFailure } from "../../workflow/errors.js";
 import { checkName } from "../../workflow/kinds.js";
 import type { Door } from "../flow/pending.js";
 import { RunEnded } from "../host/host.js";
-import { scopes } from "../host/scope.js";
+import { runIn } from "../host/scope.js";
 import { requireExact } from "./refusals.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
@@ -53,5 +53,5 @@ export function emit(door: Door, chunk: string | Uint8Array): Promise<void> {
 
 /** Rejects the call of a callback, which may hold up a queue that all tasks share. A dropped rejection belongs to this run. */
 function rejection(door: Door, reason: Error): Promise<never> {
-  return scopes.run({ owner: door.flow.host }, () => Promise.reject(reason));
+  return runIn(door.flow.host.main, () => Promise.reject(reason));
 }

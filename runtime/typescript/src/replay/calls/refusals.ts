@@ -5,7 +5,7 @@ import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 
 export function requireExact({ host }: Flow, what: string): void {
-  if (host.rules.settles) return;
+  if (host.mode.isExact) return;
   throw new InvalidValue(`${what}, but its task is not exact; declare the kind with { exact: true }, and ask task.isExact in older tasks`);
 }
 

@@ -83,7 +83,7 @@ function answer({ flow, turns }: Door, prefix: "reply:" | "rejected:", signal: s
 function beginAnswer(flow: Flow, entry: string, signal: string): boolean {
   flow.host.requireNotes(`the handler replies to '${signal}'`);
   if (flow.replies.has(signal)) throw flow.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
-  if (flow.host.rules.settles) flow.cancels.checkMayStart();
+  if (flow.host.mode.isExact) flow.cancels.checkMayStart();
   flow.cancels.replay(entry);
   flow.history.meet(entry);
   const isNew = !flow.history.has(entry);

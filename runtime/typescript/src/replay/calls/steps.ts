@@ -10,6 +10,7 @@ import type { Pending, RunningStep, StepHandle, StepOptions } from "../../workfl
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
 import { ChildTask, Step, type StepPlan } from "../history/sources.js";
+import type { RunMode } from "../host/run-mode.js";
 import { cancelCall } from "./handles.js";
 import { checkUndo, idOf } from "./undos.js";
 
@@ -71,7 +72,7 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
   checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "repeatable", "onTaskCall", "id", "undo", "heartbeatTimeout", "doNotRetry"]);
   checkClasses(what, options.doNotRetry);
   checkSchemas(what, options.result);
-  if (options.repeatable) checkRepeatable(what, options, kind);
+  if (options.repeatable) checkRepeatable(what, options, kind, host.mode);
   const isAtMostOnce = Boolean(options.atMostOnce);
   const isFinal = isAtMostOnce || Boolean(options.finalFailure);
   const { retries = isFinal ? 0 : kind.retries, backoff = kind.backoff, timeout } = options;
@@ -86,11 +87,11 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
     timeoutMillis: timerMillis(`the time-out of ${what}`, timeout),
     heartbeatMillis: timerMillis(`the heartbeat time-out of ${what}`, options.heartbeatTimeout),
     doNotRetry: options.doNotRetry,
-    isDraw: isUnnamed && host.rules.settles,
+    isDraw: isUnnamed && host.mode.isExact,
     hasUndo: options.undo !== undefined,
     isFinal,
     isAtMostOnce,
-    isRepeatable: Boolean(options.repeatable) && host.rules.marksHistory && !host.run.reportsEveryStep,
+    isRepeatable: Boolean(options.repeatable) && host.mode.marksHistory && !host.run.reportsEveryStep,
     onTaskCall: options.onTaskCall,
     hasOwnZero: options.retries === 0,
     // A shared queue may make this call in the context of another task.
@@ -98,9 +99,9 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
   };
 }
 
-function checkRepeatable(what: string, { atMostOnce, undo }: StepOptions<unknown>, kind: Kind): void {
+function checkRepeatable(what: string, { atMostOnce, undo }: StepOptions<unknown>, kind: Kind, mode: RunMode): void {
   if (atMostOnce || undo) throw new InvalidValue(`${what} is repeatable, but ${undo ? "has an undo" : "starts at most once"}; remove one of these options`);
-  if (!kind.exact) throw new InvalidValue(`${what} is repeatable, but the kind '${kind.name}' is not exact; declare it with { exact: true }`);
+  if (!mode.hasExactKind) throw new InvalidValue(`${what} is repeatable, but the kind '${kind.name}' is not exact; declare it with { exact: true }`);
 }
 
 function timerMillis(what: string, span: Duration | undefined): number | undefined {

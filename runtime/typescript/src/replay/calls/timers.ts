@@ -15,8 +15,8 @@ export function sleep(door: Door, span: Duration): Pending<void> {
 
 export function timer(door: Door, name: string, span: Duration, options?: CallOptions): Pending<void> {
   return door.start(() => {
-    const { kind, names } = door.flow;
-    if (kind.exact && options !== undefined) checkOptions(`timer '${name}'`, options, ["id"]);
+    const { host, names } = door.flow;
+    if (host.mode.hasExactKind && options !== undefined) checkOptions(`timer '${name}'`, options, ["id"]);
     names.countWait();
     return startTimer(door.flow, names.named("timer:", name, idOf(door.flow, options?.id)), millis(span));
   });

@@ -18,7 +18,7 @@ export function awaitAll<const T extends readonly Pending<unknown>[]>(door: Door
     if (wait.isBarred()) flow.cancels.checkMayStart();
     for (const source of sources) {
       door.turns.checkNoRival(source);
-      if (!flow.host.rules.setsAside) flow.take(source);
+      if (!flow.host.mode.setsAside) flow.take(source);
       if (source instanceof Step) flow.steps.want(source);
     }
     return door.turns.wait(wait);

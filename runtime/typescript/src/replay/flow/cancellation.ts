@@ -1,60 +1,68 @@
-import { Cancelled } from "../../workflow/errors.js";
+import { Cancelled, withCauses } from "../../workflow/errors.js";
 import type { History } from "../history/history.js";
-import { ChildTask, NextSignal, type Source, Step } from "../history/sources.js";
+import { NextSignal, type Source } from "../history/sources.js";
 import type { Host } from "../host/host.js";
-import type { Steps } from "./steps.js";
+import type { Scope } from "../host/scope.js";
 
-const MESSAGE = "the task was cancelled, or has expired";
+export const TASK_CANCELLED = "the task was cancelled, or has expired";
 export const STOPPED = "another branch has unwound the work of this one, or has failed for good";
 /** A handler that catches so many cancels in one run does so in a loop without end. */
 const MAX_REPEATS = 100_000;
 
-/** Decides which calls throw Cancelled. See "Cancels" and "Clean-ups" in docs/internals/histories.md. */
-export class Cancellation {
-  /** Whether the call at hand was made inside `uncancellable`. */
-  isShielded = false;
+export function isOrHasCancel(error: unknown): boolean {
+  return withCauses(error).some((it) => it instanceof Cancelled);
+}
+
+/** Decides which calls throw Cancelled. Each `Endings` has a subclass; begin with ../endings/exact-cancellation.ts. */
+export abstract class Cancellation {
   /** Whether the handler has got the cancel. */
   isSeen = false;
-  /** Whether the handler has started anything since, as a compensation does. */
-  hasStartedSince = false;
   /** The call that an exact run has refused, until the run has settled for it. */
   refused: string | undefined;
   /** The number of reasons to stop all branches outside `uncancellable`: an `unwind`, and a failure for good. */
   stops = 0;
   private repeats = 0;
+  private atHand: Scope;
 
-  constructor(private readonly host: Host, private readonly history: History, private readonly steps: Steps) {}
+  constructor(protected readonly host: Host, protected readonly history: History) {
+    this.atHand = host.main;
+  }
+
+  /** Whether the handler has got a cancel that each later call throws again. */
+  abstract get isSticking(): boolean;
+  /** Whether a cancel is pending that a wait gets only after a settling. */
+  abstract get needsSettling(): boolean;
+  /** Whether `uncancellable` still keeps the cancel away. */
+  abstract get canShield(): boolean;
+  /** May throw a due cancel from a new call, before that call crosses the border. */
+  beforeBorder?(call: string): void;
+  /** May throw a due cancel from any call that has crossed the border. */
+  afterBorder?(call: string): void;
+  /** Throws the cancel if an earlier run has got it from this call. */
+  abstract replay(call: string): void;
+  /** Returns whether the handler gets the outcome at this position although its cancel is due. */
+  abstract yieldsTo(source: Source, position: number): boolean;
+  protected abstract failSteps(error: Cancelled): void;
+
+  /** The scope of the call or the wait at hand. */
+  get scope(): Scope {
+    return this.atHand;
+  }
+
+  enter(scope: Scope): void {
+    this.atHand = scope;
+  }
 
   get isPending(): boolean {
     return !this.isSeen && this.history.has("cancel:");
   }
 
   get isDue(): boolean {
-    return !this.isShielded && this.isPending;
-  }
-
-  get isSticking(): boolean {
-    return this.isSeen && (this.host.rules.settles || this.history.has("cancelled:sticky"));
+    return !this.scope.isShielded && this.isPending;
   }
 
   get barsNewCalls(): boolean {
-    return !this.isShielded && (this.isSticking || this.stops > 0);
-  }
-
-  /** Returns the cancel for a call of an exact run that cannot wait. `Turns` settles before the handler's next turn. */
-  refuse(call: string): Cancelled {
-    if (!this.isSeen) this.refused = call;
-    this.isSeen = true;
-    this.host.wake();
-    return new Cancelled(MESSAGE);
-  }
-
-  /** Throws the cancel from a new call of a clean-up, if it is due. */
-  deliver(call: string): void {
-    if (!this.isDue) return;
-    this.history.store("cancelled:", call);
-    if (!this.host.run.cancelsOnce) this.history.store("cancelled:sticky");
-    throw this.cancel();
+    return !this.scope.isShielded && (this.isSticking || this.stops > 0);
   }
 
   /** Returns whether an earlier run has got the cancel from this call. */
@@ -62,45 +70,28 @@ export class Cancellation {
     return this.isDue && this.history.text("cancelled:") === call;
   }
 
-  replay(call: string): void {
-    if (!this.hasHit(call)) return;
-    if (this.host.rules.settles) throw this.refuse(call);
-    this.history.meetCall("cancelled:");
-    this.history.meetCall("cancelled:sticky");
-    throw this.cancel();
-  }
-
   /** Ends the steps that were started before the cancel, and returns the error. */
   cancel(): Cancelled {
     this.isSeen = true;
-    const error = new Cancelled(MESSAGE);
+    const error = new Cancelled(TASK_CANCELLED);
     this.refused = undefined;
-    if (this.host.rules.settles) this.steps.failOpen(error, (it) => !it.isShielded);
-    else this.failStepsOfCleanup(error);
+    this.failSteps(error);
     return error;
   }
 
-  private failStepsOfCleanup(error: Cancelled): void {
-    for (const step of this.steps.all) {
-      if (step.isShielded || this.steps.running.has(step) || this.steps.isSettled(step)) continue;
-      if (step.plan.isAtMostOnce && step.failure) continue; // the clean-up must learn that this step has started
-      this.steps.giveUp(step);
-      step.failure = { position: this.history.position("cancel:"), error, frozen: "" };
-    }
-  }
-
   checkMayStart(): void {
-    if (!this.barsNewCalls) return void (this.hasStartedSince = this.isSeen);
-    if (++this.repeats <= MAX_REPEATS) throw new Cancelled(this.isSeen ? MESSAGE : STOPPED);
+    if (!this.barsNewCalls) return;
+    if (++this.repeats <= MAX_REPEATS) throw new Cancelled(this.isSeen ? TASK_CANCELLED : STOPPED);
     throw this.host.refuse(`the handler has caught its cancel ${MAX_REPEATS} times, and goes on; let Cancelled leave the loop`);
   }
 
   /** Lets a handler ask only for outcomes from before the cancel, such as a booking. */
   mayAwait(source: Source): boolean {
-    if (!this.isShielded && this.stops > 0) return false;
-    if (this.isShielded || !this.isSticking || source.isKnown) return true;
-    const isSettled = this.host.rules.settles && (source instanceof Step || (source instanceof ChildTask && source.isOwned));
-    if (isSettled && this.history.has(source.entry) && this.history.position(source.entry) < this.history.position("cancelled:")) return true;
+    if (!this.scope.isShielded && this.stops > 0) return false;
+    return this.scope.isShielded || !this.isSticking || source.isKnown || this.precedesCancel(source);
+  }
+
+  protected precedesCancel(source: Source): boolean {
     const positions = ["", "failed:", "ended:"].map((it) => this.history.position(it + source.entry));
     return !(source instanceof NextSignal) && positions.some((it) => it >= 0 && it < this.history.position("cancel:"));
   }

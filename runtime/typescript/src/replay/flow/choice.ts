@@ -19,12 +19,12 @@ export class Choice {
 
   /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does, and an exact run has settled. */
   choose(isSettled: boolean): Open | undefined {
-    const { cancels, history, host } = this.flow;
-    const stopped = cancels.stops > 0 && this.open.find((it) => !it.isShielded);
+    const { cancels, history } = this.flow;
+    const stopped = cancels.stops > 0 && this.open.find((it) => !it.scope.isShielded);
     if (stopped) return stopped;
     if (!isSettled && this.isRaceUnderCancel) return undefined;
-    const mayCancel = cancels.isPending && (isSettled || !host.rules.settles || history.has("cancelled:"));
-    return this.earliest() ?? (mayCancel ? this.candidates().find((it) => !it.isShielded) : undefined);
+    const mayCancel = cancels.isPending && (isSettled || !cancels.needsSettling || history.has("cancelled:"));
+    return this.earliest() ?? (mayCancel ? this.candidates().find((it) => !it.scope.isShielded) : undefined);
   }
 
   /** Returns the wait whose outcome has the lowest position. */
@@ -40,7 +40,7 @@ export class Choice {
 
   /** Returns a signal that the run must check before it lets this wait end. */
   uncheckedIn(open: Open): NextSignal | undefined {
-    if (!this.flow.host.rules.setsAside) return undefined;
+    if (!this.flow.host.mode.setsAside) return undefined;
     const wait = enter(this.flow, open);
     const found = (wait instanceof FirstWait ? [wait.winner()] : wait.sources).find((it) => isUnchecked(this.flow, it));
     return found && !wait.isBarred() ? found : undefined;
@@ -84,9 +84,9 @@ export class Choice {
 
   /** Whether the only wait is a `first` that must settle before it stores its winner. Among several waits, the positions decide. */
   private get isRaceUnderCancel(): boolean {
-    const { cancels, history, host } = this.flow;
-    if (this.open.length !== 1 || !host.rules.settles || !cancels.isPending || history.has("cancelled:")) return false;
-    return this.open.every(({ isShielded, wait }) => !isShielded && wait instanceof FirstWait && !history.has(wait.call));
+    const { cancels, history } = this.flow;
+    if (this.open.length !== 1 || !cancels.needsSettling || history.has("cancelled:")) return false;
+    return this.open.every(({ scope, wait }) => !scope.isShielded && wait instanceof FirstWait && !history.has(wait.call));
   }
 
   private candidates(): readonly Open[] {

@@ -1,16 +1,17 @@
 import { type Soon, soon } from "../../values/soon.js";
-import { isOutcomeUnknown, NotCompleted, OutcomeUnknown, PermanentFailure, type WrongVersion } from "../../workflow/errors.js";
+import { isOutcomeUnknown, PermanentFailure, withCauses, type WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
-import { summaryIn, thaw } from "../history/failures.js";
 import { HandlerValues } from "../history/handler-values.js";
 import type { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
 import { Mailbox } from "../history/mailbox.js";
-import { ChildTask, type Failure, NextSignal, type Source, Step, type Undo } from "../history/sources.js";
-import { EXACT, type Host } from "../host/host.js";
+import { type Failure, NextSignal, type Source, Step, type Undo } from "../history/sources.js";
+import type { Host } from "../host/host.js";
 import type { End } from "../host/run.js";
-import { Cancellation } from "./cancellation.js";
+import { shielded } from "../host/scope.js";
+import type { Cancellation } from "./cancellation.js";
 import { Chunks } from "./chunks.js";
+import type { Endings } from "./endings.js";
 import { Interception } from "./interception.js";
 import type { CallNaming, CallObserver, Plugins } from "./plugins.js";
 import { Steps } from "./steps.js";
@@ -31,7 +32,8 @@ export class Flow {
   readonly observer: CallObserver;
   readonly chunks: Chunks;
   readonly steps: Steps;
-  readonly cancels: Cancellation;
+  /** The run sets these before the handler begins. */
+  endings!: Endings;
   readonly interception: Interception | undefined;
   readonly mailbox: Mailbox;
   /** The entries of turns and of signals that are taken or set aside, which are stored as soon as the handler goes on. */
@@ -67,17 +69,20 @@ export class Flow {
     this.mailbox = new Mailbox(history);
     this.values = new HandlerValues(host, this.history, kind);
     this.keyState = new KeyState(host, this.history, this.values, plugins.matchParts);
-    this.names = plugins.createNaming(host, this.history, kind);
+    this.names = plugins.createNaming(host, this.history);
     this.observer = plugins.createObserver(host, this.history, this.values.warnings, kind);
     this.chunks = new Chunks(host, this.history);
     this.steps = new Steps(host, this.history, kind, this.values, this.chunks, this.observer);
-    this.cancels = new Cancellation(host, this.history, this.steps);
     this.interception = host.run.interceptors && new Interception(host.run.interceptors, host, this.history);
+  }
+
+  get cancels(): Cancellation {
+    return this.endings.cancels;
   }
 
   /** Meets the entries that belong to no call, and reads the notes of earlier runs. */
   load(): void {
-    if (this.host.rules.marksHistory) this.history.meet(EXACT);
+    this.history.meetExactMark();
     this.names.load();
     this.values.defaults.load();
   }
@@ -119,9 +124,8 @@ export class Flow {
 
   /** Notes that the handler starts a step or an owned child. */
   addStarted(source: Source): void {
-    source.isShielded = this.cancels.isShielded;
-    source.undoing = this.host.scope?.undo;
-    if (source instanceof Step || this.host.rules.settles || source.undoing) this.started.add(source);
+    source.scope = this.cancels.scope;
+    if (this.endings.awaits(source)) this.started.add(source);
   }
 
   /** Returns the started calls that are no losers, and that the handler has not got. */
@@ -148,22 +152,23 @@ export class Flow {
   /** From now on, only undos can call the task. */
   beginEnding(): void {
     this.halted = this.cancels.refused = this.mismatch = undefined;
-    this.isEnding = this.cancels.isShielded = true;
+    this.isEnding = true;
+    this.cancels.enter(shielded(this.host.main));
   }
 
   /** Crosses the border, or throws a due cancel. */
   beginNew(call: string): void {
-    if (this.host.rules.settles && this.cancels.isDue) throw this.cancels.refuse(call);
+    this.cancels.beforeBorder?.(call);
     this.cross(call);
   }
 
-  /** Crosses the border. Only a clean-up gets its cancel here. */
+  /** Crosses the border. */
   cross(call: string, storesUnseen = true): void {
     if (this.history.isReplayed) this.history.markExact();
     this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`, storesUnseen);
     this.values.defaults.markNote();
     clear(this.history.waitAhead);
-    if (!this.host.rules.settles) this.cancels.deliver(call);
+    this.cancels.afterBorder?.(call);
   }
 
   /** Stops the run unless it has met the whole history. Then stores what it has seen. */
@@ -202,21 +207,10 @@ export class Flow {
   /** Returns the position of an outcome in the history; Infinity if there is none that the call at hand may see. */
   position(source: Source): number {
     const position = this.positionOfOutcome(source);
-    if (this.cancels.isDue && !this.beatsCancel(source, position)) return Infinity;
+    if (this.cancels.isDue && !this.cancels.yieldsTo(source, position)) return Infinity;
     const ending = this.isEnding ? undefined : this.history.entries.get("unwind:");
     // Positions from `firstFresh` on belong to failures that no entry has, such as the cancel.
     return ending && position > ending.position && position < this.history.firstFresh ? Infinity : position;
-  }
-
-  private beatsCancel(source: Source, position: number): boolean {
-    const { history, host: { rules } } = this;
-    const hasResult = history.has(source.entry);
-    if (history.has(source.failedEntry) || (rules.settles && this.isUnknown(source))) return true;
-    // A step that `unwind` has stopped has the same failure in every run.
-    if (source instanceof Step) return hasResult || source.failure?.frozen === "";
-    // The cancel has caused the ends of the children that follow it.
-    const isEarlier = position < history.position("cancel:");
-    return rules.settles ? isEarlier || (hasResult && source instanceof ChildTask) : isEarlier && hasResult;
   }
 
   hasResult(source: Source): boolean {
@@ -231,6 +225,17 @@ export class Flow {
   isUnknown(source: Source): boolean {
     if (["", "failed:", "supplied:"].some((it) => this.history.has(it + source.entry))) return false;
     return source instanceof Step ? source.plan.isAtMostOnce && isOutcomeUnknown(source.failure?.error) : this.history.has(`unknown:${source.entry}`);
+  }
+
+  /** Returns the call whose unknown outcome an error is or has. */
+  unknownIn(error: unknown): Source | undefined {
+    const { history } = this;
+    for (const it of withCauses(error)) {
+      const source = this.failedSources.get(it);
+      const isUnknown = source instanceof Step ? withCauses(it).some(isOutcomeUnknown) : history.has(`unknown:${source?.entry}`);
+      if (source && isUnknown && !history.has(`supplied:${source.entry}`)) return source;
+    }
+    return undefined;
   }
 
   private positionOfOutcome(source: Source): number {
@@ -262,27 +267,10 @@ export class Flow {
       this.started.delete(source);
       return undefined;
     }
-    // That task has succeeded, so the handler must not compensate.
-    if (history.has(`unkept:${name}`) && !this.host.run.cancelsOnce) {
-      throw this.host.refuse(history.text(`ended:${name}`));
-    }
-    const failure = (source instanceof Step ? source.failure : this.caught.get(name)) ?? this.steps.suppliedFailure(name) ?? this.failureOfTask(name);
+    history.checkKept(name);
+    const failure = (source instanceof Step ? source.failure : this.caught.get(name)) ?? this.steps.suppliedFailure(name) ?? this.steps.failureOfTask(name);
     if (failure.frozen) this.caught.set(name, failure);
     return failure.error;
-  }
-
-  private failureOfTask(name: string): Failure {
-    const position = this.history.position(`ended:${name}`);
-    if (this.history.has(`unknown:${name}`)) return this.steps.failure(name, position, new OutcomeUnknown(this.history.text(`ended:${name}`)));
-    const frozen = this.history.position(`cause:${name}`) === position - 1 ? this.history.text(`cause:${name}`) : "";
-    const summary = summaryIn(frozen);
-    try {
-      if (frozen) return this.steps.failure(name, position, Object.assign(thaw(frozen, this.kind, this.host.rules), summary));
-    } catch {
-      // The child's error has a class that only its own program knows.
-    }
-    const supersededBy = this.history.text(`winner:${name}`);
-    return this.steps.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), summary, supersededBy && { supersededBy }));
   }
 
   resultOf(source: Source): Soon<unknown> {

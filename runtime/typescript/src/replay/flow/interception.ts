@@ -5,7 +5,7 @@ import type { History } from "../history/history.js";
 import type { ChildTask, StepPlan } from "../history/sources.js";
 import { type Host, ignore, LEFT } from "../host/host.js";
 import type { End } from "../host/run.js";
-import { scopes } from "../host/scope.js";
+import { runIn, scopes, stepScope } from "../host/scope.js";
 
 /** After a step has spent so long in interceptors, the mesh is asked whether the run still holds its task. */
 const LONG_WAIT_MILLIS = 100;
@@ -79,7 +79,7 @@ export class Interception {
         if (performance.now() - beganAt > LONG_WAIT_MILLIS && host.takesWork) await scopes.run(undefined, () => host.run.confirm?.());
         step.signal.throwIfAborted(); // the try may have timed out while an interceptor was waiting
         if (!host.takesWork) throw host.loss ?? new Cancelled("the run has ended without this step");
-        return await scopes.run({ owner: host, step }, work, step);
+        return await runIn(stepScope(host, step), () => work(step));
       });
     };
   }

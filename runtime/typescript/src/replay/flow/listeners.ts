@@ -1,6 +1,7 @@
-import { Cancelled, withCauses } from "../../workflow/errors.js";
+import type { AsyncResource } from "node:async_hooks";
 import type { NextSignal } from "../history/sources.js";
-import type { Scope } from "../host/scope.js";
+import { listenerScope, runIn } from "../host/scope.js";
+import { isOrHasCancel } from "./cancellation.js";
 import type { Flow } from "./flow.js";
 import { FirstWait, type Open } from "./waits.js";
 
@@ -8,7 +9,9 @@ export interface Listener {
   next: NextSignal;
   /** Returns a source for the signal after `next`. */
   readonly follow: () => NextSignal;
-  readonly call: (scope: Scope, request: unknown) => Promise<unknown>;
+  /** The variables at the call of `listen`. */
+  readonly carried: AsyncResource;
+  readonly call: (request: unknown) => Promise<unknown>;
 }
 
 /** One call of a listener. */
@@ -46,7 +49,7 @@ export class Listeners {
     const { cancels, isEnding } = this.flow;
     const [oldest] = waits;
     if (this.open.size === 0 || !oldest || this.hearing || isEnding || cancels.stops > 0) return undefined;
-    if (!waits.every((it) => it.wait.hasPlace() && (it.isShielded || !cancels.isSeen))) return undefined;
+    if (!waits.every((it) => it.wait.hasPlace() && (it.scope.isShielded || !cancels.isSeen))) return undefined;
     return waits.length > 1 ? `${oldest.wait.call} ${turn}` : oldest.wait.call;
   }
 
@@ -66,7 +69,7 @@ export class Listeners {
    */
   dueBefore(ending: Open | undefined, waits: readonly Open[]): Listener | undefined {
     const { flow, flow: { cancels, history } } = this;
-    cancels.isShielded = waits.every((it) => it.isShielded);
+    cancels.enter(listenerScope(flow.host, waits));
     const first = [...this.open.values()].reduce((best, it) => (flow.position(it.next) < flow.position(best.next) ? it : best));
     if (flow.position(first.next) >= (ending?.position ?? Infinity) || history.has("unwind:")) return undefined;
     if (history.hasUnmet || flow.host.run.isDry) return undefined;
@@ -97,8 +100,8 @@ export class Listeners {
       hearing.end = end;
       host.wake();
     };
-    const scope = { owner: host, isShielded: paused.every((it) => it.isShielded), hearing };
-    listener.call(scope, request).then(() => finish({}), (error: unknown) => finish({ error }));
+    const scope = listenerScope(host, paused, hearing, listener.carried);
+    runIn(scope, () => listener.call(request)).then(() => finish({}), (error: unknown) => finish({ error }));
   }
 
   /** Returns the paused waits if the listener has ended, and notes its failure. The task's cancel is no failure. */
@@ -106,7 +109,7 @@ export class Listeners {
     if (!this.hearing?.end) return undefined;
     const { deferred, end, paused } = this.hearing;
     this.hearing = undefined;
-    const isCancel = this.flow.cancels.isSeen && withCauses(end.error).some((it) => it instanceof Cancelled);
+    const isCancel = this.flow.cancels.isSeen && isOrHasCancel(end.error);
     if ("error" in end && !isCancel) this.failure = { error: end.error };
     else for (const goOn of deferred) goOn();
     return paused;

@@ -10,7 +10,7 @@ const MAX_REASON = 340;
 
 /** Returns whether a source is a signal that has come, and that may still be set aside. */
 export function isUnchecked(flow: Flow, source: Source): source is NextSignal {
-  if (!(source instanceof NextSignal) || !source.schema || source.number > 0 || !flow.host.rules.setsAside) return false;
+  if (!(source instanceof NextSignal) || !source.schema || source.number > 0 || !flow.host.mode.setsAside) return false;
   return source.checked?.entry !== source.entry && flow.position(source) < Infinity && !flow.mailbox.isMarked(source.entry);
 }
 

@@ -6,6 +6,7 @@ import { Cancelled, PermanentFailure } from "../../workflow/errors.js";
 import type { Pending } from "../../workflow/task.js";
 import { Source } from "../history/sources.js";
 import { ignore, LEFT } from "../host/host.js";
+import { type Scope, shielded } from "../host/scope.js";
 import type { Flow } from "./flow.js";
 import type { Turns } from "./turns.js";
 import { AllWait } from "./waits.js";
@@ -41,7 +42,7 @@ export class Door {
       if (this.flow.halted || (this.flow.isEnding && scope && !scope.undo)) return undefined;
       if (this.turns.isOutOfTurn) throw host.refuse(OUT_OF_TURN);
       host.branches.addCall();
-      cancels.isShielded = scope?.isShielded === true || this.flow.isEnding;
+      cancels.enter(this.flow.isEnding ? shielded(scope ?? host.main) : (scope ?? host.main));
       return body();
     } catch (error) {
       if (error instanceof Cancelled) throw error;
@@ -105,8 +106,8 @@ export class Door {
 export class Started<T> implements Pending<T> {
   readonly [Symbol.toStringTag] = "Pending";
   #outcome: Promise<T> | undefined;
-  #isShielded = false;
-  #hearing: object | undefined;
+  /** The scope that waits for `#outcome`. */
+  #scope: Scope | undefined;
   #hasResult = false;
 
   constructor(readonly door: Door, readonly source: Source | Error) {}
@@ -128,16 +129,16 @@ export class Started<T> implements Pending<T> {
   /** Shares one wait among those who await. After a cancel, `uncancellable` may wait again, and a listener cannot share a paused wait. */
   #await(): Promise<T> {
     const { door } = this;
-    const { isShielded = false, hearing, step } = door.flow.host.scope ?? {};
-    if (this.#outcome && (this.#hasResult || (!step && isShielded === this.#isShielded && hearing === this.#hearing))) return this.#outcome;
+    const scope = door.flow.host.scope ?? door.flow.host.main;
+    const canShare = !scope.step && scope.isShielded === this.#scope?.isShielded && scope.hearing === this.#scope.hearing;
+    if (this.#outcome && (this.#hasResult || canShare)) return this.#outcome;
     const outcome = door.promise(() => door.get<T>(door.sourceOf(this)));
     outcome.then(
       () => ([this.#outcome, this.#hasResult] = [outcome, true]),
       () => (this.#outcome = undefined),
     );
     door.flow.host.branches.skipWatcher(outcome);
-    this.#isShielded = isShielded;
-    this.#hearing = hearing;
+    this.#scope = scope;
     return (this.#outcome = outcome);
   }
 }

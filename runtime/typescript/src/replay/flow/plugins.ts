@@ -57,6 +57,6 @@ export interface CallObserver {
 export interface Plugins {
   readonly branches: BranchObserver;
   readonly matchParts: PartMatcher;
-  createNaming(host: Host, history: History, kind: Kind): CallNaming;
+  createNaming(host: Host, history: History): CallNaming;
   createObserver(host: Host, history: History, warnings: Warnings, kind: Kind): CallObserver;
 }

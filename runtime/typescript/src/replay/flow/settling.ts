@@ -26,12 +26,18 @@ export class Settling {
     while (!(await this.advance(stand)));
   }
 
-  /** Settles for `unwind` or for an ending. All calls so far are then losers. */
+  /** Settles for `unwind` or for an ending. */
   async stopAll(hasReturned = false): Promise<void> {
-    const { history, host, started, steps } = this.flow;
+    const { history, steps } = this.flow;
     // An earlier run that has stored more has finished this settling.
-    if (host.rules.settles && history.isReplayed) await this.settle({ hasReturned });
+    if (history.isReplayed) await this.settle({ hasReturned });
     while (steps.running.size > 0) await steps.awaitWork();
+    this.dropAll();
+  }
+
+  /** Makes losers of all calls so far, once no step works. */
+  dropAll(): void {
+    const { started, steps } = this.flow;
     steps.failOpen(new Cancelled("the handler has unwound before this step had an outcome"));
     for (const it of started) it.isWanted = false;
   }

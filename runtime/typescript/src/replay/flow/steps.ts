@@ -1,8 +1,8 @@
 import { textOf } from "../../values/data.js";
 import { messageOf } from "../../values/errors.js";
-import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, RetryAfter, StepStopped, TimedOut, WrongVersion } from "../../workflow/errors.js";
+import { Cancelled, describe, isOutcomeUnknown, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, StepStopped, TimedOut, WrongVersion } from "../../workflow/errors.js";
 import { isPermanent, type Kind } from "../../workflow/kinds.js";
-import { freeze, freezeUnknown, thaw, unknownOutcome } from "../history/failures.js";
+import { freeze, freezeUnknown, summaryIn, thaw, unknownOutcome } from "../history/failures.js";
 import type { HandlerValues } from "../history/handler-values.js";
 import type { Entry, History } from "../history/history.js";
 import { type Failure, isStep, type Source, type Step } from "../history/sources.js";
@@ -69,7 +69,7 @@ export class Steps implements TryListener {
       const position = frozen === unknownOutcome(step.name) ? history.nextPosition() : unseen.position;
       step.failure = { position, error: this.thaw(step.name, frozen), frozen };
     }
-    if (this.host.rules.settles) {
+    if (this.host.mode.isExact) {
       this.lost.meet(step);
       step.failure = this.suppliedFailure(step.name) ?? step.failure;
     }
@@ -80,6 +80,21 @@ export class Steps implements TryListener {
   suppliedFailure(name: string): Failure | undefined {
     const entry = this.history.entries.get(`supplied:${name}`);
     return entry?.value ? this.failure(name, entry.position, new PermanentFailure(textOf(entry.value))) : undefined;
+  }
+
+  /** Returns the failure of a child or a predecessor. */
+  failureOfTask(name: string): Failure {
+    const position = this.history.position(`ended:${name}`);
+    if (this.history.has(`unknown:${name}`)) return this.failure(name, position, new OutcomeUnknown(this.history.text(`ended:${name}`)));
+    const frozen = this.history.position(`cause:${name}`) === position - 1 ? this.history.text(`cause:${name}`) : "";
+    const summary = summaryIn(frozen);
+    try {
+      if (frozen) return this.failure(name, position, Object.assign(thaw(frozen, this.kind, this.host.mode), summary));
+    } catch {
+      // The child's error has a class that only its own program knows.
+    }
+    const supersededBy = this.history.text(`winner:${name}`);
+    return this.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), summary, supersededBy && { supersededBy }));
   }
 
   private listingOf(name: string): Kind {
@@ -93,7 +108,7 @@ export class Steps implements TryListener {
 
   thaw(name: string, frozen: string): Error {
     try {
-      return thaw(frozen, this.listingOf(name), this.host.rules);
+      return thaw(frozen, this.listingOf(name), this.host.mode);
     } catch (error) {
       throw this.host.wrongVersion(`this code cannot create the failure of '${name}' again: ${messageOf(error)}`);
     }
@@ -101,13 +116,13 @@ export class Steps implements TryListener {
 
   /** Copies an error, and warns if the copy lacks something. */
   failure(name: string, position: number, thrown: unknown): Failure {
-    if (this.host.rules.settles && name.startsWith("child:") && isOutcomeUnknown(thrown)) {
+    if (this.host.mode.isExact && name.startsWith("child:") && isOutcomeUnknown(thrown)) {
       const frozen = freezeUnknown(messageOf(thrown));
       return { position, error: this.thaw(name, frozen), frozen };
     }
-    const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.rules);
+    const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.mode);
     const { add: warn } = this.values.warnings;
-    if (losses.length > 0 && this.host.rules.warnsOfCopies) {
+    if (losses.length > 0 && this.host.mode.warnsOfCopies) {
       warn(
         `the handler of '${this.kind.name}' gets a copy of the error of '${name}' that lacks ${losses.slice(0, 5).join(", ")};` +
           " list your classes in the 'errors' of the kind, and decide by fields that are plain data",
@@ -220,7 +235,7 @@ export class Steps implements TryListener {
 
   /** Starts the timers of the timed-out tries with an undo that still work, because the run ends. */
   leaveOverdue(): void {
-    if (!this.host.rules.settles) return;
+    if (!this.host.mode.isExact) return;
     const overdue = this.tries.awaitedOverdue.filter((it) => it.plan.hasUndo);
     for (const step of overdue) this.lost.untimed.add(step);
     this.lost.startTimers((it) => overdue.includes(it));
@@ -234,7 +249,7 @@ export class Steps implements TryListener {
     for (const step of this.queued) {
       if (this.running.size === MAX_PARALLEL) break;
       if (!mayStart(step)) continue;
-      this.isHeldBack = this.host.rules.settles && this.host.run.orders?.isHandingOver === true;
+      this.isHeldBack = this.host.mode.isExact && this.host.run.orders?.isHandingOver === true;
       if (this.isHeldBack) break;
       this.queued.delete(step);
       this.running.add(step);
@@ -244,7 +259,7 @@ export class Steps implements TryListener {
   }
 
   announce(due: readonly Step[]): void {
-    if (!this.host.rules.settles) return;
+    if (!this.host.mode.isExact) return;
     for (const { name, plan: { hasUndo, isAtMostOnce } } of due) {
       if (!(hasUndo || isAtMostOnce) || this.history.has(`announced:${name}`)) continue;
       this.history.store(`announced:${name}`, `${this.tries.keyOf(name)}${hasUndo ? " undo" : ""}${isAtMostOnce ? " once" : ""}`);
@@ -257,7 +272,7 @@ export class Steps implements TryListener {
    */
   async start(due: Step[], outlastsCancel: (step: Step) => boolean, goesAhead = false): Promise<void> {
     for (const step of due) if (step.plan.isAtMostOnce) this.storeUnseen(step, unknownOutcome(step.name));
-    for (const step of due) if (step.isShielded) this.history.markUncancellable(step.name);
+    for (const step of due) if (step.isShielded) this.history.requests.late?.expect(step.name);
     if (!goesAhead) await this.history.flush();
     for (const step of due) {
       this.host.checkGoesOn();
@@ -333,7 +348,8 @@ export class Steps implements TryListener {
       step.failure = { position: history.nextPosition(), error: this.thaw(step.name, frozen), frozen };
       this.storeUnseen(step, frozen);
     } else {
-      step.failure = { ...this.failure(step.name, history.nextPosition(), outcome.error), original: outcome.error, tookMillis: step.tookMillis };
+      const original = this.host.mode.showsOriginalErrors ? outcome.error : undefined;
+      step.failure = { ...this.failure(step.name, history.nextPosition(), outcome.error), original, tookMillis: step.tookMillis };
       if (step.plan.isAtMostOnce) this.storeUnseen(step, step.failure.frozen);
       else this.failed.push(step);
     }

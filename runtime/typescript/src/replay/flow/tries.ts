@@ -11,7 +11,7 @@ import { idempotencyKeyOf } from "../history/identities.js";
 import type { Step } from "../history/sources.js";
 import { ADDITIONS, storing } from "../history/unsent-requests.js";
 import { type Host, LEFT } from "../host/host.js";
-import { scopes } from "../host/scope.js";
+import { runIn, stepScope } from "../host/scope.js";
 import { type Chunks, Halves } from "./chunks.js";
 import { Deadlines } from "./deadlines.js";
 import { LOST_MILLIS } from "./lost-tries.js";
@@ -117,18 +117,18 @@ export class Tries {
     return ended;
   }
 
-  /** Returns whether the result of a step still reaches the clean-up after a stop. */
+  /** Returns whether the result of a step still counts after the loss of its run. */
   private mayEndLate(step: Step): boolean {
-    return step.isShielded && this.host.isAtLevel3 && !this.host.rules.settles;
+    return step.isShielded && this.history.requests.late !== undefined;
   }
 
   private work(source: Step): Promise<void> {
     const { name, plan: { work, context, isAtMostOnce, onTaskCall } } = source;
-    const { rules, run } = this.host;
+    const { mode, run } = this.host;
     const step = new Try(source, isAtMostOnce && this.mayEndLate(source), this, () => deadlines.beat());
-    const beganAt = rules.timesSteps ? performance.now() : 0;
+    const beganAt = mode.timesSteps ? performance.now() : 0;
     const noteLength = (): void => {
-      if (rules.timesSteps) source.tookMillis = Math.floor(performance.now() - beganAt);
+      if (mode.timesSteps) source.tookMillis = Math.floor(performance.now() - beganAt);
     };
     const working: Working = { source };
     const expire = (error: TimedOut): void => {
@@ -145,13 +145,12 @@ export class Tries {
       this.observer.endTry(name);
       const hasExpired = working.timedOutAt !== undefined;
       if (!hasExpired) noteLength();
-      else if (rules.settles) this.host.wake();
+      else if (mode.isExact) this.host.wake();
       return !hasExpired;
     };
     const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
-    const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step, onTaskCall }, call);
     this.working.set(step, working); // the work may end its own run at once
-    working.returned = context ? context.runInAsyncScope(inScope) : inScope();
+    working.returned = runIn(stepScope(this.host, step, context, onTaskCall), call);
     return working.returned.then(
       (result) => (leavesInTime() ? this.keep(source, result) : undefined),
       (error: unknown) => (leavesInTime() ? this.listener.finish(source, { error }) : undefined),
@@ -178,9 +177,9 @@ export class Tries {
 
   private addResult(step: Step, result: Data): void {
     const { requests } = this.history;
-    const isTagged = !this.host.rules.marksHistory && typeof step.fresh === "string" && hasTags(step.fresh);
+    const isTagged = !this.host.mode.marksHistory && typeof step.fresh === "string" && hasTags(step.fresh);
     if (isTagged) this.history.markAdditions();
-    if (this.mayEndLate(step)) requests.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
+    if (this.mayEndLate(step)) requests.late?.add(step.name, result, isTagged ? ADDITIONS : undefined);
     const request = storing(step.name, result, step.tookMillis);
     if (step.plan.isRepeatable && !step.isShielded) requests.addRepeatable(request);
     else requests.addAhead(request);
@@ -200,14 +199,14 @@ export class Tries {
 
   /** Returns a rejection that belongs to a step, whichever callback drops it. */
   rejection(step: StepContext, reason: Error): Promise<never> {
-    return scopes.run({ owner: this.host, step }, () => Promise.reject(reason));
+    return runIn(stepScope(this.host, step), () => Promise.reject(reason));
   }
 
   /** @param spares whether the steps inside `uncancellable` that start at most once go on */
   abort(reason: () => Error, spares: boolean): void {
     this.observer.rest();
     for (const step of this.working.keys()) {
-      if (!(spares && step.isSpared)) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
+      if (!(spares && step.isSpared)) runIn(stepScope(this.host, step), () => step.abort(reason()));
     }
   }
 
@@ -216,7 +215,7 @@ export class Tries {
     for (const [step, { source }] of this.working) {
       if (step.isOver || !applies(source)) continue;
       source.isInterrupted = true;
-      scopes.run({ owner: this.host, step }, () => step.abort(reason()));
+      runIn(stepScope(this.host, step), () => step.abort(reason()));
     }
   }
 
@@ -246,12 +245,12 @@ export class Tries {
   }
 
   get isIdle(): boolean {
-    return this.working.size + this.ending.size === 0 && !this.history.requests.late.sent;
+    return this.working.size + this.ending.size === 0 && !this.history.requests.late?.sent;
   }
 
   /** Resolves when all work has returned, and its late results are sent. */
   async idle(): Promise<void> {
     await Promise.allSettled([...Array.from(this.working.values(), async (it) => it.returned), ...this.ending]);
-    await this.history.requests.late.sent;
+    await this.history.requests.late?.sent;
   }
 }

@@ -1,8 +1,9 @@
 import { type Soon, soon } from "../../values/soon.js";
 import { Cancelled } from "../../workflow/errors.js";
-import { isStep, NextSignal, type Source, type Step } from "../history/sources.js";
+import { isStep, NextSignal, type Source } from "../history/sources.js";
 import { type Host, ignore, RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
+import { type Scope, shielded } from "../host/scope.js";
 import { STOPPED } from "./cancellation.js";
 import { Choice } from "./choice.js";
 import type { Flow } from "./flow.js";
@@ -82,9 +83,10 @@ export class Turns {
     const { cancels, host } = this.flow;
     for (const source of wait.sources) this.checkNoRival(source);
     host.wake();
-    const isShielded = cancels.isShielded || (wait.sources.length > 0 && wait.sources.every((it) => isStep(it) && it.plan.isDraw));
+    const isDraw = wait.sources.length > 0 && wait.sources.every((it) => isStep(it) && it.plan.isDraw);
+    const scope = isDraw ? shielded(cancels.scope) : cancels.scope;
     const list = this.listeners.hearing && !this.listeners.isInside ? this.listeners.hearing.paused : this.open;
-    return new Promise((resolve, reject) => list.push({ wait, isShielded, resolve, reject, position: Infinity, knownAt: -1 }));
+    return new Promise((resolve, reject) => list.push({ wait, scope, resolve, reject, position: Infinity, knownAt: -1 }));
   }
 
   /** @param isLast whether the turn comes only when no other call waits */
@@ -128,35 +130,29 @@ export class Turns {
     return [this.open, this.listeners.hearing?.paused].some((list) => list?.some(({ wait }) => wait.sources.some(isRival)));
   }
 
-  /** Gets each started call that has not lost and that the handler has not got. After a cancel, only those inside `uncancellable` are left. */
-  awaitStarted(isShielded: boolean): Promise<void> {
-    const { cancels, host } = this.flow;
-    const isCancelled = host.rules.settles && cancels.isSeen;
-    return this.getAll(() => this.flow.notGot().filter((it) => it.isShielded || !isCancelled), isShielded);
-  }
-
   /** Gets calls one by one, until `left` returns no more. */
-  async getAll(left: () => Source[], isShielded: boolean): Promise<void> {
+  async getAll(left: () => Source[], scope: Scope): Promise<void> {
     const { cancels } = this.flow;
     for (let sources = left(); sources.length > 0; sources = left()) {
       for (const it of sources) {
         if (!it.isWanted || it.isSeen) continue;
-        cancels.isShielded = isShielded || cancels.isSticking;
+        cancels.enter(cancels.isSticking ? shielded(scope) : scope);
         await this.wait(new AllWait(this.flow, it.entry, [it], () => (it.hasGivenResult = true)));
       }
     }
   }
 
-  /** Runs these steps of a failed handler to their ends, and starts no others. */
-  async finishOnly(owed: readonly Step[]): Promise<void> {
-    const { cancels, history, steps, values } = this.flow;
-    await steps.drain();
-    for (const step of steps.all) if (!owed.includes(step)) steps.giveUp(step);
-    for (const step of owed) {
-      cancels.isShielded = true;
-      await this.run(this.wait(new EndWait(this.flow, step)));
-      if (!history.has(step.entry)) values.warnings.add(`step '${step.name}' inside uncancellable has failed, too; fix the cause, and retry this task`);
-    }
+  /** Lets a shielded call of a failed handler come to its end. */
+  awaitEnd(source: Source): Promise<void> {
+    this.flow.cancels.enter(shielded(this.flow.host.main));
+    return this.run(this.wait(new EndWait(this.flow, source)));
+  }
+
+  /** Meets all open waits. The call at hand stays the same. */
+  meetWaits(): void {
+    const { scope } = this.flow.cancels;
+    this.waiting.missing();
+    this.flow.cancels.enter(scope);
   }
 
   /** Gives no more turns to the code that waits now. */
@@ -191,12 +187,12 @@ export class Turns {
     return this.leaving;
   }
 
-  /** Cuts off the waits of an ended handler that do not go on. After a return, their children are losers. */
+  /** Cuts off the waits of an ended handler that do not go on. */
   private abandonLeftovers(hasReturned: boolean): void {
-    const goesOn = (it: Open): boolean => it.isShielded || (hasReturned && it.wait.sources.some(isStep));
+    const goesOn = (it: Open): boolean => it.scope.isShielded || (hasReturned && it.wait.sources.some(isStep));
     for (const it of this.open.splice(0)) {
       (goesOn(it) ? this.open : this.abandoned).push(it);
-      if (!goesOn(it) && hasReturned && this.flow.host.rules.settles) for (const source of it.wait.sources) source.isWanted = false;
+      if (!goesOn(it) && hasReturned) this.flow.endings.abandon?.(it.wait.sources);
     }
   }
 
@@ -323,7 +319,7 @@ export class Turns {
     this.checkGoesOn();
     list.splice(list.indexOf(settler), 1);
     this.isBetweenTurns = false;
-    this.isLongTurn = this.flow.host.rules.awaitsTicks && this.open.length > 0;
+    this.isLongTurn = this.flow.host.mode.awaitsTicks && this.open.length > 0;
     this.flow.host.branches.beginTurn(sources.filter(isTakenSignal).map((it) => it.signal));
     wakeHandler();
   }
@@ -333,12 +329,7 @@ export class Turns {
     const wait = enter(this.flow, open);
     this.choice.record(wait);
     if (wait.isBarred()) cancels.checkMayStart();
-    if (this.flow.host.rules.settles && (cancels.hasHit(wait.call) || wait.position() === Infinity)) throw this.settling.storeCancel(wait.call);
-    cancels.replay(wait.call);
-    if (wait.position() === Infinity) {
-      this.waiting.missing();
-      this.flow.beginNew(enter(this.flow, open).call); // throws the cancel
-    }
+    this.flow.endings.deliverCancel(wait);
     return wait.finish();
   }
 }

@@ -37,10 +37,10 @@ export class Waiting {
    * @param listened the signals that a listener would get here
    */
   async advance(turn: number, listened: readonly string[], pollMillis: number): Promise<boolean> {
-    const { cancels, history, host } = this.flow;
+    const { cancels, history } = this.flow;
     const awaited = this.missing();
     if (listened.length > 0 && this.open.some((it) => it.wait instanceof UntilWait)) for (const it of listened) history.noteAsked(it);
-    const cancelled = host.rules.settles && cancels.isPending && this.open.find((it) => !it.isShielded);
+    const cancelled = cancels.needsSettling && this.open.find((it) => !it.scope.isShielded);
     if (cancelled) return this.settleFor(cancelled);
     await (history.lacksCancel ? history.refresh() : this.work(awaited, turn, listened, pollMillis));
     return false;
@@ -57,7 +57,7 @@ export class Waiting {
   }
 
   private spared(): Source[] {
-    return this.open.flatMap((it) => (it.isShielded ? enter(this.flow, it).missing() : []));
+    return this.open.flatMap((it) => (it.scope.isShielded ? enter(this.flow, it).missing() : []));
   }
 
   private async work(awaited: Source[], turn: number, listened: readonly string[], pollMillis: number): Promise<void> {
@@ -99,7 +99,7 @@ export class Waiting {
   /** Returns whether this is a lone repeatable step that needs no commit before its work. */
   private mayGoAhead(step: Step, awaited: readonly Source[]): boolean {
     const { history, host, steps } = this.flow;
-    if (!step.plan.isRepeatable || !host.hasRunStep || step.isShielded || this.open.some((it) => it.isShielded)) return false;
+    if (!step.plan.isRepeatable || !host.hasRunStep || step.isShielded || this.open.some((it) => it.scope.isShielded)) return false;
     if (this.open.length > 1 || awaited.length > 1 || awaited[0] !== step || steps.running.size + steps.paused.size > 1) return false;
     history.addState();
     return history.requests.holdsOnlyRepeatable;
@@ -108,7 +108,7 @@ export class Waiting {
   /** Ends the run for a wait, or gives the task back if only the stop of the worker keeps a step from starting. */
   private async suspend(entries: string[]): Promise<void> {
     const { history, host, steps } = this.flow;
-    if (host.rules.settles && !steps.tries.isIdle) await steps.tries.awaitStops();
+    if (host.mode.isExact && !steps.tries.isIdle) await steps.tries.awaitStops();
     steps.leaveOverdue();
     if (!steps.isHeldBack) return this.leave({ waitFor: bounded([...new Set(entries)]) });
     history.note([]);
@@ -121,11 +121,11 @@ export class Waiting {
   private note(): void {
     const { history, host, steps } = this.flow;
     const payload = host.hasRunStep ? "" : dataOf(host.run.claimed, "payload");
-    const mustWait = host.hasRunStep || (host.rules.settles && [...steps.running].some((it) => it.isShielded));
+    const mustWait = host.hasRunStep || (host.mode.isExact && [...steps.running].some((it) => it.isShielded));
     if (mustWait || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
-      if (!host.hasRunStep && !host.isBegunStored && !host.rules.marksHistory) history.store("begun:");
+      if (!host.hasRunStep && !host.isBegunStored && !host.mode.marksHistory) history.store("begun:");
       history.note(steps.running);
-    } else if (host.rules.marksHistory) {
+    } else if (host.mode.marksHistory) {
       history.requests.addStart([history.noteOf(steps.running)]);
     } else {
       history.requests.addStart([storing("begun:"), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);

@@ -3,6 +3,7 @@
 import { WrongVersion } from "../../workflow/errors.js";
 import { OLD_WAY, TIMER } from "../history/history.js";
 import { NextSignal, type Source, Step } from "../history/sources.js";
+import type { Scope } from "../host/scope.js";
 import type { Flow } from "./flow.js";
 
 export const MAX_AWAITED = 100;
@@ -31,7 +32,7 @@ export interface Settler {
 
 export interface Open extends Settler {
   readonly wait: Wait;
-  readonly isShielded: boolean;
+  readonly scope: Scope;
   /** The wait's position, which holds while the history has the length `knownAt`. This keeps a fan-out cheap. */
   position: number;
   knownAt: number;
@@ -39,7 +40,7 @@ export interface Open extends Settler {
 
 /** Makes a wait the call at hand. */
 export function enter(flow: Flow, open: Open): Wait {
-  flow.cancels.isShielded = open.isShielded;
+  flow.cancels.enter(open.scope);
   return open.wait;
 }
 
@@ -110,7 +111,7 @@ export class AllWait<T> implements Wait<T> {
       flow.take(source);
       flow.checkPlace(source);
     }
-    const hides = flow.host.rules.settles && !this.sources.every((it) => flow.hasResult(it));
+    const hides = flow.host.mode.isExact && !this.sources.every((it) => flow.hasResult(it));
     let failure: Error | undefined;
     for (const source of this.sources) {
       // The first failure hides the results, and each later unknown outcome, so an exact handler has not got those.
@@ -196,7 +197,7 @@ export class FirstWait implements Wait<number> {
     flow.history.meetWait(sources);
     // The decision crosses the border, and a wrong version stores nothing.
     for (const it of sources) if (flow.history.has(it.entry)) flow.checkPlace(it);
-    flow.cross(this.call, !(this.hasWaited && flow.host.rules.settles)); // a failure during the wait is left to the next border
+    flow.cross(this.call, !(this.hasWaited && flow.host.mode.isExact)); // a failure during the wait is left to the next border
     flow.mismatch = undefined;
     const winner = this.winner();
     flow.history.reach(flow.position(winner));

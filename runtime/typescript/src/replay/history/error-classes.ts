@@ -42,16 +42,16 @@ export class ErrorClasses {
   }
 
   /** Returns the nearest known class of a thrown value, and whether that is its own class. */
-  classOf(thrown: unknown): { className: string; type: ErrorClass; isExact: boolean } {
+  classOf(thrown: unknown): { className: string; type: ErrorClass; isOwnClass: boolean } {
     // Zod's errors do not have the prototype of their class.
     const claimed = this.known.find((it) => Object.hasOwn(it, Symbol.hasInstance) && thrown instanceof it && it.name === thrown.name);
-    if (claimed) return { className: claimed.name, type: claimed, isExact: true };
+    if (claimed) return { className: claimed.name, type: claimed, isOwnClass: true };
     const own: unknown = Object.getPrototypeOf(thrown ?? {});
     for (let prototype = own; prototype; prototype = Object.getPrototypeOf(prototype)) {
       const found = [...this.byName].findLast(([, it]) => it.prototype === prototype);
-      if (found) return { className: found[0], type: found[1], isExact: prototype === own };
+      if (found) return { className: found[0], type: found[1], isOwnClass: prototype === own };
     }
-    return { className: "Error", type: Error, isExact: false };
+    return { className: "Error", type: Error, isOwnClass: false };
   }
 
   /** Returns the place of a class in the list, if nothing else would tell the class in the next build. */

@@ -9,7 +9,8 @@ import { parse } from "../../values/reading.js";
 import { parseTagged } from "../../values/tags.js";
 import { write } from "../../values/writer.js";
 import { NotCompleted, OutcomeUnknown, PermanentFailure, StepStopped, WrongVersion } from "../../workflow/errors.js";
-import { RULES_OF_05, type RunRules } from "../host/rules.js";
+import type { Host } from "../host/host.js";
+import { RunMode } from "../host/run-mode.js";
 import { ErrorClasses, type Listing, simpleNameOf } from "./error-classes.js";
 import { freezeHeaders, type StoredHeaders, thawHeaders } from "./http-headers.js";
 
@@ -73,14 +74,14 @@ class Writer {
   private errors = 0;
   private room = MAX_BYTES;
 
-  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean, private readonly rules: RunRules) {}
+  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean, private readonly mode: RunMode) {}
 
   write(thrown: unknown): Stored {
     const whole = messageOf(thrown);
     const message = this.fits("the end of its message", () => whole) ? whole : whole.slice(0, 500);
     const source = isObject(thrown) ? thrown : {};
-    const { className, type, isExact } = this.classes.classOf(thrown);
-    if (!isExact) this.losses.add(isError(thrown) ? `the class ${thrown.constructor.name}` : "its type, which is no Error");
+    const { className, type, isOwnClass } = this.classes.classOf(thrown);
+    if (!isOwnClass) this.losses.add(isError(thrown) ? `the class ${thrown.constructor.name}` : "its type, which is no Error");
     const stored: Stored = { message, type: LANGUAGE + className };
     if (typeof source["name"] === "string") stored.name = source["name"].slice(0, 100);
     if (typeof source["stack"] === "string") stored.stack = source["stack"].slice(0, MAX_STACK);
@@ -94,11 +95,11 @@ class Writer {
     if (!("headers" in stored.fields)) Object.assign(stored, this.headers("headers", source));
     if (!("response" in stored.fields) && isObject(source["response"])) {
       Object.assign(stored, this.headers("responseHeaders", source["response"]));
-      stored.fields["response"] = this.fields(source["response"], this.rules.keepsResponses ? OF_A_WHOLE_RESPONSE : OF_A_RESPONSE, "response.");
+      stored.fields["response"] = this.fields(source["response"], this.mode.keepsResponses ? OF_A_WHOLE_RESPONSE : OF_A_RESPONSE, "response.");
       this.losses.delete("the field 'response'");
       this.losses.add("the rest of the field 'response' besides its status and data");
     }
-    const original = this.rules.namesErrors && isError(thrown) && (thrownAs.get(thrown) ?? simpleNameOf(thrown));
+    const original = this.mode.namesErrors && isError(thrown) && (thrownAs.get(thrown) ?? simpleNameOf(thrown));
     if (original && original !== className) stored.thrownAs = original;
     const listed = this.classes.placeOf(type, stored.name);
     this.hasNamelessClass ||= listed !== undefined;
@@ -111,7 +112,7 @@ class Writer {
   }
 
   private headers(key: "headers" | "responseHeaders", source: Record<string, unknown>): Partial<Stored> {
-    const headers = this.rules.keepsResponses && freezeHeaders(source["headers"]);
+    const headers = this.mode.keepsResponses && freezeHeaders(source["headers"]);
     return headers && this.fits("its headers", () => headers) ? { [key]: headers } : {};
   }
 
@@ -131,9 +132,9 @@ class Writer {
   }
 }
 
-export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, rules = RULES_OF_05): Frozen {
+export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, mode = RunMode.TYPED): Frozen {
   try {
-    const writer = new Writer(new ErrorClasses(kind, rules.guesses), isAtLevel3, rules);
+    const writer = new Writer(new ErrorClasses(kind, mode.guesses), isAtLevel3, mode);
     const entry = write("the error", writer.write(thrown), isAtLevel3).text;
     return { entry, losses: [...writer.losses], hasNamelessClass: writer.hasNamelessClass };
   } catch {
@@ -142,9 +143,9 @@ export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, rules
 }
 
 /** Returns the value of `note:failure`, if it fits. An exact run leaves parts out until it does. */
-export function failureNote(token: number, thrown: unknown, kind: Listing, isAtLevel3: boolean, rules: RunRules): string | undefined {
-  const { entry } = freeze(thrown, kind, isAtLevel3, rules);
-  const forms = rules.namesErrors ? formsWithSummary(parseTagged(entry) as Stored) : [entry];
+export function failureNote(token: number, thrown: unknown, kind: Listing, { isAtLevel3, mode }: Host): string | undefined {
+  const { entry } = freeze(thrown, kind, isAtLevel3, mode);
+  const forms = mode.namesErrors ? formsWithSummary(parseTagged(entry) as Stored) : [entry];
   return forms.map((it) => `${token} ${it}`).find((it) => sizeOf(it) <= MAX_NOTE_BYTES);
 }
 
@@ -177,8 +178,8 @@ export function freezeUnknown(message: string): string {
 }
 
 /** Creates a stored failure again. Throws if its class is unknown. */
-export function thaw(entry: string, kind: Listing, rules = RULES_OF_05): Error {
-  return build(parseTagged(entry) as Stored, new ErrorClasses(kind, rules.guesses));
+export function thaw(entry: string, kind: Listing, mode = RunMode.TYPED): Error {
+  return build(parseTagged(entry) as Stored, new ErrorClasses(kind, mode.guesses));
 }
 
 function build(stored: Stored, classes: ErrorClasses): Error {

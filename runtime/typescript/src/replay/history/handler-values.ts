@@ -6,6 +6,7 @@ import { bytes, type Schema } from "../../values/schema.js";
 import type { Soon } from "../../values/soon.js";
 import type { Kind } from "../../workflow/kinds.js";
 import type { Host } from "../host/host.js";
+import { RunMode } from "../host/run-mode.js";
 import { Defaults } from "./defaults.js";
 import type { History } from "./history.js";
 import { Warnings } from "./warnings.js";
@@ -18,9 +19,9 @@ export class HandlerValues {
 
   constructor(private readonly host: Host, history: History, kind: Kind) {
     this.warnings = new Warnings(host, history, kind);
-    const isStrict = kind.strict === true || kind.exact === true;
-    const onlyWarns = kind.exact === true && !host.rules.projectsValues;
-    this.rules = { isStrict, onlyWarns, isExact: host.rules.projectsValues, keepsTypes: host.isAtLevel3, isAs04: host.isAs04, warn: this.warnings.add };
+    const isStrict = kind.strict === true || host.mode.hasExactKind;
+    const onlyWarns = host.mode === RunMode.OLDER_TASK;
+    this.rules = { isStrict, onlyWarns, projects: host.mode.projectsValues, keepsTypes: host.isAtLevel3, isAs04: host.isAs04, warn: this.warnings.add };
     this.defaults = new Defaults(host, history, this.warnings, !hasValuesOf04(this.rules));
   }
 

@@ -176,13 +176,13 @@ export class History {
   }
 
   /** Whether the history has `mesh.exact`, or the run has requested it. */
-  get isExact(): boolean {
-    return this.host.rules.marksHistory && (this.hasRequestedExact || this.has(EXACT));
+  get hasExactMark(): boolean {
+    return this.host.mode.marksHistory && (this.hasRequestedExact || this.has(EXACT));
   }
 
   /** Whether the mesh has told of a cancel that the run has yet to read. */
   get lacksCancel(): boolean {
-    return this.host.run.orders?.isCancelled === true && this.host.rules.settles && !this.hasReadCancel && !this.has("cancel:");
+    return this.host.run.orders?.isCancelled === true && this.host.mode.isExact && !this.hasReadCancel && !this.has("cancel:");
   }
 
   /** Whether no earlier run has come further than this one. */
@@ -204,6 +204,16 @@ export class History {
     if (this.unmet.size > 0) for (const prefix of ["", "start:", "failed:", "announced:"]) this.unmet.delete(prefix + name);
     this.openSteps.delete(name);
     this.noteAsked(name);
+  }
+
+  /** Only an exact run meets `mesh.exact`, so any other is a wrong version. */
+  meetExactMark(): void {
+    if (this.host.mode.marksHistory) this.meet(EXACT);
+  }
+
+  /** Fails the task for good if the result of another task is lost. That task has succeeded, so the handler must not compensate. */
+  checkKept(name: string): void {
+    if (this.has(`unkept:${name}`) && this.host.mode.isTyped) throw this.host.refuse(this.text(`ended:${name}`));
   }
 
   noteAsked(entry: string): void {
@@ -275,14 +285,14 @@ export class History {
 
   /** Requests the mark of an exact run once. The copy lacks that entry, so the very first steps still find an empty history. */
   markExact(): void {
-    if (this.hasRequestedExact || !this.host.rules.marksHistory) return;
+    if (this.hasRequestedExact || !this.host.mode.marksHistory) return;
     this.hasRequestedExact = true;
     if (!this.has(EXACT)) this.requests.setOpening(unsent(EXACT, this.host.begunRequest));
   }
 
   /** Keeps workers of release 0.4 from going on with this task. A result that has tags must follow at once. */
   markAdditions(): void {
-    if (!this.hasAdditions && !this.host.rules.marksHistory) this.requests.addAhead(storing(ADDITIONS, "true"));
+    if (!this.hasAdditions && !this.host.mode.marksHistory) this.requests.addAhead(storing(ADDITIONS, "true"));
     this.hasAdditions = true;
   }
 
@@ -322,11 +332,6 @@ export class History {
   flush(): Promise<void> | undefined {
     this.addState();
     return this.requests.flush();
-  }
-
-  /** Marks a step or a child that begins inside `uncancellable`, for later repairs. */
-  markUncancellable(call: string): void {
-    if (this.host.isAtLevel3 && !this.host.rules.settles) this.requests.add(storing("note:uncancellable", call));
   }
 
   /** Adds the latest value of each tag, but none that a replay has only passed through. */

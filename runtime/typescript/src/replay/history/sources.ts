@@ -6,6 +6,7 @@ import type { Schema } from "../../values/schema.js";
 import { StepStopped } from "../../workflow/errors.js";
 import type { ErrorClass } from "../../workflow/kinds.js";
 import type { CallId, RunningStep, Undone } from "../../workflow/task.js";
+import type { Scope } from "../host/scope.js";
 import { type Mailbox, signalEntry } from "./mailbox.js";
 
 /** A timer or a predecessor, and the base of steps, children and signals. */
@@ -17,10 +18,8 @@ export class Source {
   hasGivenResult = false;
   /** Whether the task waits for this step or child; not for a loser. */
   isWanted = true;
-  /** Whether this step or child was started inside `uncancellable`. */
-  isShielded = false;
-  /** The undo that has started this step or child. */
-  undoing: object | undefined;
+  /** The scope that has started this step or owned child. */
+  scope: Scope | undefined;
   /** Whether this timer may be that of a call which the code has lost. */
   isLate = false;
   readonly failedEntry: string;
@@ -31,6 +30,10 @@ export class Source {
 
   get entry(): string {
     return this.name;
+  }
+
+  get isShielded(): boolean {
+    return this.scope?.isShielded === true;
   }
 
   /** The name of the call that waits for this source alone. */
@@ -143,6 +146,11 @@ export class Step extends Source {
 
   constructor(name: string, schema: Schema<unknown> | undefined, readonly plan: StepPlan) {
     super(name, schema);
+  }
+
+  /** Whether a cancel or an `unwind` has left the step without an outcome. Every run gives it the same failure. */
+  get isCutOff(): boolean {
+    return this.failure?.frozen === "";
   }
 
   /** Whether no retry of the task may run the step again after this failure. */

@@ -1,7 +1,6 @@
 import { type Data, field, sizeOf } from "../../values/data.js";
 import { type Host, ignore } from "../host/host.js";
 import type { End, StepRequest } from "../host/run.js";
-import { LateResults } from "./late.js";
 
 const BATCH_BYTES = 128 * 1024;
 /** The most that the mesh adds to the size of a value. */
@@ -24,6 +23,19 @@ export interface Unsent {
   readonly body: StepRequest | Promise<StepRequest>;
   /** Grows when a promised body is ready. */
   size: number;
+}
+
+/** Sends the results of shielded steps even after the loss of their run. */
+export interface LateSender {
+  /** Resolves when no late report is under way; undefined before the first. */
+  readonly sent: Promise<void> | undefined;
+  readonly isPending: boolean;
+  /** Notes that a shielded step or child begins. */
+  expect(call: string): void;
+  /** @param mark a step of the library that must precede this result */
+  add(step: string, value: Data, mark?: string): void;
+  confirm(entry: string): void;
+  sendIfLost(): void;
 }
 
 export function unsent(entry: string, body: Unsent["body"], valueBytes = 0): Unsent {
@@ -72,7 +84,8 @@ async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
  * Requests wait for the next flush, and keep their order. Results and chunks overtake them, and leave by themselves.
  */
 export class UnsentRequests {
-  readonly late: LateResults;
+  /** The endings set this; an exact run has none. */
+  late: LateSender | undefined;
   /** Goes in front of each report, until the mesh has confirmed one. */
   private opening: Unsent[] = [];
   private ahead: Unsent[] = [];
@@ -93,9 +106,7 @@ export class UnsentRequests {
   private room: Promise<void> | undefined;
   private isClosed = false;
 
-  constructor(private readonly host: Host) {
-    this.late = new LateResults(host);
-  }
+  constructor(private readonly host: Host) {}
 
   add(request: Unsent): void {
     this.others.push(request);
@@ -219,7 +230,7 @@ export class UnsentRequests {
       this.underWay = round.length;
       if (this.repeatable.length > 0) this.repeatable = this.repeatable.filter((it) => !own.includes(it));
       if (batch[0] === this.opening[0]) this.opening = [];
-      for (const { entry } of own) this.late.confirm(entry);
+      for (const { entry } of own) this.late?.confirm(entry);
       host.isBegunStored ||= batch.some((it) => showsSteps(it.entry));
       if (host.isBegunStored) this.stopStandby();
       if (this.start === start && (host.isBegunStored || batch.some((it) => it.entry === "note:"))) this.start = [];
@@ -237,7 +248,7 @@ export class UnsentRequests {
   /** Lets nothing leave by itself any more, and returns the requests that go with the end of the run. */
   async close(end: End | undefined): Promise<StepRequest[]> {
     // A refused end would let the clean-up begin without these results.
-    if (this.late.isPending) await this.send(false).catch(ignore);
+    if (this.late?.isPending) await this.send(false).catch(ignore);
     this.isClosed = true;
     this.stopStandby();
     if (this.sending) await this.sending;

@@ -3,11 +3,10 @@ import { messageOf } from "../../values/errors.js";
 import type { Soon } from "../../values/soon.js";
 import { Cancelled, MeshError, withCauses } from "../../workflow/errors.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
-import type { Kind } from "../../workflow/kinds.js";
 import { UNWATCHED } from "./branch-observer.js";
-import { RULES_OF_05 } from "./rules.js";
+import { RunMode } from "./run-mode.js";
 import type { End, Run, StepRequest } from "./run.js";
-import { type Owner, type Scope, scopes } from "./scope.js";
+import { mainScope, type Owner, type Scope, scopes } from "./scope.js";
 
 /** Unwinds the engine when the run is over. A handler never gets it: its promise stays pending instead. */
 export const LEFT = new Error("the run is over");
@@ -27,11 +26,11 @@ export class Host implements Owner {
   readonly takesNotes: boolean;
   /** Whether a history may get what release 0.4 has not stored: tags, warnings and generated defaults. */
   readonly isAtLevel3: boolean;
-  readonly isAs04: boolean;
+  readonly main = mainScope(this);
   readonly headers: TaskHeaders;
   readonly unhandled = new Map<object, unknown>();
   /** The run sets these two, once the history is read. */
-  rules = RULES_OF_05;
+  mode = RunMode.TYPED;
   branches = UNWATCHED;
   end: End | undefined;
   /** Why the run is lost. */
@@ -52,10 +51,9 @@ export class Host implements Owner {
   /** Ends the engine's `pause`. */
   wake: () => void = ignore;
 
-  constructor(public run: Run, kind: Kind) {
+  constructor(public run: Run) {
     this.takesNotes = run.claimed.notes === true;
     this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
-    this.isAs04 = run.isAs04 === true && !kind.exact;
     this.headers = Object.freeze({ ...run.claimed.taskHeaders });
     this.followOrders();
   }
@@ -76,7 +74,11 @@ export class Host implements Owner {
 
   /** The request that tells the mesh that the handler uses steps. */
   get begunRequest(): StepRequest {
-    return this.rules.marksHistory ? { name: EXACT, value: "true" } : { name: "begun:" };
+    return this.mode.marksHistory ? { name: EXACT, value: "true" } : { name: "begun:" };
+  }
+
+  get isAs04(): boolean {
+    return this.run.isAs04 === true && !this.mode.hasExactKind;
   }
 
   get isOver(): boolean {
@@ -88,6 +90,7 @@ export class Host implements Owner {
     return !this.loss && (!this.end || (this.end.error !== undefined && !this.isDrained));
   }
 
+  /** The scope of the present code; undefined in the engine, and in a callback from elsewhere. */
   get scope(): Scope | undefined {
     const scope = scopes.getStore();
     return scope?.owner === this ? scope : undefined;

@@ -126,8 +126,8 @@ export interface Run {
   readonly isSerial?: boolean;
   /** Whether repeatable steps wait for their reports, too, because the test kit replays the handler at each one. */
   readonly reportsEveryStep?: boolean;
-  /** Whether only the first call after a cancel throws, as for an untyped handler in Java. */
-  readonly cancelsOnce?: boolean;
+  /** Asks for `RunMode.UNTYPED`, unless the kind is exact. */
+  readonly isUntyped?: boolean;
 }
 
 /** A handler that runs under one claim. Its promises never reject. */

@@ -1,6 +1,6 @@
-/** Tells which run, step and `uncancellable` block the present code belongs to. */
+/** The context of a handler's code. All scopes are made here, so this file shows what each one inherits. */
 
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, type AsyncResource } from "node:async_hooks";
 import { PermanentFailure } from "../../workflow/errors.js";
 import type { CallId, StepContext } from "../../workflow/task.js";
 import type { BranchObserver } from "./branch-observer.js";
@@ -14,18 +14,60 @@ export interface Owner {
   refuse(why: string): Error;
 }
 
+/** The main flow, an `uncancellable` block, one call of a listener, an undo, or the work of a step. A branch has the scope in which it begins. */
 export interface Scope {
   readonly owner: Owner;
-  readonly isShielded?: boolean;
-  /** The undo that runs, with the id of its call. */
-  readonly undo?: { readonly id: CallId | undefined };
-  /** The call of a listener. */
+  /** The id of each call that names none. */
+  readonly id?: CallId;
+  /** Whether no cancel reaches the calls. */
+  readonly isShielded: boolean;
+  /** The variables of all AsyncLocalStorages with which the code begins. Without these, the code has those of the caller of `runIn`. */
+  readonly carried?: AsyncResource;
+  /** The undo that the code belongs to. */
+  readonly undo?: object;
+  /** The call of a listener that the code belongs to. */
   readonly hearing?: object;
   readonly step?: StepContext;
   readonly onTaskCall?: () => void;
 }
 
 export const scopes = new AsyncLocalStorage<Scope | undefined>();
+
+export function runIn<T>(scope: Scope, code: () => T): T {
+  return scope.carried ? scope.carried.runInAsyncScope(() => scopes.run(scope, code)) : scopes.run(scope, code);
+}
+
+export function mainScope(owner: Owner): Scope {
+  return { owner, isShielded: false };
+}
+
+/** Returns the scope of a block or a wait inside another scope. */
+export function innerScope({ owner, id, undo, hearing }: Scope, isShielded: boolean): Scope {
+  return { owner, id, isShielded, undo, hearing };
+}
+
+export function shielded(scope: Scope): Scope {
+  return scope.isShielded ? scope : innerScope(scope, true);
+}
+
+/**
+ * Returns the scope of a listener, which inherits a shield that all paused waits have.
+ *
+ * @param carried the variables at the call of `listen`
+ */
+export function listenerScope(owner: Owner, paused: readonly { readonly scope: Scope }[], hearing?: object, carried?: AsyncResource): Scope {
+  return { owner, isShielded: paused.every((it) => it.scope.isShielded), carried, hearing };
+}
+
+/** Returns the scope of an undo, which has the id of its call. It inherits the variables of the ending, or of the caller of `unwind`. */
+export function undoScope(owner: Owner, undo: { readonly id: CallId | undefined }): Scope {
+  return { owner, id: undo.id, isShielded: true, carried: undefined, undo };
+}
+
+/** @param carried the variables at the call of `step` */
+export function stepScope(owner: Owner, step: StepContext, carried?: AsyncResource, onTaskCall?: () => void): Scope {
+  return { owner, isShielded: false, carried, step, onTaskCall };
+}
 
 /**
  * Fails the calling task for good, and throws PermanentFailure. Does nothing outside of handlers and steps.

@@ -1,13 +1,13 @@
-import { messageOf } from "../values/errors.js";
-import { describe, isOutcomeUnknown, PermanentFailure, RetryAfter, withCauses, WrongVersion } from "../workflow/errors.js";
-import { isPermanent } from "../workflow/kinds.js";
-import { policyOf } from "../workflow/policies.js";
-import type { Flow } from "./flow/flow.js";
-import { failureNote } from "./history/failures.js";
-import { type Source, Step } from "./history/sources.js";
-import { stackOf } from "./history/stacks.js";
-import { BY_HANDLER, storing } from "./history/unsent-requests.js";
-import type { End } from "./host/run.js";
+import { messageOf } from "../../values/errors.js";
+import { describe, isOutcomeUnknown, PermanentFailure, RetryAfter, withCauses, WrongVersion } from "../../workflow/errors.js";
+import { isPermanent } from "../../workflow/kinds.js";
+import { policyOf } from "../../workflow/policies.js";
+import type { Flow } from "../flow/flow.js";
+import { failureNote } from "../history/failures.js";
+import { type Source, Step } from "../history/sources.js";
+import { stackOf } from "../history/stacks.js";
+import { BY_HANDLER, storing } from "../history/unsent-requests.js";
+import type { End } from "../host/run.js";
 
 const MAX_ERROR = 2000;
 
@@ -41,7 +41,7 @@ export class RunReport {
 
   /** Waits for the steps that work, and returns the end that an error of the handler leads to. */
   async fail(error: unknown): Promise<End> {
-    const { host } = this.flow;
+    const { endings, host } = this.flow;
     host.checkGoesOn();
     this.thrown = error;
     if (this.flow.history.isReplayed) host.run.noteFailureAtEnd?.();
@@ -51,31 +51,27 @@ export class RunReport {
     const sources = this.sourcesOf(chain);
     const steps = sources.filter((it) => it instanceof Step);
     this.failedStep = steps[0]?.name;
-    if (host.rules.showsOriginalErrors) this.original = steps.find((it) => it.failure?.error === error)?.failure?.original;
+    this.original = steps.find((it) => it.failure?.error === error)?.failure?.original;
     if (this.unwoundError !== undefined) return { error: this.unwoundError, permanent: true };
     const end = this.endAfter(error, chain);
-    if (end.permanent && host.rules.guesses) await this.flow.keyState.warnOfFailure();
+    if (end.permanent && endings.beforePermanentFailure) await endings.beforePermanentFailure();
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
-    if (isRetried && host.rules.guesses && !host.isAs04) this.warnOfZeroRetries(steps);
+    if (isRetried) endings.beforeRetry(sources);
     if (isRetried && this.flow.kind.retries > 0 && chain.some((it) => it instanceof RetryAfter)) {
       this.flow.values.warnings.add("a RetryAfter has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
     }
-    if (isRetried && this.hasDeadChild(sources)) this.flow.history.requests.add(storing("note:last"));
     // The state of the key may lack an effect, and a permanent failure would pass that key on.
-    if (end.permanent && host.isAtLevel3 && !this.flow.history.isExact && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
+    if (end.permanent && host.isAtLevel3 && !this.flow.history.hasExactMark && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
       this.flow.history.requests.add(storing("note:last"));
       return { ...end, permanent: false };
     }
     return end;
   }
 
-  /** Returns the steps inside `uncancellable` that must still run, because an error fails the task for good. */
-  stepsOwedAfter(error: unknown): Step[] {
-    const { history, host, steps } = this.flow;
-    if (!host.rules.guesses || host.isOver || this.flow.halted || !history.isReplayed) return [];
-    const owed = [...steps.all].filter((it) => it.isShielded && it.isWanted && !it.isSeen && !history.has(it.entry));
-    return owed.length > 0 && this.isForGood(error) ? owed : [];
+  /** Makes this attempt the last one, if no retry can get past these failed calls. */
+  skipFutileRetries(failed: readonly Source[]): void {
+    if (this.hasDeadChild(failed)) this.flow.history.requests.add(storing("note:last"));
   }
 
   /** Returns whether the task will not be retried after this error. */
@@ -85,7 +81,8 @@ export class RunReport {
     return !this.isMismatch(error, chain) && (failures >= ownRetries || this.hasDeadChild(this.sourcesOf(chain)) || this.isForGood(error));
   }
 
-  private isForGood(error: unknown): boolean {
+  /** Returns whether this error ends the task whatever its retries are. */
+  isForGood(error: unknown): boolean {
     const chain = withCauses(error);
     const again = this.storedAmong(chain);
     if (this.isMismatch(error, chain)) return false;
@@ -101,13 +98,13 @@ export class RunReport {
   /** Every later attempt would get the child's failure, too, unless the attempt's number leads to another child. */
   private hasDeadChild(failed: readonly Source[]): boolean {
     const { host } = this.flow;
-    return failed.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt && host.isAtLevel3 && !host.isAs04;
+    return failed.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt && host.isAtLevel3;
   }
 
   /** A step that `unwind` has stopped would fail in each attempt. */
   private endsTask(error: unknown): boolean {
     const failed = this.flow.failedSources.get(error);
-    return failed instanceof Step && (failed.isFinal(error) || (failed.failure?.frozen === "" && !this.flow.cancels.isSeen));
+    return failed instanceof Step && (failed.isFinal(error) || (failed.isCutOff && !this.flow.cancels.isSeen));
   }
 
   private isMismatch(error: unknown, chain: unknown[]): boolean {
@@ -116,12 +113,6 @@ export class RunReport {
 
   private storedAmong(chain: unknown[]): string[] {
     return [...this.flow.stored].filter(([, it]) => chain.includes(it)).map(([name]) => name);
-  }
-
-  private warnOfZeroRetries(failed: readonly Step[]): void {
-    const step = failed.find((it) => it.plan.hasOwnZero);
-    if (!step || this.flow.kind.retries === 0) return;
-    this.flow.values.warnings.add(`step '${step.name}' has 0 retries, but each retry of its task runs it again; give it 'finalFailure' or 'atMostOnce'`);
   }
 
   private endAfter(error: unknown, chain: unknown[]): End {
@@ -161,26 +152,19 @@ export class RunReport {
 
   /** @param isOwnEnd whether the handler or an interceptor has decided the end, and not one of the calls */
   addLastRequests(end: End, isOwnEnd: boolean): void {
-    const { history, host, lapsed, steps } = this.flow;
-    const { next: nextKeyState, isEarly } = this.flow.keyState;
+    const { endings, history, host, keyState, lapsed, steps } = this.flow;
     const isError = end.error !== undefined;
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
       isOwnEnd && !end.wrongVersion && !end.continueAsNew && host.takesNotes && lapsed[0] === history.lastCall && history.requests.withdraw(history.lastCall);
     if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.mailbox.taken.keys());
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.shown) : "");
-    if (end.permanent && history.isReplayed) this.flow.keyState.save();
+    if (end.permanent && history.isReplayed) keyState.save();
     if (isError && this.settled === undefined) steps.leaveOverdue();
     history.addTags();
     history.addState();
-    if (nextKeyState !== undefined && !history.isExact && !isError && !end.waitFor) {
-      history.requests.add(storing("note:key", nextKeyState));
-      if (host.isAtLevel3 && this.flow.cancels.isSeen) history.requests.add(storing("note:counts", isEarly ? "early" : ""));
-    }
-    // Only the run knows whether the empty result of a clean-up is the handler's own.
-    if ((end.result ?? end.resultBase64) === "" && this.flow.cancels.isPending && !history.isExact && (host.run.claimed.level ?? 0) >= 4) {
-      history.requests.add(storing("note:counts", ""));
-    }
+    if (keyState.next !== undefined && !history.hasExactMark && !isError && !end.waitFor) history.requests.add(storing("note:key", keyState.next));
+    endings.addLastNotes?.(end);
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.requests.add(storing("note:", lapsed.join(" ")));
     else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.working);
@@ -193,7 +177,7 @@ export class RunReport {
     const { id, level = 0, serialKey, token } = this.flow.host.run.claimed;
     requests.add(storing("note:policy", policyOf(this.flow.kind)));
     if (!isThrown || !(id.includes(":") || serialKey || level >= 4)) return;
-    const note = failureNote(token, this.thrown, this.flow.kind, this.flow.host.isAtLevel3, this.flow.host.rules);
+    const note = failureNote(token, this.thrown, this.flow.kind, this.flow.host);
     if (note) requests.add(storing("note:failure", note));
   }
 }

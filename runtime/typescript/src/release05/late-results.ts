@@ -1,26 +1,30 @@
-import { type Data, field } from "../../values/data.js";
-import { type Host, ignore } from "../host/host.js";
-import type { StepRequest } from "../host/run.js";
-import { scopes } from "../host/scope.js";
+import { type LateSender, storing, type UnsentRequests } from "../replay/history/unsent-requests.js";
+import { type Host, ignore } from "../replay/host/host.js";
+import type { StepRequest } from "../replay/host/run.js";
+import { scopes } from "../replay/host/scope.js";
+import { type Data, field } from "../values/data.js";
 
 /**
  * The results from inside `uncancellable` that the mesh has not confirmed.
  *
  * A lost run sends them before it is given back, so that the clean-up does not repeat their steps.
  */
-export class LateResults {
-  /** Resolves when no late report is under way; undefined before the first. */
+export class LateResults implements LateSender {
   sent: Promise<void> | undefined;
   /** By step. */
   private readonly unconfirmed = new Map<string, StepRequest[]>();
 
-  constructor(private readonly host: Host) {}
+  constructor(private readonly host: Host, private readonly requests: UnsentRequests) {}
 
   get isPending(): boolean {
     return this.unconfirmed.size > 0;
   }
 
-  /** @param mark a step of the library that must precede this result */
+  /** Marks the call for later repairs. */
+  expect(call: string): void {
+    this.requests.add(storing("note:uncancellable", call));
+  }
+
   add(step: string, value: Data, mark?: string): void {
     const marks = mark ? [{ name: `note:late:${mark}`, value: "true" }] : [];
     this.unconfirmed.set(step, [...marks, { name: `note:late:${step}`, ...field("value", value) }]);

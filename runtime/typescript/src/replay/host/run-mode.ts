@@ -1,9 +1,17 @@
-/** The questions in which an exact run differs from a run by the rules of release 0.5. */
-export interface RunRules {
+/**
+ * The rules by which a handler runs. ../execution.ts decides the mode once for each run, and chooses its `Endings` by that.
+ *
+ * The fields answer all other questions about the mode.
+ */
+export interface RunMode {
+  /** Whether the run follows "Exact runs" in docs/internals/histories.md. */
+  readonly isExact: boolean;
+  /** Whether the handler is written for an exact kind, even if its task is older. */
+  readonly hasExactKind: boolean;
+  /** Whether the cancel is sticky, and a result that the mesh could not keep fails the task. */
+  readonly isTyped: boolean;
   /** Whether the run may guess what its handler means. If not, a call is known only by its name and its id. */
   readonly guesses: boolean;
-  /** Whether the task stays open after a cancel, and ends only when its work has stopped. */
-  readonly settles: boolean;
   /** Whether a signal that does not fit is set aside, so that a wait takes its signals only when it ends. */
   readonly setsAside: boolean;
   /** Whether the stored copy of an error names the class that was thrown, for callers in any language. */
@@ -24,9 +32,11 @@ export interface RunRules {
   readonly awaitsTicks: boolean;
 }
 
-export const EXACT_RULES: RunRules = {
+const EXACT: RunMode = {
+  isExact: true,
+  hasExactKind: true,
+  isTyped: true,
   guesses: false,
-  settles: true,
   setsAside: true,
   namesErrors: true,
   projectsValues: true,
@@ -38,9 +48,11 @@ export const EXACT_RULES: RunRules = {
   awaitsTicks: true,
 };
 
-export const RULES_OF_05: RunRules = {
+const TYPED: RunMode = {
+  isExact: false,
+  hasExactKind: false,
+  isTyped: true,
   guesses: true,
-  settles: false,
   setsAside: false,
   namesErrors: false,
   projectsValues: false,
@@ -51,3 +63,13 @@ export const RULES_OF_05: RunRules = {
   showsOriginalErrors: false,
   awaitsTicks: false,
 };
+
+export const RunMode = {
+  /** As an untyped handler in Java. Only the suite of histories asks for this mode. */
+  UNTYPED: { ...TYPED, isTyped: false },
+  /** A task of any kind that is not exact. */
+  TYPED,
+  EXACT,
+  /** A task of an exact kind that has begun before its kind was exact, or below feature level 4. */
+  OLDER_TASK: { ...TYPED, hasExactKind: true },
+} as const satisfies Record<string, RunMode>;

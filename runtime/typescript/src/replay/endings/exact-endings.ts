@@ -1,0 +1,229 @@
+import type { Data } from "../../values/data.js";
+import type { Soon } from "../../values/soon.js";
+import { Cancelled, PermanentFailure } from "../../workflow/errors.js";
+import { haltForSequel } from "../calls/course.js";
+import { isOfLoser, runUndos } from "../calls/undos.js";
+import { isOrHasCancel } from "../flow/cancellation.js";
+import type { ChosenWait, Endings, HandlerCode, Unwinding } from "../flow/endings.js";
+import type { Flow } from "../flow/flow.js";
+import type { Door } from "../flow/pending.js";
+import { untilRejectionsAreKnown } from "../flow/turns.js";
+import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
+import { ExactCancellation } from "./exact-cancellation.js";
+import { errorText, type RunReport } from "./run-report.js";
+
+const FAILURE = "failure ";
+
+/**
+ * Takes an exact task from the call of its handler to its last report: stop, settle, undo, end.
+ *
+ * See "Endings" in docs/internals/histories.md. The cancel is in exact-cancellation.ts, the settling in flow/settling.ts, and one undo in calls/undos.ts.
+ */
+export class ExactEndings implements Endings, Unwinding {
+  readonly cancels: ExactCancellation;
+  readonly drainsAfterEnd = true;
+  private readonly flow: Flow;
+
+  constructor(private readonly door: Door, private readonly report: RunReport) {
+    this.flow = door.flow;
+    this.cancels = new ExactCancellation(door.flow);
+  }
+
+  run(code: HandlerCode): Promise<Data> {
+    return this.after(this.handle(code));
+  }
+
+  /** Returns the handler's result, once its started calls have ended. */
+  private async handle(code: HandlerCode): Promise<Data> {
+    const { flow, turns } = this.door;
+    let result: Data = "";
+    try {
+      result = await code.encoded(await code.callHandler());
+      if (flow.notGot().length > 0) await turns.run(this.awaitStarted());
+    } catch (error) {
+      if (!this.isCancel(error)) throw error;
+    }
+    if (flow.notGot().length > 0) await turns.run(this.awaitStarted());
+    await untilRejectionsAreKnown(flow.host);
+    for (const error of flow.host.unhandled.values()) if (!this.isCancel(error) && !(error instanceof Cancelled)) throw error;
+    return result;
+  }
+
+  private isCancel(error: unknown): boolean {
+    return !this.flow.halted && this.cancels.isSeen && isOrHasCancel(error);
+  }
+
+  /** Gets each started call that has not lost and that the handler has not got. After a cancel, only the shielded ones are left. */
+  private awaitStarted(): Promise<void> {
+    const { flow, cancels: { isSeen } } = this;
+    return this.door.turns.getAll(() => flow.notGot().filter((it) => it.isShielded || !isSeen), flow.host.main);
+  }
+
+  /** Returns the result of the task, or throws its failure. A stored `unwind:` decides which, whatever the handler does. */
+  private async after(handled: Promise<Data>): Promise<Data> {
+    const { flow } = this;
+    const { cancels, history, host } = flow;
+    let result: Data | undefined;
+    let thrown: Error | undefined;
+    try {
+      result = await handled;
+    } catch (error) {
+      host.checkGoesOn();
+      if (flow.isStuck || !(flow.sequel ?? history.has("unwind:"))) {
+        await this.afterFailure(error);
+        throw error;
+      }
+      if (error instanceof Error && error !== flow.halted) thrown = error;
+      if (!flow.halted) await this.replayCleanUps();
+    }
+    const reason = history.text("unwind:") || (cancels.isSeen ? "cancel" : "return");
+    if (reason !== "return") flow.sequel = undefined;
+    else if (result === undefined && !flow.sequel) throw host.wrongVersion(history.leftOut("does not return"));
+    await this.unwind(reason);
+    if (reason.startsWith(FAILURE)) throw thrown ?? new PermanentFailure(reason.slice(FAILURE.length));
+    return reason === "cancel" ? "" : (result ?? "");
+  }
+
+  /** Lets the other branches of a failed handler meet their entries before `unwind:`, where the border halts them. */
+  private async replayCleanUps(): Promise<void> {
+    try {
+      await this.door.turns.stopAbandoned();
+    } catch (error) {
+      if (this.flow.isStuck || error !== this.flow.halted) throw error;
+    }
+  }
+
+  async afterFailure(error: unknown): Promise<void> {
+    const { flow, report, door: { turns } } = this;
+    const { history, host } = flow;
+    if (host.isOver || flow.isStuck || flow.isEnding) return;
+    const unknown = flow.unknownIn(error);
+    if (!unknown && !history.isReplayed) await turns.stopAbandoned(); // an earlier run may have begun their clean-ups
+    // A result that is stored meanwhile can make the failure final.
+    if (!report.isFinal(error)) await flow.steps.drain();
+    if (!report.isFinal(error)) return;
+    if (!unknown) await turns.stopAbandoned();
+    for (const it of flow.notGot().filter((call) => call.isShielded)) await turns.awaitEnd(it);
+    if (!history.hasExactMark) return;
+    if (unknown) throw flow.stickAtUnknown(unknown, error);
+    await this.unwind(FAILURE + errorText(error));
+  }
+
+  private async unwind(reason: string): Promise<void> {
+    const { door, flow, report } = this;
+    const { history } = flow;
+    const undos = flow.undos.filter((it) => reason !== "return" || isOfLoser(it));
+    flow.host.checkGoesOn();
+    door.turns.abandonAll();
+    flow.beginEnding();
+    if (history.has("unwind:")) this.resume();
+    else this.begin(reason, undos);
+    if (flow.started.size + undos.length > 0 || !flow.steps.tries.isIdle) await door.turns.settling.stopAll(reason === "return");
+    if (undos.length > 0) await door.turns.run(this.undo(undos));
+    if (reason.startsWith(FAILURE) && history.has("unwind:")) {
+      flow.checkReplayed("has ended");
+      report.unwoundError = reason.slice(FAILURE.length);
+    }
+    if (reason !== "return") report.settled = reason === "cancel" ? "cancelled" : "";
+  }
+
+  private begin(reason: string, undos: readonly Undo[]): void {
+    const { flow } = this;
+    const open = [...flow.started].filter((it) => it instanceof ChildTask && !flow.hasEnded(it));
+    const mayYetAct = ({ source }: Undo): boolean => source.isShielded && !flow.hasEnded(source);
+    const isNeeded = open.some((it) => !it.isShielded) || undos.some((it) => hasEffect(flow, it.source) || mayYetAct(it));
+    flow.staysRetryable = !isNeeded && reason.startsWith(FAILURE);
+    if (flow.staysRetryable && flow.history.isReplayed) flow.keyState.save();
+    else flow.checkReplayed("has ended");
+    if (isNeeded) flow.history.store("unwind:", reason);
+  }
+
+  private resume(): void {
+    const { history, host, steps } = this.flow;
+    if (!history.isReplayedUpTo("unwind:")) throw host.wrongVersion(history.leftOut("has ended"));
+    history.meetCall("unwind:");
+    // The first ending has awaited the wanted steps inside `uncancellable`, so an open one comes from a handler that has gone further.
+    for (const step of steps.all) if (step.isWanted) steps.giveUp(step);
+  }
+
+  /** Goes by the order in which the history shows the calls. */
+  undo(undos: readonly Undo[]): Promise<void> {
+    const { flow } = this;
+    const positionOf = ({ source: { entry } }: Undo): number =>
+      [`announced:${entry}`, entry, `failed:${entry}`].map((it) => flow.history.position(it)).find((it) => it >= 0) ?? -1;
+    const due = undos.filter((it) => hasEffect(flow, it.source)).sort((a, b) => positionOf(a) - positionOf(b));
+    return runUndos(this.door, due, (entry) => meetOrStore(flow, `undone:${entry}`));
+  }
+
+  // -- while the handler runs
+
+  awaits(): boolean {
+    return true;
+  }
+
+  deliverCancel(wait: ChosenWait): void {
+    if (this.cancels.hasHit(wait.call) || wait.position() === Infinity) throw this.door.turns.settling.storeCancel(wait.call);
+  }
+
+  requireUndos(): Unwinding {
+    return this;
+  }
+
+  stopWork(): Promise<void> {
+    meetOrStore(this.flow, this.flow.nextName("unwind:"));
+    return this.door.turns.settling.stopAll();
+  }
+
+  continueAsNew(payload: Soon<Data>): Promise<never> {
+    const { cancels, door, flow } = this;
+    cancels.enter(flow.host.main); // no shield lets a cancelled task continue
+    cancels.checkMayStart();
+    return door.turns.leaveAlone(async () => {
+      await this.awaitStarted();
+      return door.promise(() => {
+        this.crossToContinue();
+        return door.turns.chore(() => haltForSequel(flow, payload));
+      });
+    });
+  }
+
+  private crossToContinue(): void {
+    const { history } = this.flow;
+    if (history.text("unwind:") === "return") return;
+    if (history.has("cancel:")) throw this.cancels.refuse("continueAsNew:");
+    this.flow.beginNew("continueAsNew:");
+  }
+
+  // -- after the handler
+
+  /** Makes losers of these calls. */
+  abandon(sources: readonly Source[]): void {
+    for (const it of sources) it.isWanted = false;
+  }
+
+  finishKeyState(): Promise<void> {
+    return this.flow.keyState.finish();
+  }
+
+  beforeRetry(failed: readonly Source[]): void {
+    this.report.skipFutileRetries(failed);
+  }
+
+  awaitAborted(): Promise<void> {
+    return this.flow.steps.tries.awaitStops();
+  }
+}
+
+/** Returns whether a call may have had an effect. */
+function hasEffect({ history }: Flow, source: Source): boolean {
+  if (history.has(source.entry)) return true;
+  const hasFailed = history.has(source.failedEntry) && !history.has(`stop:${source.entry}`); // a stopped step may never have begun
+  return source instanceof Step && (history.has(`announced:${source.entry}`) || hasFailed);
+}
+
+function meetOrStore(flow: Flow, entry: string): void {
+  flow.history.meetCall(entry);
+  if (flow.history.has(entry)) return;
+  flow.cross(entry);
+  flow.history.store(entry);
+}
