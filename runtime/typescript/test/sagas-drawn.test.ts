@@ -211,7 +211,7 @@ async function check(seed: number, faults: [number, Fault][]): Promise<number> {
     await world.play();
     assert.deepEqual(world.complaints, []);
     assert.deepEqual([...world.charged].sort(), root.end === "completed" ? (JSON.parse(root.result as string) as string[]).sort() : []);
-    for (const task of ledger.tasks.values()) if (task.end === "failed") assert.match(task.error!, /drawn|OutcomeUnknown/);
+    for (const task of ledger.tasks.values()) if (task.awaitsOperator) assert.match(task.error!, /drawn|OutcomeUnknown/);
   } catch (cause) {
     const histories = [...ledger.tasks.values()].map((it) => `${it.id} ${it.end}: ${[...it.history.keys()].join(" ")}`);
     throw new Error(`SEED=${seed} fails with ${JSON.stringify(faults)}\n${histories.join("\n")}\n${String(cause)}`, { cause });

@@ -146,7 +146,7 @@ export class Door implements Transport {
     const known = task.signals.get(sender)?.value;
     if (known === undefined) {
       if (!task.end) task.addSignal({ name, id: String(query.get("id")), value: body, headers: asked.signalHeaders, at: this.ledger.now });
-      else if (!query.has("wait")) throw new Refusal(`task '${id}' has ended as ${task.end}; it takes no more signals`);
+      else if (!query.has("wait")) throw new Refusal(`task '${id}' has ended as ${task.shownEnd}; it takes no more signals`);
     } else if (Buffer.compare(bytesOf(known), bytesOf(body)) !== 0) {
       throw new Refusal(`task '${id}' has the signal '${name}' with another value; send it with a new id`);
     }
@@ -165,12 +165,12 @@ export class Door implements Transport {
     const isDone = (it: TaskRecord) => !!it.end || it.replies.has(sender) || ![...it.senders.values()].includes(sender);
     await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)), signal);
     signal?.throwIfAborted();
-    const [task, { end }] = [this.#replier(id, sender), this.ledger.find(id)];
+    const [task, { shownEnd: end }] = [this.#replier(id, sender), this.ledger.find(id)];
     const reply = task.replies.get(sender);
     if (reply instanceof Rejection) throw reply;
     if (reply !== undefined) return { id, ...field("reply", reply) };
     const why = `task '${id}' has not replied to '${name}', and has`;
-    if (task.end === "failed") {
+    if (task.awaitsOperator) {
       throw new Refusal(`${why} failed; after a retry, repeat the request with the same id '${query.get("id")}'`, 424, "no-reply-yet");
     }
     if (task.end) throw new Refusal(`${why} ended as ${end}`, 409, "no-reply", { status: end });
@@ -185,10 +185,10 @@ export class Door implements Transport {
     const sender = `${name}:${query.get("id")}`;
     const last = old?.cleanup ?? old;
     const isUnused = !!last && !this.ledger.isAs04(last) && unusedSignals(last).has(sender);
-    const isNew = !last?.signals.has(sender) || (isUnused && !!last.end && last.end !== "failed");
+    const isNew = !last?.signals.has(sender) || (isUnused && last.isClosed);
     if (!old) this.ledger.accept(fresh);
     else if (isNew) {
-      if (old.end === "failed" || old.kind !== fresh.kind || (old.cleanup && !old.cleanup.end)) {
+      if (old.awaitsOperator || old.kind !== fresh.kind || (old.cleanup && !old.cleanup.end)) {
         throw new Refusal(`task '${id}' has failed, cleans up or is of another kind; choose another id`);
       }
       if (old.isStopping) throw new Refusal(`task '${id}' is stopping; send the signal again when the task has ended`);
@@ -205,7 +205,7 @@ export class Door implements Transport {
     const { events } = task.stream;
     check(after >= 0 && after <= events.length, "after", after, `0 to ${events.length}`);
     await this.#wait(asked, task, () => events.length > after);
-    return { events: events.slice(after), gap: false, last: events.length, end: task.end };
+    return { events: events.slice(after), gap: false, last: events.length, end: task.shownEnd };
   }
 
   #key(key: string): object {
@@ -216,7 +216,7 @@ export class Door implements Transport {
 }
 
 function statusOf(task: TaskRecord): string {
-  return task.end ?? (task.token ? "running" : "queued");
+  return task.shownEnd ?? (task.token ? "running" : "queued");
 }
 
 function view(task: TaskRecord, withState = true): object {
@@ -229,7 +229,7 @@ function view(task: TaskRecord, withState = true): object {
     warnings: task.text("note:warnings") ? task.text("note:warnings").split("\n") : undefined,
     stack: (task.end !== "completed" && task.text("note:stack")) || undefined,
     error: task.end === "completed" ? undefined : task.error,
-    failure: task.end === "failed" ? (parseJson(task.text("note:failure").replace(/^\d+ /, "") || "{}") as { error?: object }).error : undefined,
+    failure: task.awaitsOperator ? (parseJson(task.text("note:failure").replace(/^\d+ /, "") || "{}") as { error?: object }).error : undefined,
     supersededBy: task.supersededBy,
     progress: task.token ? task.progress : undefined,
   };

@@ -17,7 +17,7 @@ interface Tasks {
 
 /** Stores `cancel:`, unless the ending has begun. A stuck task goes on only after its own cancel. */
 export function cancelExact(ledger: Tasks, task: TaskRecord, status: "cancelled" | "expired", isOwn: boolean): void {
-  if ((task.end && task.end !== "failed") || task.history.has("unwind:")) return;
+  if (task.isClosed || task.history.has("unwind:")) return;
   if (task.end && isOwn) ledger.reopen(task);
   if (task.history.has("cancel:")) return;
   task.append("cancel:", task.id);
@@ -37,7 +37,7 @@ export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value:
   const child = /^(stop|send):child:/.test(name) && task.children.findLast((it) => it.entry === `child:${partOf(name, 2)}`);
   if (!child) return value;
   if (name.startsWith("stop:")) ledger.stopChild(child);
-  else if (!child.end || child.end === "failed") child.addSignal({ name: partOf(name, 3), id: name, value, headers: task.fields.taskHeaders, at: ledger.now });
+  else if (!child.isClosed) child.addSignal({ name: partOf(name, 3), id: name, value, headers: task.fields.taskHeaders, at: ledger.now });
   else task.warn(`the signal '${partOf(name, 3)}' has not reached task '${child.id}', which has ended`);
   return "";
 }
@@ -45,8 +45,8 @@ export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value:
 export function checkRetry(task: TaskRecord): void {
   const { id, parent, entry } = task;
   if (task.isUnwound) throw new Refusal(`task '${id}' has undone its work, so it cannot go on; submit a new task`);
-  if (task.isStuck || !task.isAttached || !parent?.isExact) return;
-  if (parent.history.has(`failed:${entry}`) || parent.history.has("unwind:") || parent.history.has("cancel:") || (parent.end && parent.end !== "failed")) {
+  if (task.isStuck || !task.isAttached || !parent?.hasExactMark) return;
+  if (parent.history.has(`failed:${entry}`) || parent.history.has("unwind:") || parent.history.has("cancel:") || parent.isClosed) {
     throw new Refusal(`task '${parent.id}' has gone on from the failure of its child '${id}'; submit a new task`);
   }
 }
@@ -59,7 +59,7 @@ export function repair(ledger: Tasks, task: TaskRecord, asked: Repair & { readon
     return plan;
   }
   if (asked.action !== "terminate" && asked.action !== "supply") throw new NotModelled(`the repair '${asked.action}'`);
-  if (task.end && !task.isStuck) throw new Refusal(`task '${task.id}' has ended as ${task.end}; name an open or a stuck task`);
+  if (task.end && !task.isStuck) throw new Refusal(`task '${task.id}' has ended as ${task.shownEnd}; name an open or a stuck task`);
   if (asked.action === "terminate") return { ...plan, skips: terminate(ledger, task, "") };
   supply(ledger, task, asked);
   return plan;

@@ -8,7 +8,7 @@ import { applyEntry, cancelExact, checkRetry } from "./endings.js";
 import { awaitedChildren, findDeadlock, idWithKey, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { storeAnswer } from "./mailbox.js";
 import { passSignalsOn } from "./next-tasks.js";
-import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
+import { BY_HANDLER, type Ended, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
 
 const VOTE_KIND = "mesh.vote";
@@ -41,7 +41,7 @@ export class Ledger {
     const task = this.tasks.get(id);
     if (task) return task;
     const stopped = this.tasks.get(id.replace(/:cleanup$/, ""));
-    if (stopped?.isExact && stopped.history.has("cancel:") && (!stopped.end || stopped.isStuck)) return stopped;
+    if (stopped?.hasExactMark && stopped.history.has("cancel:") && (!stopped.end || stopped.isStuck)) return stopped;
     if (!stopped || !(stopped.history.has("cancel:") || stopped.end === "cancelled" || stopped.end === "expired")) {
       throw new Refusal(`there is no task '${id}'; submit it, or let its parent run`, 404, "not-found");
     }
@@ -161,8 +161,8 @@ export class Ledger {
     } else if (winner?.end === "completed") {
       this.#end(task, "completed", winner.result);
     } else {
-      const detail = winner?.end === "failed" ? `: ${winner.error}` : "";
-      const error = winner ? `task '${winner.id}' has ended as ${winner.end}${detail}` : `the winner cannot be read: there is no task ${textOf(task.payload)}`;
+      const detail = winner?.awaitsOperator ? `: ${winner.error}` : "";
+      const error = winner ? `task '${winner.id}' has ended as ${winner.shownEnd}${detail}` : `the winner cannot be read: there is no task ${textOf(task.payload)}`;
       task.store("note:failure", detail && winner?.text("note:failure"));
       this.fail(task, { error, permanent: true });
     }
@@ -186,7 +186,7 @@ export class Ledger {
     [task.token, task.awaited, task.cleansAfter, task.givesUpAt] = [++this.#numbers, [], [], Infinity];
     task.attempt++;
     [task.isLastAttempt, task.hasUnseenCancel, task.settled] = [false, false, undefined];
-    if (!task.isExact) task.history.delete("note:key");
+    if (!task.hasExactMark) task.history.delete("note:key");
     for (const note of ["note:counts", "note:failure"]) task.history.delete(note);
     if (task.key && !task.history.has("key:")) task.append("key:", this.states.get(task.key));
   }
@@ -211,7 +211,7 @@ export class Ledger {
       } else {
         if (name === "note:checkpoints" && !this.isAs04(task)) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
         else if (name.startsWith("failed:") && !this.isAs04(task)) task.stream.finish(undefined, name.slice("failed:".length));
-        task.store(name, task.isExact ? applyEntry(this, task, name, value) : value);
+        task.store(name, task.hasExactMark ? applyEntry(this, task, name, value) : value);
         task.stream.complete(task.token, name);
       }
     }
@@ -254,7 +254,7 @@ export class Ledger {
 
   /** Returns whether the key has got a new state. */
   #commit(task: TaskRecord): boolean {
-    const [{ key = "" }, state] = [task, task.isExact ? undefined : task.history.get("note:key")];
+    const [{ key = "" }, state] = [task, task.hasExactMark ? undefined : task.history.get("note:key")];
     const counts = state !== undefined && stateCounts(task, this.states.get(key));
     if (counts) this.states.set(key, state);
     else if (state !== undefined && !this.isAs04(task)) {
@@ -277,7 +277,7 @@ export class Ledger {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;
     }
-    task.end = "failed";
+    task.end = task.needsEnding ? "stuck" : "failed";
     if (task.isStuck) return void this.open.delete(task);
     if (end.permanent || task.isAttached) this.releaseKey(task);
     this.#end(task, "failed");
@@ -290,22 +290,22 @@ export class Ledger {
   }
 
   /** The parent of a stopped child with a key hears of it after its clean-up, which may do all of the child's work. */
-  #end(task: TaskRecord, status: TaskRecord["end"], result: Data = "", hasOutrunCancel = false): void {
+  #end(task: TaskRecord, status: Ended, result: Data = "", hasOutrunCancel = false): void {
     const { stopped } = task;
     [task.end, task.result, task.token] = [status, result, 0];
     this.open.delete(task);
     this.#followers.delete(task);
-    if (stopped && hasOutrunCancel && (stopped.key || stopped.parent?.isExact || stopped.parent?.attempt === 0)) tellResult(stopped, result);
-    else if (stopped?.parent?.isExact) {
+    if (stopped && hasOutrunCancel && (stopped.key || stopped.parent?.hasExactMark || stopped.parent?.attempt === 0)) tellResult(stopped, result);
+    else if (stopped?.parent?.hasExactMark) {
       if (status !== "failed") tellEnd(stopped); // a failed clean-up keeps an exact parent waiting
     } else if (stopped?.key) tellEnd(stopped);
     else if (status === "completed") tellResult(task, result);
-    else if (!(task.key ?? task.parent?.isExact) || !task.cleanup) tellEnd(task);
+    else if (!(task.key ?? task.parent?.hasExactMark) || !task.cleanup) tellEnd(task);
     for (const follower of [...this.#followers]) if (follower.awaited[0] === task.id && !follower.end) this.#follow(follower);
   }
 
   retry(task: TaskRecord): void {
-    if (task.end !== "failed") return;
+    if (!task.awaitsOperator) return;
     checkRetry(task);
     if (task.key && task.isAttached && !task.isStuck) throw new NotModelled("the retry of a child with a key");
     if (task.key && !this.queueOf(task.key).includes(task)) {
@@ -354,7 +354,7 @@ export class Ledger {
 
   /** Ends a task and its attached children. Returns the clean-ups that the parent's must wait for. */
   stop(task: TaskRecord, status: "cancelled" | "expired"): TaskRecord[] {
-    if (task.isExact) {
+    if (task.hasExactMark) {
       cancelExact(this, task, status, true);
       return [task];
     }
@@ -364,7 +364,7 @@ export class Ledger {
     task.cleanup = own[0];
     this.releaseKey(task, ...own);
     this.#end(task, status);
-    const below = task.children.flatMap((it) => (it.isAttached && it.end !== "failed" ? this.stop(it, "cancelled") : []));
+    const below = task.children.flatMap((it) => (it.isAttached && !it.awaitsOperator ? this.stop(it, "cancelled") : []));
     for (const cleanup of own) {
       [cleanup.cleansAfter, cleanup.givesUpAt] = [below, this.now + CLEANUP_WAIT_MILLIS];
       this.#open(cleanup);
@@ -378,7 +378,7 @@ export class Ledger {
     if (child.hasReplaced) {
       tellParent(child, "ended:", `task '${child.id}' has ended as cancelled`);
       [child.parent, child.isAttached] = [undefined, false];
-    } else if (child.isExact) cancelExact(this, child, "cancelled", false);
+    } else if (child.hasExactMark) cancelExact(this, child, "cancelled", false);
     else this.stop(child, "cancelled");
   }
 

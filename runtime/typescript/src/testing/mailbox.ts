@@ -27,14 +27,14 @@ export function unreadView(task: TaskRecord): object {
   });
   if (unread.length === 0) return {};
   const warnings = `${task.text("note:warnings")}\nthe task has completed with ${unread.length} unread signals; see its field 'unread'`.trim().split("\n");
-  return { unread: unread.slice(0, MAX_LISTED), unreadCount: unread.length, ...(task.isExact && task.end === "completed" && { warnings }) };
+  return { unread: unread.slice(0, MAX_LISTED), unreadCount: unread.length, ...(task.hasExactMark && task.end === "completed" && { warnings }) };
 }
 
 /** Queues a signal that was set aside again. Any other unread signal only wakes its task. */
 export function redeliver(task: TaskRecord, entry = ""): void {
   if (task.end && task.id.includes(":earlier.")) throw new NotModelled("the delivery of an earlier task's signal");
   const sender = unreadIn(task).get(entry);
-  if (!sender || (task.end && task.end !== "failed")) {
+  if (!sender || task.isClosed) {
     throw new Refusal(`task '${task.id}' has ended, or has no unread signal '${entry}'; name an entry of 'unread'`);
   }
   if (task.token) throw new Refusal(`task '${task.id}' cannot deliver '${entry}' again while it is running; try again when it waits`);

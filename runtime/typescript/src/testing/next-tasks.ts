@@ -39,7 +39,7 @@ export function unusedSignals(task: TaskRecord): Map<string, string> {
 export function passSignalsOn(ledger: Tasks, task: TaskRecord): void {
   const left = [...unusedSignals(task)].filter(([sender]) => task.starting.has(sender));
   if (!task.nextFields || left.length === 0) return;
-  const fields = task.isExact ? { ...task.nextFields, taskHeaders: task.signals.get(left[0]![0])?.headers } : task.nextFields;
+  const fields = task.hasExactMark ? { ...task.nextFields, taskHeaders: task.signals.get(left[0]![0])?.headers } : task.nextFields;
   const wanted = new TaskRecord(fields, ledger.now);
   const fresh = wanted.deadline > ledger.now ? wanted : new TaskRecord({ ...fields, deadline: undefined }, ledger.now);
   replace(ledger, task, fresh);

@@ -14,6 +14,8 @@ export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|heard|aside|rejected|fi
 const OF_A_CALL = /^(taken|heard|rejected|first|version|reply|cancelled|stop|send|unwind):|^start:(?!retry:|lost:)/;
 const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags taskHeaders traceparent tracestate";
 
+export type Ended = "completed" | "failed" | "cancelled" | "expired";
+
 export interface Fields {
   readonly id: string;
   readonly kind: string;
@@ -125,7 +127,8 @@ export class TaskRecord {
   readonly tags = new Map<string, string>();
   notBefore: number;
   payload: Data;
-  end?: "completed" | "failed" | "cancelled" | "expired";
+  /** A stuck task has stopped without an ending, although something is at stake. It keeps its key, and its parent goes on waiting. */
+  end?: Ended | "stuck";
   result: Data = "";
   /** Of the latest failed attempt. */
   error?: string;
@@ -206,21 +209,39 @@ export class TaskRecord {
     for (const [name, value] of Object.entries(tags)) this.tag(name, value);
   }
 
-  get isExact(): boolean {
+  get hasExactMark(): boolean {
     return this.history.has("mesh.exact");
   }
 
   get isStopping(): boolean {
-    return !this.end && this.isExact && this.history.has("cancel:");
+    return !this.end && this.hasExactMark && this.history.has("cancel:");
   }
 
   get isUnwound(): boolean {
     return this.settled !== undefined && this.history.has("unwind:");
   }
 
-  /** Whether the task has failed without an ending, although something is at stake. */
   get isStuck(): boolean {
-    if (this.end !== "failed" || !this.isExact || this.settled !== undefined) return false;
+    return this.end === "stuck";
+  }
+
+  /** Whether the task has stopped at an error, so that an operator may let it go on. */
+  get awaitsOperator(): boolean {
+    return this.end === "failed" || this.end === "stuck";
+  }
+
+  get isClosed(): boolean {
+    return this.end !== undefined && !this.awaitsOperator;
+  }
+
+  /** The end in answers and messages, which have no word for a stuck task. */
+  get shownEnd(): Ended | undefined {
+    return this.end === "stuck" ? "failed" : this.end;
+  }
+
+  /** Whether a failure for good would leave the task stuck. */
+  get needsEnding(): boolean {
+    if (!this.hasExactMark || this.settled !== undefined) return false;
     return [...this.history.keys()].some((it) => /^(announced:|cancel:|unwind:$|note:key)/.test(it) || (it.startsWith("start:") && this.text(it).endsWith(" attached")));
   }
 

@@ -54,7 +54,7 @@ export class Replays {
     if (this.isDue) {
       const stored = kept.filter((it) => !/^note:(|key|settled)$/.test(it.name) && !isMark(it));
       // No step works, so the replay must not take a failed try for a lost one.
-      return this.task.isExact ? [...stored, { name: "note:", value: "" }] : stored;
+      return this.task.hasExactMark ? [...stored, { name: "note:", value: "" }] : stored;
     }
     for (const step of steps) this.#working.add(step);
     return kept;

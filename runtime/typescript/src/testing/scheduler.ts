@@ -68,7 +68,7 @@ export class Scheduler {
     return new Promise((resolve, reject) => {
       const giveUp = (): void => {
         const reason = signal?.reason as Error | undefined;
-        if (!this.#running?.task.history.has("mesh.exact") || reason?.name !== "TimeoutError") return;
+        if (!this.#running?.task.hasExactMark || reason?.name !== "TimeoutError") return;
         const why = "The kit's clock stands still during a step, so no timer ends it; let the step call kit.runFor() and return, or wait longer";
         console.warn(`mesh: task '${this.#running.task.id}' still runs at the time-out of a wait. ${why}`);
         this.ledger.fail(this.#running.task, { error: why, permanent: true });
@@ -140,7 +140,7 @@ export class Scheduler {
       running.execution = run?.execution;
       const report = await (run?.checked ?? run?.execution.report);
       if (report && this.#takes(running, report.steps, report)) this.ledger.endRun(task, report);
-      if (task.end === "failed") console.warn(`mesh: task '${task.id}' has failed:`, running.execution?.thrown ?? task.error);
+      if (task.awaitsOperator) console.warn(`mesh: task '${task.id}' has failed:`, running.execution?.thrown ?? task.error);
       if (task.cleanup) await untilIdle(running);
       this.#running = undefined;
       if (running.fault) {
