@@ -1,6 +1,8 @@
 /** The dry replay, for the test kit and for workers with MESH_CHECK=1. traces.ts has the comparison, and inputs.ts its data. */
 
 import { createHash } from "node:crypto";
+import { CANCEL, CHILD, FAILED, HEARD, isAnyOf, isReplacing, KEY_STATE, NEXT_KEY_STATE, NOTE, START, STEP, TAKEN } from "../replay/host/entries.js";
+import { writeChildStart } from "../replay/host/entry-values.js";
 import { ignore } from "../replay/host/host.js";
 import type { WireEntry } from "../replay/host/pages.js";
 import type { Claimed, Execution, Report, Run, StepRequest } from "../replay/host/run.js";
@@ -10,8 +12,6 @@ import { variable } from "../workflow/compat.js";
 import { inputsOf } from "./inputs.js";
 import { type Call, findingOf, type Trace } from "./traces.js";
 
-/** A handler without such an entry may do its work without steps. */
-const OWN_CALL = /^((start|failed|taken|heard):|(?!mesh\.)[^:]*$)/;
 /** A replay that waits for something outside its task is given up after this time. */
 const PATIENCE_MILLIS = 10_000;
 
@@ -65,8 +65,13 @@ export async function replay(claimed: Claimed, begin: Begin, load: (name: string
   return { calls, end };
 }
 
+/** A handler without such an entry may do its work without steps. */
+function isOwnCall(entry: string): boolean {
+  return STEP.has(entry) ? !entry.startsWith("mesh.") : isAnyOf(entry, START, FAILED, TAKEN, HEARD);
+}
+
 function callOf(entry: string, given: unknown): Call {
-  return { entry, inputs: inputsOf(entry.startsWith("child:") ? "payload" : "args", given) };
+  return { entry, inputs: inputsOf(CHILD.has(entry) ? "payload" : "args", given) };
 }
 
 /** Watches a run under one claim, and compares it with a replay. */
@@ -80,7 +85,7 @@ export class DryReplay {
 
   readonly noteCall = (entry: string, given: unknown): void => {
     const call = callOf(entry, given);
-    const name = entry.replace(/^child:|~.*/g, "");
+    const name = CHILD.subject(entry).replace(/~.*/, "");
     for (const [exempt, path] of this.exemptions) {
       if ([name, name.replace(/\.\d+$/, "")].includes(exempt)) call.inputs = call.inputs.filter((it) => path && !`${it.path}.`.startsWith(`${path}.`));
     }
@@ -100,8 +105,8 @@ export class DryReplay {
    */
   async check(end: Report, later = (work: () => Promise<Trace>) => work()): Promise<string | undefined> {
     const steps = end.error === undefined ? await this.#historyAfter(end).catch(() => []) : [];
-    if (!steps.some((it) => OWN_CALL.test(it.name))) return undefined;
-    if (end.continueAsNew && steps.some((it) => it.name === "cancel:")) return undefined; // only the replay would see this cancel
+    if (!steps.some((it) => isOwnCall(it.name))) return undefined;
+    if (end.continueAsNew && steps.some((it) => it.name === CANCEL.entry)) return undefined; // only the replay would see this cancel
     const trace = { calls: this.#calls, end: withoutStoredState(end, steps) };
     const history = { steps, moreSteps: false };
     const findUnder = async (claim: Claimed): Promise<string | undefined> => {
@@ -128,18 +133,18 @@ export class DryReplay {
       if (!moreSteps) break;
     }
     // The run has gone on from the noted wait.
-    return [...entries.filter((it) => it.name !== "note:"), ...end.steps.filter((it) => !/^(note|state):/.test(it.name)).map(entryOf)];
+    return [...entries.filter((it) => it.name !== NOTE.entry), ...end.steps.filter((it) => !isReplacing(it.name)).map(entryOf)];
   }
 }
 
 /** Drops the states of a run that has come back to the stored one, because a replay requests none of them. */
 function withoutStoredState(end: Report, history: readonly WireEntry[]): Report {
-  const isState = (it: WireEntry): boolean => it.name === "note:key";
-  const [left, stored] = [end.steps.findLast(isState), history.find(isState) ?? history.find((it) => it.name === "key:")];
+  const isState = (it: WireEntry): boolean => it.name === NEXT_KEY_STATE.entry;
+  const [left, stored] = [end.steps.findLast(isState), history.find(isState) ?? history.find((it) => it.name === KEY_STATE.entry)];
   return left && stored && textOf(dataOf(left, "value")) === textOf(dataOf(stored, "value")) ? { ...end, steps: end.steps.filter((it) => !isState(it)) } : end;
 }
 
 function entryOf(request: StepRequest): WireEntry {
-  if (request.task) return { name: `start:${request.name}`, value: `unborn ${request.check} attached` };
-  return request.timerMillis === undefined ? request : { name: `start:${request.name}`, value: "" };
+  if (request.task) return { name: START.of(request.name), value: writeChildStart({ id: "unborn", check: String(request.check), isAttached: true }) };
+  return request.timerMillis === undefined ? request : { name: START.of(request.name), value: "" };
 }

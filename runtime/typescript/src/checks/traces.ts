@@ -1,5 +1,6 @@
 /** The calls and the end of a run, and how those of a replay differ. */
 
+import { NEXT_KEY_STATE } from "../replay/host/entries.js";
 import type { End, Report } from "../replay/host/run.js";
 import { type Input, isChangeable, isShared } from "./inputs.js";
 
@@ -57,7 +58,7 @@ function move(trace: Trace, index: number): string {
 }
 
 function inWords({ end }: Trace): string {
-  const state = end?.steps.findLast((it) => it.name === "note:key");
+  const state = end?.steps.findLast((it) => it.name === NEXT_KEY_STATE.entry);
   return describeEnd(end ?? {}) + (state ? ` and left the state ${state.valueBase64 ?? state.value}` : "");
 }
 

@@ -2,6 +2,7 @@ import { Cancellation } from "../replay/flow/cancellation.js";
 import type { Steps } from "../replay/flow/steps.js";
 import type { History } from "../replay/history/history.js";
 import { type Source, Step } from "../replay/history/sources.js";
+import { CANCEL, CANCELLED, STICKY_CANCEL } from "../replay/host/entries.js";
 import type { Host } from "../replay/host/host.js";
 import type { Cancelled } from "../workflow/errors.js";
 
@@ -17,20 +18,20 @@ export class CleanupCancellation extends Cancellation {
   }
 
   get isSticking(): boolean {
-    return this.isSeen && this.history.has("cancelled:sticky");
+    return this.isSeen && this.history.has(STICKY_CANCEL.entry);
   }
 
   override afterBorder(call: string): void {
     if (!this.isDue) return;
-    this.history.store("cancelled:", call);
-    if (this.host.mode.isTyped) this.history.store("cancelled:sticky");
+    this.history.store(CANCELLED.entry, call);
+    if (this.host.mode.isTyped) this.history.store(STICKY_CANCEL.entry);
     throw this.cancel();
   }
 
   replay(call: string): void {
     if (!this.hasHit(call)) return;
-    this.history.meetCall("cancelled:");
-    this.history.meetCall("cancelled:sticky");
+    this.history.meetCall(CANCELLED.entry);
+    this.history.meetCall(STICKY_CANCEL.entry);
     throw this.cancel();
   }
 
@@ -38,7 +39,7 @@ export class CleanupCancellation extends Cancellation {
     const { history } = this;
     if (history.has(source.failedEntry)) return true;
     if (source instanceof Step) return history.has(source.entry) || source.isCutOff;
-    return history.has(source.entry) && position < history.position("cancel:");
+    return history.has(source.entry) && position < history.position(CANCEL.entry);
   }
 
   protected failSteps(error: Cancelled): void {
@@ -46,7 +47,7 @@ export class CleanupCancellation extends Cancellation {
       if (step.isShielded || this.steps.running.has(step) || this.steps.isSettled(step)) continue;
       if (step.plan.isAtMostOnce && step.failure) continue; // the clean-up must learn that this step has started
       this.steps.giveUp(step);
-      step.failure = { position: this.history.position("cancel:"), error, frozen: "" };
+      step.failure = { position: this.history.position(CANCEL.entry), error, frozen: "" };
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Flow } from "../replay/flow/flow.js";
 import type { WrittenState } from "../replay/history/key-state.js";
 import { storing } from "../replay/history/unsent-requests.js";
+import { STATE_COUNTS } from "../replay/host/entries.js";
 import type { CleanupCancellation } from "./cleanup-cancellation.js";
 
 /** Decides which state of a key counts after a cancel. See "Clean-ups" in docs/internals/histories.md. */
@@ -53,6 +54,6 @@ export class CleanupState {
   /** Tells the mesh that the state in the last report counts. */
   addNote(): void {
     const { history, keyState } = this.flow;
-    if (keyState.next !== undefined && this.isAfterCancel) history.requests.add(storing("note:counts", this.isEarly ? "early" : ""));
+    if (keyState.next !== undefined && this.isAfterCancel) history.requests.add(storing(STATE_COUNTS.entry, this.isEarly ? "early" : ""));
   }
 }

@@ -8,6 +8,7 @@ import { untilRejectionsAreKnown } from "../replay/flow/turns.js";
 import type { WrittenState } from "../replay/history/key-state.js";
 import { isStep, type Source, type Step } from "../replay/history/sources.js";
 import { storing } from "../replay/history/unsent-requests.js";
+import { CANCEL, CONTINUE_AS_NEW, STATE_COUNTS } from "../replay/host/entries.js";
 import type { End } from "../replay/host/run.js";
 import type { Data } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
@@ -59,7 +60,7 @@ export class Cleanups implements Endings {
   }
 
   private isCancel(error: unknown): boolean {
-    return !this.flow.halted && this.flow.history.has("cancel:") && isOrHasCancel(error);
+    return !this.flow.halted && this.flow.history.has(CANCEL.entry) && isOrHasCancel(error);
   }
 
   protected mayStayUnhandled(error: unknown): boolean {
@@ -107,7 +108,7 @@ export class Cleanups implements Endings {
   }
 
   continueAsNew(payload: Soon<Data>): Promise<never> {
-    this.cancels.replay("continueAsNew:");
+    this.cancels.replay(CONTINUE_AS_NEW.entry);
     return this.leave(payload);
   }
 
@@ -121,8 +122,8 @@ export class Cleanups implements Endings {
   }
 
   protected crossToContinue(): void {
-    this.flow.beginNew("continueAsNew:");
-    if (this.flow.history.has("cancel:")) throw this.cancels.cancel();
+    this.flow.beginNew(CONTINUE_AS_NEW.entry);
+    if (this.flow.history.has(CANCEL.entry)) throw this.cancels.cancel();
   }
 
   protected async endWithSequel(payload: Soon<Data>): Promise<never> {
@@ -158,6 +159,6 @@ export class Cleanups implements Endings {
     const { history, host } = this.flow;
     if (end.error === undefined && !end.waitFor) this.state.addNote();
     // Only the run knows whether the empty result of a clean-up is the handler's own.
-    if ((end.result ?? end.resultBase64) === "" && this.cancels.isPending && (host.run.claimed.level ?? 0) >= 4) history.requests.add(storing("note:counts"));
+    if ((end.result ?? end.resultBase64) === "" && this.cancels.isPending && (host.run.claimed.level ?? 0) >= 4) history.requests.add(storing(STATE_COUNTS.entry));
   }
 }

@@ -1,4 +1,5 @@
 import { type LateSender, storing, type UnsentRequests } from "../replay/history/unsent-requests.js";
+import { LATE, UNCANCELLABLE, WORKING } from "../replay/host/entries.js";
 import { type Host, ignore } from "../replay/host/host.js";
 import type { StepRequest } from "../replay/host/run.js";
 import { scopes } from "../replay/host/scope.js";
@@ -22,12 +23,12 @@ export class LateResults implements LateSender {
 
   /** Marks the call for later repairs. */
   expect(call: string): void {
-    this.requests.add(storing("note:uncancellable", call));
+    this.requests.add(storing(UNCANCELLABLE.entry, call));
   }
 
   add(step: string, value: Data, mark?: string): void {
-    const marks = mark ? [{ name: `note:late:${mark}`, value: "true" }] : [];
-    this.unconfirmed.set(step, [...marks, { name: `note:late:${step}`, ...field("value", value) }]);
+    const marks = mark ? [{ name: LATE.of(mark), value: "true" }] : [];
+    this.unconfirmed.set(step, [...marks, { name: LATE.of(step), ...field("value", value) }]);
     this.sendIfLost();
   }
 
@@ -41,7 +42,7 @@ export class LateResults implements LateSender {
     const begun: StepRequest[] = host.isBegunStored ? [] : [host.begunRequest];
     for (const results of this.unconfirmed.values()) {
       // Without the last request, the report would let the clean-up begin.
-      const report = [...begun, ...results, { name: "note:working" }];
+      const report = [...begun, ...results, { name: WORKING.entry }];
       this.sent = (this.sent ?? Promise.resolve()).then(() => scopes.run(undefined, () => host.run.store(report))).catch(ignore);
     }
     this.unconfirmed.clear();

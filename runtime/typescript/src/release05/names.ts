@@ -3,6 +3,7 @@
 import type { CallNaming } from "../replay/flow/plugins.js";
 import type { History } from "../replay/history/history.js";
 import { storing } from "../replay/history/unsent-requests.js";
+import { CALLS, CHILD, type EntryKind, FAILED, RETRY, SIGNAL, START, UNSEEN } from "../replay/host/entries.js";
 import type { Host } from "../replay/host/host.js";
 import { checkName } from "../workflow/kinds.js";
 import type { Branches } from "./branches.js";
@@ -13,7 +14,7 @@ import { follows, type Point } from "./points.js";
  * Has a line `NAME FP *FP,FP FP` with a word for each use, and a line `?SERIES` for each series in an uncertain order.
  * Release 0.5 also writes lines that begin with `<`, which stay as they are.
  */
-const NOTE = "note:calls";
+const CALLS_NOTE = CALLS.entry;
 /** Marks a use that a call with another fingerprint has taken, so that only its place counts. */
 const LOOSE = "*";
 const MAX_NOTE_BYTES = 4 * 1024;
@@ -65,7 +66,7 @@ export class Names implements CallNaming {
   constructor(private readonly host: Host, private readonly history: History, private readonly branches: Branches, private readonly mayHaveBeenLenient: boolean) {}
 
   load(): void {
-    const note = this.history.text(NOTE);
+    const note = this.history.text(CALLS_NOTE);
     if (!note) return;
     this.noteBytes = note.length;
     for (const line of note.split("\n")) {
@@ -94,9 +95,9 @@ export class Names implements CallNaming {
    * Unless `isStrict`, calls with a wait between them keep their order, as those of a loop must that polls one of a few hosts.
    * Such a loop can also pass for a swap, so its run stops only if a name has a loose use, or at a repeated name that has work to do.
    */
-  named(prefix: string, name: string, _id?: unknown, args?: unknown, isStrict = true): string {
-    const base = prefix + checkName(name);
-    const isFirm = isStrict && !(prefix === "child:" && this.needsLenience(base));
+  named(kind: EntryKind, name: string, _id?: unknown, args?: unknown, isStrict = true): string {
+    const base = kind.of(checkName(name));
+    const isFirm = isStrict && !(kind === CHILD && this.needsLenience(base));
     const fingerprint = args !== undefined && this.usesFingerprints(base, isFirm) ? fingerprintOf(args) : "";
     const uses = this.usesOf(base);
     const previous = this.uncertain.has(base) ? undefined : this.series.get(base)?.last;
@@ -104,7 +105,7 @@ export class Names implements CallNaming {
     uses.waits = this.waits;
     if (isInSequence) uses.displaced.clear();
     const number = isInSequence ? uses.lowestFree : this.choose(base, fingerprint);
-    const entry = this.take(prefix, name, number);
+    const entry = this.take(kind, name, number);
     const isTraced = this.isTraced(entry);
     const owners = isTraced ? ownersOf(this.noted.get(base)?.[number - 1] ?? "") : [];
     const others = owners.filter((it) => it !== fingerprint);
@@ -148,7 +149,7 @@ export class Names implements CallNaming {
   }
 
   noteSignal(signal: string, isReplayed: boolean): void {
-    this.follow(`signal:${signal}`, isReplayed);
+    this.follow(SIGNAL.of(signal), isReplayed);
   }
 
   /** Adds the call at hand to a series. Fails the task if the replay rests on an order that is not certain. */
@@ -194,24 +195,24 @@ export class Names implements CallNaming {
   }
 
   /** Takes a use. NAME.2 is a name in its turn, which the handler may have used itself. */
-  private take(prefix: string, name: string, number: number): string {
-    const uses = this.usesOf(prefix + name);
+  private take(kind: EntryKind, name: string, number: number): string {
+    const uses = this.usesOf(kind.of(name));
     uses.taken.add(number);
     uses.highestTaken = Math.max(uses.highestTaken, number);
     while (uses.taken.has(uses.lowestFree)) uses.lowestFree++;
-    if (number === 1) return prefix + name;
+    if (number === 1) return kind.of(name);
     const numbered = checkName(`${name}.${number}`);
-    return this.take(prefix, numbered, this.usesOf(prefix + numbered).lowestFree);
+    return this.take(kind, numbered, this.usesOf(kind.of(numbered)).lowestFree);
   }
 
   private isTraced(entry: string): boolean {
-    const traces = [entry, `failed:${entry}`, `start:${entry}`, `start:retry:${entry}:1`, `unseen:${entry}:1`];
+    const traces = [entry, FAILED.of(entry), START.of(entry), START.of(RETRY.numbered(entry, 1)), UNSEEN.numbered(entry, 1)];
     return this.history.openSteps.has(entry) || traces.some((it) => this.history.has(it));
   }
 
   /** Returns whether the outcome of a use may yet come from the call that takes it. */
   private isOpen(entry: string): boolean {
-    return ![entry, `failed:${entry}`, `start:${entry}`].some((it) => this.history.has(it));
+    return ![entry, FAILED.of(entry), START.of(entry)].some((it) => this.history.has(it));
   }
 
   /** Marks a use as loose. In a full note, the mark replaces the fingerprints. */
@@ -247,6 +248,6 @@ export class Names implements CallNaming {
   private sendNote(): void {
     if (!this.host.isAtLevel3) return;
     const note = [...this.storedLines, ...Array.from(this.uncertain, (it) => `?${it}`)].join("\n");
-    if (note.length <= MAX_NOTE_BYTES) this.history.requests.setRider(storing(NOTE, note));
+    if (note.length <= MAX_NOTE_BYTES) this.history.requests.setRider(storing(CALLS_NOTE, note));
   }
 }

@@ -24,7 +24,8 @@ import { Door } from "./flow/pending.js";
 import { Turns } from "./flow/turns.js";
 import { PAYLOAD } from "./history/defaults.js";
 import { History } from "./history/history.js";
-import { EXACT, Host, ignore, LEFT } from "./host/host.js";
+import { CANCEL, EXACT, KEY_STATE } from "./host/entries.js";
+import { Host, ignore, LEFT } from "./host/host.js";
 import { RunMode } from "./host/run-mode.js";
 import type { End, Execution, Report, Run, StepRequest } from "./host/run.js";
 import { runIn, watchRejections } from "./host/scope.js";
@@ -113,7 +114,7 @@ class HandlerRun implements Keepable, HandlerCode {
   }
 
   get keyState(): Data | undefined {
-    return this.flow.keyState.next ?? this.flow.history.entries.get("key:")?.value;
+    return this.flow.keyState.next ?? this.flow.history.entries.get(KEY_STATE.entry)?.value;
   }
 
   get hasUnknownStep(): boolean {
@@ -214,9 +215,9 @@ class HandlerRun implements Keepable, HandlerCode {
     host.checkGoesOn();
     flow.checkReplayed("has ended");
     if (flow.sequel) return flow.sequel();
-    if (flow.history.has("key:")) await flow.endings.finishKeyState();
+    if (flow.history.has(KEY_STATE.entry)) await flow.endings.finishKeyState();
     const stored = needsReference(result) ? await host.upload("the result", result) : result;
-    if (!flow.history.has("cancel:")) flow.observer.noteOpenWaits(turns.openWaits);
+    if (!flow.history.has(CANCEL.entry)) flow.observer.noteOpenWaits(turns.openWaits);
     return field("result", stored);
   }
 

@@ -2,7 +2,9 @@ import { policyOf } from "../workflow/policies.js";
 import type { Flow } from "./flow/flow.js";
 import type { History } from "./history/history.js";
 import { storing } from "./history/unsent-requests.js";
-import { CACHED, deltaOf } from "./host/history-cache.js";
+import { CACHED, CANCEL, POLICY } from "./host/entries.js";
+import { writeCachedReport } from "./host/entry-values.js";
+import { deltaOf } from "./host/history-cache.js";
 import { type Host, LEFT } from "./host/host.js";
 import type { End, KeptTasks, Parked, Report, Run, StepRequest } from "./host/run.js";
 import { Stint, type Working } from "./stint.js";
@@ -28,7 +30,7 @@ export async function readHistory(host: Host, history: History): Promise<void> {
   const { claimed, waiting } = host.run;
   const evicted = waiting?.evict(claimed.id);
   await history.load(waitingOf(host)?.histories);
-  const cancelled = history.text("cancel:");
+  const cancelled = history.text(CANCEL.entry);
   const stopped = waiting?.evict(cancelled);
   waiting?.histories.take(cancelled);
   if (evicted || stopped) await Promise.all([evicted, stopped]);
@@ -55,8 +57,8 @@ export class Keeping {
   announcePolicy(): void {
     const { history, host, kind } = this.flow;
     const canTimeOut = kind.timeout !== undefined || host.run.claimed.needsPolicy === true;
-    const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(kind) : canTimeOut;
-    if (isNews && host.takesNotes) history.requests.addAhead(storing("note:policy", policyOf(kind)), POLICY_LINGER_MILLIS);
+    const isNews = history.has(POLICY.entry) ? history.text(POLICY.entry) !== policyOf(kind) : canTimeOut;
+    if (isNews && host.takesNotes) history.requests.addAhead(storing(POLICY.entry, policyOf(kind)), POLICY_LINGER_MILLIS);
   }
 
   /** Stops watching the handler's branches, for a wait or for good. */
@@ -69,7 +71,7 @@ export class Keeping {
   withCache(end: End | undefined, steps: StepRequest[], isKept = false): StepRequest[] {
     const { history: { raw }, host: { isEvicted, run: { claimed } } } = this.flow;
     const isCached = end?.waitFor && !isEvicted && waitingOf(this.flow.host)?.histories.put(claimed.id, claimed.token, raw, isKept);
-    return isCached ? [...steps, { name: CACHED, value: `${raw.length}${isKept ? " kept" : ""}` }] : steps;
+    return isCached ? [...steps, { name: CACHED.entry, value: writeCachedReport({ length: raw.length, isKept }) }] : steps;
   }
 
   /** Ends the stint with a wait, and resolves when a claim has resumed the run. Throws LEFT if the run is not kept, or is evicted. */

@@ -4,9 +4,9 @@ import { type Data, dataOf, field, sizeOf } from "../values/data.js";
 import { MeshError } from "../workflow/errors.js";
 import type { Kind } from "../workflow/kinds.js";
 import { policyOf } from "../workflow/policies.js";
+import { BATCH, BATCH_KEY, BATCH_RESULT, KEY_STATE, NEXT_KEY_STATE, POLICY } from "./host/entries.js";
 import type { Claimed, Execution, Report, Run, StepRequest } from "./host/run.js";
 
-export const BATCH = "note:batch";
 /** After so long, no further task begins. */
 const BEGIN_MILLIS = 50;
 /** After so long, the report leaves without the task that still works. */
@@ -33,7 +33,7 @@ export function withBatch(head: Head, kind: Kind, report: Report, state: Data | 
 }
 
 async function runBatch(head: Head, kind: Kind, report: Report, state: Data): Promise<Report> {
-  const steps: StepRequest[] = [...report.steps, { name: BATCH, value: "" }];
+  const steps: StepRequest[] = [...report.steps, { name: BATCH.entry, value: "" }];
   let bytes = sizeOf(dataOf(report, "result")) + bytesOf(steps);
   let running: Execution | undefined;
   let timer: NodeJS.Timeout | undefined;
@@ -44,9 +44,9 @@ async function runBatch(head: Head, kind: Kind, report: Report, state: Data): Pr
     if (performance.now() - head.startedAt >= BEGIN_MILLIS) break;
     running = head.begin(cutOff(head, kind, task, state));
     const own = await Promise.race([running.report, late]);
-    if (!own || !hasResult(own) || own.steps.some((it) => it.name !== "note:key")) break;
-    const requests = own.steps.map((it): StepRequest => ({ ...it, name: `${BATCH}:key:${task.ticket}` }));
-    requests.push({ name: `${BATCH}:result:${task.ticket}`, ...field("value", dataOf(own, "result")) });
+    if (!own || !hasResult(own) || own.steps.some((it) => it.name !== NEXT_KEY_STATE.entry)) break;
+    const requests = own.steps.map((it): StepRequest => ({ ...it, name: BATCH_KEY.of(task.ticket) }));
+    requests.push({ name: BATCH_RESULT.of(task.ticket), ...field("value", dataOf(own, "result")) });
     if ((bytes += bytesOf(requests)) > MAX_REPORT_BYTES) break;
     steps.push(...requests);
     state = running.keyState ?? state;
@@ -58,7 +58,7 @@ async function runBatch(head: Head, kind: Kind, report: Report, state: Data): Pr
 /** Returns a run that ends when it needs the mesh. Its history is not empty, so no step begins before a report. */
 function cutOff(head: Head, kind: Kind, task: Claimed, state: Data): Run {
   const { notes, level } = head.claimed;
-  const steps = [{ name: "key:", ...field("value", state) }, { name: "note:policy", value: policyOf(kind) }];
+  const steps = [{ name: KEY_STATE.entry, ...field("value", state) }, { name: POLICY.entry, value: policyOf(kind) }];
   return {
     claimed: { ...task, notes, level, steps },
     interceptors: head.interceptors,

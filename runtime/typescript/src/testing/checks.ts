@@ -1,6 +1,7 @@
 import { DryReplay, type Exemption, type Recording } from "../checks/dry-replay.js";
 import { execute } from "../replay/execution.js";
-import { CACHED } from "../replay/host/history-cache.js";
+import { CACHED } from "../replay/host/entries.js";
+import { readCachedReport, writeCachedClaim } from "../replay/host/entry-values.js";
 import type { Claimed, Execution, Report, Run } from "../replay/host/run.js";
 import { WaitingTasks } from "../replay/host/waiting-tasks.js";
 import type { Registered } from "../worker/remote-run.js";
@@ -47,10 +48,11 @@ export class Checks {
       const finding = await replay.check(end, withLaterClock);
       if (finding) onFinding(finding);
       if (replay.recording) this.recordings.set(claimed.id, replay.recording);
-      const cached = end.steps.find((it) => it.name === CACHED);
+      const cached = end.steps.find((it) => it.name === CACHED.entry);
       if (cached?.value) {
         const { steps = [] } = await run.read(0);
-        this.#stays.set(claimed.id, { registered, replay, token: claimed.token, known: steps.slice(0, parseInt(cached.value)).map((it) => it.name) });
+        const { length } = readCachedReport(cached.value);
+        this.#stays.set(claimed.id, { registered, replay, token: claimed.token, known: steps.slice(0, length).map((it) => it.name) });
       }
       return { ...end, steps: end.steps.filter((it) => it !== cached) };
     };
@@ -67,5 +69,5 @@ export class Checks {
 function continuing(claimed: Claimed, { token, known }: Stay): Claimed {
   const { steps = [] } = claimed;
   if (steps.length === 0 || known.some((it, index) => it !== steps[index]?.name)) return claimed;
-  return { ...claimed, steps: [{ name: CACHED, value: `${token} ${known.length}` }, ...steps.slice(known.length)] };
+  return { ...claimed, steps: [{ name: CACHED.entry, value: writeCachedClaim({ token, length: known.length, positions: [] }) }, ...steps.slice(known.length)] };
 }

@@ -4,6 +4,8 @@ import { Buffer } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
 import type { Repair } from "../client/repairs.js";
 import type { Answer, Call, Transport } from "../http/transport.js";
+import { LAST_FAILURE, STACK, STATE } from "../replay/host/entries.js";
+import { readLastFailure } from "../replay/host/entry-values.js";
 import { bytesOf, type Data, dataOf, field, textOf } from "../values/data.js";
 import { parseJson } from "../values/json.js";
 import { stringifyJson } from "../values/writer.js";
@@ -225,11 +227,11 @@ function view(task: TaskRecord, withState = true): object {
     status: statusOf(task),
     stopping: task.isStopping || undefined,
     stuck: task.isStuck || undefined,
-    state: withState && task.text("state:") ? parseJson(task.text("state:")) : undefined,
-    warnings: task.text("note:warnings") ? task.text("note:warnings").split("\n") : undefined,
-    stack: (task.end !== "completed" && task.text("note:stack")) || undefined,
+    state: withState && task.text(STATE.entry) ? parseJson(task.text(STATE.entry)) : undefined,
+    warnings: task.warnings.length > 0 ? task.warnings : undefined,
+    stack: (task.end !== "completed" && task.text(STACK.entry)) || undefined,
     error: task.end === "completed" ? undefined : task.error,
-    failure: task.awaitsOperator ? (parseJson(task.text("note:failure").replace(/^\d+ /, "") || "{}") as { error?: object }).error : undefined,
+    failure: task.awaitsOperator ? (parseJson(readLastFailure(task.text(LAST_FAILURE.entry)) || "{}") as { error?: object }).error : undefined,
     supersededBy: task.supersededBy,
     progress: task.token ? task.progress : undefined,
   };

@@ -1,9 +1,13 @@
 /** The kit's rules for exact tasks, which stay open until their work is undone. See "Endings" in docs/internals/histories.md. */
 
 import type { Repair, RepairPlan } from "../client/repairs.js";
+import {
+  ANNOUNCED, CANCEL, CHILD, FAILED, NEXT_KEY_STATE, partOf, RETRY, SEND, START, STEP, STOP, SUPPLIED, TERMINATED, UNDONE, UNKNOWN, UNSEEN, UNWIND,
+} from "../replay/host/entries.js";
+import { readAnnouncement } from "../replay/host/entry-values.js";
 import { type Data, dataOf } from "../values/data.js";
 import { redeliver } from "./mailbox.js";
-import { partOf, type TaskRecord } from "./record.js";
+import type { TaskRecord } from "./record.js";
 import { check, NotModelled, Refusal } from "./refusals.js";
 
 /** The parts of a ledger that these rules use. */
@@ -17,10 +21,10 @@ interface Tasks {
 
 /** Stores `cancel:`, unless the ending has begun. A stuck task goes on only after its own cancel. */
 export function cancelExact(ledger: Tasks, task: TaskRecord, status: "cancelled" | "expired", isOwn: boolean): void {
-  if (task.isClosed || task.history.has("unwind:")) return;
+  if (task.isClosed || task.history.has(UNWIND.entry)) return;
   if (task.end && isOwn) ledger.reopen(task);
-  if (task.history.has("cancel:")) return;
-  task.append("cancel:", task.id);
+  if (task.history.has(CANCEL.entry)) return;
+  task.append(CANCEL.entry, task.id);
   [task.stopsAs, task.awaited, task.notBefore, task.hasUnseenCancel] = [status, [], ledger.now, task.token > 0];
   cancelChildren(ledger, task);
 }
@@ -31,12 +35,12 @@ export function cancelChildren(ledger: Tasks, parent: TaskRecord): void {
 
 /** Does what a new entry asks for besides being stored. Returns the value for the history. */
 export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value: Data): Data {
-  if (name === "note:key" && task.key) ledger.states.set(task.key, value);
+  if (name === NEXT_KEY_STATE.entry && task.key) ledger.states.set(task.key, value);
   if (task.history.has(name)) return value;
-  if (name.startsWith("unwind:")) cancelChildren(ledger, task);
-  const child = /^(stop|send):child:/.test(name) && task.children.findLast((it) => it.entry === `child:${partOf(name, 2)}`);
+  if (UNWIND.has(name)) cancelChildren(ledger, task);
+  const child = (STOP.wraps(name, CHILD) || SEND.wraps(name, CHILD)) && task.children.findLast((it) => it.entry === CHILD.of(partOf(name, 2)));
   if (!child) return value;
-  if (name.startsWith("stop:")) ledger.stopChild(child);
+  if (STOP.has(name)) ledger.stopChild(child);
   else if (!child.isClosed) child.addSignal({ name: partOf(name, 3), id: name, value, headers: task.fields.taskHeaders, at: ledger.now });
   else task.warn(`the signal '${partOf(name, 3)}' has not reached task '${child.id}', which has ended`);
   return "";
@@ -46,7 +50,7 @@ export function checkRetry(task: TaskRecord): void {
   const { id, parent, entry } = task;
   if (task.isUnwound) throw new Refusal(`task '${id}' has undone its work, so it cannot go on; submit a new task`);
   if (task.isStuck || !task.isAttached || !parent?.hasExactMark) return;
-  if (parent.history.has(`failed:${entry}`) || parent.history.has("unwind:") || parent.history.has("cancel:") || parent.isClosed) {
+  if (parent.history.has(FAILED.of(entry)) || parent.history.has(UNWIND.entry) || parent.history.has(CANCEL.entry) || parent.isClosed) {
     throw new Refusal(`task '${parent.id}' has gone on from the failure of its child '${id}'; submit a new task`);
   }
 }
@@ -67,9 +71,9 @@ export function repair(ledger: Tasks, task: TaskRecord, asked: Repair & { readon
 
 /** Returns the calls whose undos never run. */
 function terminate(ledger: Tasks, task: TaskRecord, prefix: string): string[] {
-  const announced = [...task.history.keys()].filter((it) => it.startsWith("announced:") && task.text(it).includes(" undo"));
-  const skipped = announced.map((it) => it.slice("announced:".length)).filter((it) => !task.history.has(`undone:${it}`) && (!it.startsWith("child:") || task.history.has(it)));
-  task.append("terminated:", skipped.join(" "));
+  const announced = [...task.history.keys()].filter((it) => ANNOUNCED.has(it) && readAnnouncement(task.text(it)).hasUndo);
+  const skipped = announced.map((it) => ANNOUNCED.subject(it)).filter((it) => !task.history.has(UNDONE.of(it)) && (!CHILD.has(it) || task.history.has(it)));
+  task.append(TERMINATED.entry, skipped.join(" "));
   ledger.endStopped(task, "cancelled");
   const below = task.children.filter((it) => it.isAttached && (!it.end || it.isStuck)).flatMap((it) => terminate(ledger, it, `${it.id}/`));
   return [...skipped.map((it) => prefix + it), ...below];
@@ -79,15 +83,15 @@ function supply(ledger: Tasks, task: TaskRecord, asked: Repair): void {
   const { history } = task;
   if (task.token) throw new Refusal(`task '${task.id}' runs now; supply the outcome when it waits or is stuck`);
   const { entry: given = "", failure } = asked;
-  const entry = history.has(`unknown:child:${given}`) ? `child:${given}` : given;
-  const traces = [`announced:${entry}`, `unseen:${entry}:1`, `start:retry:${entry}:1`];
-  const hasBegun = entry.includes(":") ? history.has(`unknown:${entry}`) : traces.some((it) => history.has(it)) || task.text("note:").split(" ").includes(entry);
-  if (!hasBegun || history.has(entry) || history.has(`supplied:${entry}`)) {
+  const entry = history.has(UNKNOWN.of(CHILD.of(given))) ? CHILD.of(given) : given;
+  const traces = [ANNOUNCED.of(entry), UNSEEN.numbered(entry, 1), START.of(RETRY.numbered(entry, 1))];
+  const hasBegun = !STEP.has(entry) ? history.has(UNKNOWN.of(entry)) : traces.some((it) => history.has(it)) || task.note.awaited.includes(entry);
+  if (!hasBegun || history.has(entry) || history.has(SUPPLIED.of(entry))) {
     throw new Refusal(`task '${task.id}' lacks no outcome of '${given}'; name a begun step without a result, or a terminated child`);
   }
   check(("result" in asked || "resultBase64" in asked) !== Boolean(failure), "the failure", failure, "either a result or the message of a failure");
   if (!failure) task.append(entry, dataOf(asked, "result"));
-  task.append(`supplied:${entry}`, failure);
+  task.append(SUPPLIED.of(entry), failure);
   task.awaited = [];
   if (task.end) ledger.reopen(task);
 }

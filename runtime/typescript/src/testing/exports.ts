@@ -5,7 +5,9 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import { dryRun } from "../checks/dry-replay.js";
 import { execute } from "../replay/execution.js";
-import { STACK_NOTE, stackOf } from "../replay/history/stacks.js";
+import { stackOf } from "../replay/history/stacks.js";
+import { ASIDE, EXACT, HEARD, isAnyOf, isSignalOf, NOTE, RETRIED, SIGNAL, STACK, STEP, TAKEN, VERSION } from "../replay/host/entries.js";
+import { readWaitNote } from "../replay/host/entry-values.js";
 import type { Claimed, End, Run } from "../replay/host/run.js";
 import { type Data, dataOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
@@ -130,7 +132,7 @@ async function check(
     store: async (steps) => {
       for (const { name, value = "" } of steps) {
         stored.add(name);
-        if (name === "note:") noted = value.split(" ");
+        if (name === NOTE.entry) noted = readWaitNote(value).awaited;
       }
     },
     warn: (message) => console.warn(`mesh: task '${claim.id}': ${message}`),
@@ -141,7 +143,7 @@ async function check(
   if (misfit) return misfit;
   for (const { name } of end?.steps ?? []) stored.add(name);
   const awaited = end ? (end.waitFor ?? []) : noted;
-  const lost = signals.find((name) => !awaited.some((it) => `${it}:`.startsWith(`signal:${name}:`)));
+  const lost = signals.find((name) => !awaited.some((it) => isSignalOf(it, name)));
   if (end?.error !== undefined) {
     const mayBeOld = hasFailedAtEnd && !end.wrongVersion && lost === undefined;
     return mayBeOld ? newFailure(claim, execution.thrown, end.error) : { stops: true, why: end.error };
@@ -153,29 +155,29 @@ async function check(
 
 /** Returns nothing if the handler fails as its last attempt did, like a saga that has compensated. */
 function newFailure({ steps = [] }: Claimed, thrown: unknown, error: string): Finding | undefined {
-  const [before] = (steps.findLast((it) => it.name === STACK_NOTE)?.value ?? "").split("\n");
+  const [before] = (steps.findLast((it) => it.name === STACK.entry)?.value ?? "").split("\n");
   const [now] = stackOf(thrown).split("\n");
   if (before) return before === now ? undefined : { stops: true, why: error };
-  const hasFailed = steps.at(-1)?.name === "retried:";
+  const hasFailed = steps.at(-1)?.name === RETRIED.entry;
   return hasFailed ? { stops: false, why: `it fails again (${error}), and its history lacks the earlier error` } : { stops: true, why: error };
 }
 
 /** Returns the values that a later run could still read. */
 function valuesLeft(claim: Claimed, end: End | undefined): Map<string, Data> {
   const entries = [{ name: PAYLOAD, data: dataOf(claim, "payload") }, ...(claim.steps ?? []).map((it) => ({ name: it.name, data: dataOf(it, "value") }))];
-  const left = entries.filter((it) => !end || end.waitFor !== undefined || (end.continueAsNew !== undefined && /^(signal|aside):/.test(it.name)));
+  const left = entries.filter((it) => !end || end.waitFor !== undefined || (end.continueAsNew !== undefined && isAnyOf(it.name, SIGNAL, ASIDE)));
   return new Map(left.map((it) => [it.name, it.data]));
 }
 
 /** An export lacks the wait that a signal has just ended, and a version depends on that wait. */
 function openVersion(claim: Claimed, signals: readonly string[], stored: ReadonlySet<string>): Finding | undefined {
   const names = new Set(claim.steps?.map((it) => it.name));
-  const mayBeWoken = signals.length === 0 && [...names].some((it) => it.startsWith("signal:") && !["taken:", "heard:", "aside:"].some((mark) => names.has(mark + it)));
-  if (!mayBeWoken || ![...stored].some((it) => it.startsWith("version:"))) return undefined;
+  const mayBeWoken = signals.length === 0 && [...names].some((it) => SIGNAL.has(it) && ![TAKEN, HEARD, ASIDE].some((mark) => names.has(mark.of(it))));
+  if (!mayBeWoken || ![...stored].some((it) => VERSION.has(it))) return undefined;
   return { stops: false, why: "a signal may just have woken it, so its answer to a version is open" };
 }
 
 function unreplayedCall(claim: Claimed): Finding | undefined {
-  const call = claim.steps?.find((it) => it.name !== "mesh.exact" && /^([^:]*$|version:)/.test(it.name));
+  const call = claim.steps?.find((it) => it.name !== EXACT && isAnyOf(it.name, STEP, VERSION));
   return call && { stops: false, why: `it has '${call.name}', but no step or wait of its own, so its handler was not called` };
 }

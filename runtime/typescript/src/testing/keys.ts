@@ -1,6 +1,8 @@
 /** The kit's rules for keys that need no change of a task. They follow KeyStates and Deadlocks in dev.mesh.protocols.tasks.workflows. */
 
 import { Buffer } from "node:buffer";
+import { CANCEL, CANCELLED, CHILD, KEY_STATE, START, STATE_COUNTS } from "../replay/host/entries.js";
+import { readChildStart } from "../replay/host/entry-values.js";
 import { bytesOf, type Data, textOf } from "../values/data.js";
 import type { TaskRecord } from "./record.js";
 
@@ -14,11 +16,11 @@ interface Tasks {
 
 /** Returns whether the state that a task has sent is stored. That of a clean-up must match the effects. */
 export function stateCounts({ history, hasInheritedKey, keyedResults, stopped }: TaskRecord, present: Data = ""): boolean {
-  if (!history.has("cancel:")) return true;
+  if (!history.has(CANCEL.entry)) return true;
   // The parent hears only of the cancel, and may compensate.
-  if (history.get("note:counts")?.length && stopped?.parent) return false;
-  const isWanted = history.has("cancelled:") ? history.has("note:counts") : hasInheritedKey || keyedResults.size > 0;
-  return isWanted && Buffer.compare(bytesOf(history.get("key:") ?? ""), bytesOf(present)) === 0;
+  if (history.get(STATE_COUNTS.entry)?.length && stopped?.parent) return false;
+  const isWanted = history.has(CANCELLED.entry) ? history.has(STATE_COUNTS.entry) : hasInheritedKey || keyedResults.size > 0;
+  return isWanted && Buffer.compare(bytesOf(history.get(KEY_STATE.entry) ?? ""), bytesOf(present)) === 0;
 }
 
 /** Returns the key of a task, or of the nearest ancestor that cannot end before it. */
@@ -29,9 +31,9 @@ export function keyHeldFor(task: TaskRecord | undefined): string | undefined {
 /** A detached child may well run after its parent, if a timer or a signal can end the wait. */
 export function awaitedChildren({ tasks }: Tasks, parent: TaskRecord): TaskRecord[] {
   const awaited = parent.isWaiting() ? parent.awaited : [];
-  const needsChild = awaited.every((it) => it.startsWith("child:"));
+  const needsChild = awaited.every((it) => CHILD.has(it));
   return awaited
-    .flatMap((it) => (it.startsWith("child:") && tasks.get(parent.text(`start:${it}`).replace(/ .*/, ""))) || [])
+    .flatMap((it) => (CHILD.has(it) && tasks.get(readChildStart(parent.text(START.of(it))).id)) || [])
     .filter((it) => needsChild || it.isAttached);
 }
 

@@ -1,6 +1,12 @@
 /** The rules of a ledger, in memory. They follow the Java packages in dev.mesh.protocols.tasks. Those for the end of an exact task are in endings.ts. */
 
 import { createHash } from "node:crypto";
+import {
+  ASIDE, CANCEL, CANCELLED, CAUSE, CHECKPOINTS, CHUNK, ENDED, type EntryKind, FAILED, isAnyOf, isCounted, KEY_STATE, LAST_ATTEMPT, LAST_FAILURE, LATE,
+  NEXT_KEY_STATE, partOf, REJECTED, REPLY, RETRIED, RETRY, SETTLED, START, STATE, STATE_COUNTS, STEP, TAG, TERMINATED, TIMER, UNCANCELLABLE, UNDO,
+  UNKNOWN, UNTAG, UNWIND, WINNER, WORKING,
+} from "../replay/host/entries.js";
+import { readChildStart, readLastFailure, writeChildStart } from "../replay/host/entry-values.js";
 import type { End, StepRequest } from "../replay/host/run.js";
 import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
@@ -8,7 +14,7 @@ import { applyEntry, cancelExact, checkRetry } from "./endings.js";
 import { awaitedChildren, findDeadlock, idWithKey, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { storeAnswer } from "./mailbox.js";
 import { passSignalsOn } from "./next-tasks.js";
-import { BY_HANDLER, type Ended, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
+import { type Ended, type Fields, MONTH_MILLIS, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
 
 const VOTE_KIND = "mesh.vote";
@@ -41,8 +47,8 @@ export class Ledger {
     const task = this.tasks.get(id);
     if (task) return task;
     const stopped = this.tasks.get(id.replace(/:cleanup$/, ""));
-    if (stopped?.hasExactMark && stopped.history.has("cancel:") && (!stopped.end || stopped.isStuck)) return stopped;
-    if (!stopped || !(stopped.history.has("cancel:") || stopped.end === "cancelled" || stopped.end === "expired")) {
+    if (stopped?.hasExactMark && stopped.history.has(CANCEL.entry) && (!stopped.end || stopped.isStuck)) return stopped;
+    if (!stopped || !(stopped.history.has(CANCEL.entry) || stopped.end === "cancelled" || stopped.end === "expired")) {
       throw new Refusal(`there is no task '${id}'; submit it, or let its parent run`, 404, "not-found");
     }
     const needless = new TaskRecord({ id, kind: stopped.kind }, this.now);
@@ -163,7 +169,7 @@ export class Ledger {
     } else {
       const detail = winner?.awaitsOperator ? `: ${winner.error}` : "";
       const error = winner ? `task '${winner.id}' has ended as ${winner.shownEnd}${detail}` : `the winner cannot be read: there is no task ${textOf(task.payload)}`;
-      task.store("note:failure", detail && winner?.text("note:failure"));
+      task.store(LAST_FAILURE.entry, detail && winner?.text(LAST_FAILURE.entry));
       this.fail(task, { error, permanent: true });
     }
   }
@@ -186,31 +192,31 @@ export class Ledger {
     [task.token, task.awaited, task.cleansAfter, task.givesUpAt] = [++this.#numbers, [], [], Infinity];
     task.attempt++;
     [task.isLastAttempt, task.hasUnseenCancel, task.settled] = [false, false, undefined];
-    if (!task.hasExactMark) task.history.delete("note:key");
-    for (const note of ["note:counts", "note:failure"]) task.history.delete(note);
-    if (task.key && !task.history.has("key:")) task.append("key:", this.states.get(task.key));
+    if (!task.hasExactMark) task.history.delete(NEXT_KEY_STATE.entry);
+    for (const note of [STATE_COUNTS.entry, LAST_FAILURE.entry]) task.history.delete(note);
+    if (task.key && !task.history.has(KEY_STATE.entry)) task.append(KEY_STATE.entry, this.states.get(task.key));
   }
 
   carryOut(task: TaskRecord, requests: readonly StepRequest[]): void {
     for (const request of requests) {
       const [name, value] = [request.name, dataOf(request, "value")];
-      if (task.history.has(`start:${name}`) || name === "note:working" || name === "note:uncancellable") continue;
+      if (task.history.has(START.of(name)) || name === WORKING.entry || name === UNCANCELLABLE.entry) continue;
       if (request.task) this.#startChild(task, request);
-      else if (name.startsWith("note:chunk:")) task.stream.emit(task.token, partOf(name, 3), value);
-      else if (name.startsWith("note:tag:")) task.tag(partOf(name, 2), textOf(value));
-      else if (name.startsWith("note:untag:")) task.tags.delete(partOf(name, 2));
-      else if (name === "note:last") task.isLastAttempt = true;
-      else if (name === "note:settled") task.settled = textOf(value);
-      else if (name === "note:undo") task.undo(textOf(value));
+      else if (CHUNK.has(name)) task.stream.emit(task.token, partOf(name, 3), value);
+      else if (TAG.has(name)) task.tag(partOf(name, 2), textOf(value));
+      else if (UNTAG.has(name)) task.tags.delete(partOf(name, 2));
+      else if (name === LAST_ATTEMPT.entry) task.isLastAttempt = true;
+      else if (name === SETTLED.entry) task.settled = textOf(value);
+      else if (name === UNDO.entry) task.undo(textOf(value));
       else if (request.timerMillis !== undefined) {
-        task.store(`start:${name}`);
+        task.store(START.of(name));
         task.timers.set(name, this.now + request.timerMillis);
-        if (name.startsWith("retry:")) task.stream.finish(undefined, partOf(name));
-      } else if (/^(reply|rejected|aside):/.test(name)) {
+        if (RETRY.has(name)) task.stream.finish(undefined, partOf(name));
+      } else if (isAnyOf(name, REPLY, REJECTED, ASIDE)) {
         storeAnswer(task, name, value);
       } else {
-        if (name === "note:checkpoints" && !this.isAs04(task)) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
-        else if (name.startsWith("failed:") && !this.isAs04(task)) task.stream.finish(undefined, name.slice("failed:".length));
+        if (name === CHECKPOINTS.entry && !this.isAs04(task)) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
+        else if (FAILED.has(name) && !this.isAs04(task)) task.stream.finish(undefined, FAILED.subject(name));
         task.store(name, task.hasExactMark ? applyEntry(this, task, name, value) : value);
         task.stream.complete(task.token, name);
       }
@@ -220,11 +226,11 @@ export class Ledger {
 
   /** Gives the clean-up the results that a stopped run has sent for it. */
   takeLateResults(task: TaskRecord, requests: readonly StepRequest[]): void {
-    for (const it of requests) if (it.name.startsWith("note:late:")) task.cleanup?.store(partOf(it.name, 2), dataOf(it, "value"));
+    for (const it of requests) if (LATE.has(it.name)) task.cleanup?.store(partOf(it.name, 2), dataOf(it, "value"));
   }
 
   endRun(task: TaskRecord, end: End): void {
-    const own = [...task.history].filter(([name]) => BY_HANDLER.test(name));
+    const own = [...task.history].filter(([name]) => isCounted(name));
     const bytes = own.reduce((sum, [name, value]) => sum + name.length + leastSizeOf(name, value), 0);
     if (own.length > MAX_ENTRIES || bytes > MAX_HISTORY_BYTES) {
       const error = `its history is full, with ${own.length} entries and ${bytes} bytes; continue as new in time`;
@@ -243,9 +249,9 @@ export class Ledger {
     } else if (task.settled === "cancelled") {
       this.endStopped(task, task.stopsAs);
     } else {
-      const isStateless = !task.history.has("note:key") && !this.isAs04(task);
-      const hasReturned = dataOf(end, "result").length > 0 || task.history.has("note:counts");
-      const hasOutrunCancel = (this.#commit(task) || (isStateless && hasReturned)) && !task.history.has("cancelled:");
+      const isStateless = !task.history.has(NEXT_KEY_STATE.entry) && !this.isAs04(task);
+      const hasReturned = dataOf(end, "result").length > 0 || task.history.has(STATE_COUNTS.entry);
+      const hasOutrunCancel = (this.#commit(task) || (isStateless && hasReturned)) && !task.history.has(CANCELLED.entry);
       this.#end(task, "completed", dataOf(end, "result"), hasOutrunCancel);
       if (!this.isAs04(task)) passSignalsOn(this, task);
     }
@@ -254,7 +260,7 @@ export class Ledger {
 
   /** Returns whether the key has got a new state. */
   #commit(task: TaskRecord): boolean {
-    const [{ key = "" }, state] = [task, task.hasExactMark ? undefined : task.history.get("note:key")];
+    const [{ key = "" }, state] = [task, task.hasExactMark ? undefined : task.history.get(NEXT_KEY_STATE.entry)];
     const counts = state !== undefined && stateCounts(task, this.states.get(key));
     if (counts) this.states.set(key, state);
     else if (state !== undefined && !this.isAs04(task)) {
@@ -272,7 +278,7 @@ export class Ledger {
   fail(task: TaskRecord, end: End): void {
     const { retries, first, longest } = task.policy();
     [task.token, task.error] = [0, end.error?.slice(0, MAX_ERROR_LENGTH)];
-    if (task.hasUnseenCancel && !task.history.has("unwind:") && !task.history.has("cancelled:")) return;
+    if (task.hasUnseenCancel && !task.history.has(UNWIND.entry) && !task.history.has(CANCELLED.entry)) return;
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;
@@ -316,8 +322,8 @@ export class Ledger {
 
   reopen(task: TaskRecord): void {
     [task.end, task.error, task.failures] = [undefined, undefined, 0];
-    task.append("retried:");
-    tellParent(task, "ended:", "");
+    task.append(RETRIED.entry);
+    tellParent(task, ENDED, "");
     this.#open(task);
   }
 
@@ -331,7 +337,7 @@ export class Ledger {
     const taskHeaders = { ...parent.fields.taskHeaders, ...fields.taskHeaders };
     const child = new TaskRecord({ fairTenant: parent.fields.fairTenant, ...fields, id, tags, taskHeaders }, this.now);
     [child.parent, child.entry, child.isAttached] = [parent, request.name, !request.detached];
-    parent.store(`start:${child.entry}`, `${id} ${request.check} ${child.isAttached ? "attached" : "detached"}`);
+    parent.store(START.of(child.entry), writeChildStart({ id, check: String(request.check), isAttached: child.isAttached }));
     if (own && own !== id) return this.fail(child, { error: `another task already has the id '${own}'; choose another id, or delete that task if it has ended`, permanent: true });
     if (child.kind === VOTE_KIND) this.#openVote(child);
     parent.children.push(this.accept(child));
@@ -358,7 +364,7 @@ export class Ledger {
       cancelExact(this, task, status, true);
       return [task];
     }
-    const needsCleanup = task.hasBegun && !task.history.has("cancel:");
+    const needsCleanup = task.hasBegun && !task.history.has(CANCEL.entry);
     if (task.end && !(task.end === "failed" && needsCleanup)) return task.cleanup ? [task.cleanup] : [];
     const own = needsCleanup ? [this.#cleanupOf(task)] : [];
     task.cleanup = own[0];
@@ -376,7 +382,7 @@ export class Ledger {
   stopChild(child: TaskRecord): void {
     if (child.end && !child.isStuck) return;
     if (child.hasReplaced) {
-      tellParent(child, "ended:", `task '${child.id}' has ended as cancelled`);
+      tellParent(child, ENDED, `task '${child.id}' has ended as cancelled`);
       [child.parent, child.isAttached] = [undefined, false];
     } else if (child.hasExactMark) cancelExact(this, child, "cancelled", false);
     else this.stop(child, "cancelled");
@@ -388,7 +394,7 @@ export class Ledger {
     // The handler has not seen the event that it waits for, so the cancel comes before that event.
     const entries = [...task.history];
     const unseen = entries.findIndex(([name]) => task.awaited.includes(name));
-    cleanup.history = new Map(entries.toSpliced(unseen < 0 ? entries.length : unseen, 0, ["cancel:", task.id]));
+    cleanup.history = new Map(entries.toSpliced(unseen < 0 ? entries.length : unseen, 0, [CANCEL.entry, task.id]));
     [cleanup.payload, cleanup.timers, cleanup.signals] = [task.payload, task.timers, new Map(task.signals)];
     [cleanup.stopped, cleanup.keyedResults, cleanup.senders] = [task, new Set(task.keyedResults), new Map(task.senders)];
     for (const sender of task.firstSignals) cleanup.firstSignals.add(sender);
@@ -406,8 +412,8 @@ export class Ledger {
     check(withinMillis <= MONTH_MILLIS, "the time of a vote in ms", withinMillis, "at most 30 days");
     for (const voter of voters) checkName("a voter", voter, /^[\w.-]{1,80}$/);
     task.awaited = ["votes"];
-    task.timers.set("timer:expiry", this.now + withinMillis);
-    task.store("state:", JSON.stringify({ decision: task.id }));
+    task.timers.set(TIMER.of("expiry"), this.now + withinMillis);
+    task.store(STATE.entry, JSON.stringify({ decision: task.id }));
   }
 
   vote(task: TaskRecord, voter: string, approves: boolean): void {
@@ -430,22 +436,22 @@ export class Ledger {
 
 /** The mesh replaces the result of a step with a reference when the history has no room for it. */
 function leastSizeOf(entry: string, value: Data): number {
-  return entry.includes(":") ? sizeOf(value) : Math.min(sizeOf(value), REFERENCE_BYTES);
+  return STEP.has(entry) ? Math.min(sizeOf(value), REFERENCE_BYTES) : sizeOf(value);
 }
 
 function voteOf(task: TaskRecord): { voters: string[]; needed: number; withinMillis: number } {
   return JSON.parse(textOf(task.payload)) as ReturnType<typeof voteOf>;
 }
 
-function tellParent({ id, parent, entry }: TaskRecord, prefix: string, value: Data): void {
-  if (parent?.text(`start:${entry}`).startsWith(`${id} `) && !parent.history.has(`failed:${entry}`)) {
-    parent.append(prefix + entry, value);
+function tellParent({ id, parent, entry }: TaskRecord, kind: EntryKind, value: Data): void {
+  if (parent && readChildStart(parent.text(START.of(entry))).id === id && !parent.history.has(FAILED.of(entry))) {
+    parent.append(kind.of(entry), value);
   }
 }
 
 function tellResult(task: TaskRecord, result: Data): void {
   const { key, parent, entry } = task;
-  tellParent(task, "", result);
+  tellParent(task, STEP, result);
   if (!parent?.history.has(entry)) return;
   if (key) parent.keyedResults.add(entry);
   if (parent.attempt === 0) parent.putResultsBeforeCancel();
@@ -453,10 +459,10 @@ function tellResult(task: TaskRecord, result: Data): void {
 
 function tellEnd(task: TaskRecord): void {
   const { id, end, error, supersededBy } = task;
-  const cause = task.text("note:failure").replace(/^\d+ /, "");
-  if (end === "failed" && cause) tellParent(task, "cause:", cause);
-  if (task.history.has("terminated:")) tellParent(task, "unknown:", "");
-  if (supersededBy) tellParent(task, "winner:", supersededBy);
+  const cause = readLastFailure(task.text(LAST_FAILURE.entry));
+  if (end === "failed" && cause) tellParent(task, CAUSE, cause);
+  if (task.history.has(TERMINATED.entry)) tellParent(task, UNKNOWN, "");
+  if (supersededBy) tellParent(task, WINNER, supersededBy);
   const detail = end === "failed" ? ` (${error}); retry that task first` : supersededBy ? `, because task '${supersededBy}' runs in its place` : "";
-  tellParent(task, "ended:", `task '${id}' has ended as ${end}${detail}`);
+  tellParent(task, ENDED, `task '${id}' has ended as ${end}${detail}`);
 }

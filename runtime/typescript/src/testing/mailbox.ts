@@ -1,17 +1,18 @@
 /** The kit's rules for the answers to signals, and for the signals that stay unread. */
 
+import { ASIDE, kindOfEntry, partOf, REPLY } from "../replay/host/entries.js";
 import { type Data, textOf } from "../values/data.js";
-import { partOf, type TaskRecord } from "./record.js";
+import type { TaskRecord } from "./record.js";
 import { NotModelled, Refusal, Rejection } from "./refusals.js";
 
 const MAX_LISTED = 20;
 
 /** Stores `reply:X`, `rejected:X` or `aside:X`, and keeps the answer for the sender of X. */
 export function storeAnswer(task: TaskRecord, name: string, value: Data): void {
-  const sort = partOf(name, 0);
-  const sender = task.senders.get(name.slice(sort.length + 1));
-  task.store(name, sort === "aside" ? value : "");
-  if (sender) task.replies.set(sender, sort === "reply" ? value : new Rejection(task.id, partOf(name, 2), textOf(value), sort === "aside"));
+  const kind = kindOfEntry(name)!;
+  const sender = task.senders.get(kind.subject(name));
+  task.store(name, kind === ASIDE ? value : "");
+  if (sender) task.replies.set(sender, kind === REPLY ? value : new Rejection(task.id, partOf(name, 2), textOf(value), kind === ASIDE));
 }
 
 /** Returns the senders of the unread signals by their entries, oldest first. */
@@ -26,7 +27,7 @@ export function unreadView(task: TaskRecord): object {
     return { name, entry, id, time: new Date(at).toISOString(), reason: reply instanceof Rejection ? reply.reason : undefined };
   });
   if (unread.length === 0) return {};
-  const warnings = `${task.text("note:warnings")}\nthe task has completed with ${unread.length} unread signals; see its field 'unread'`.trim().split("\n");
+  const warnings = [...task.warnings, `the task has completed with ${unread.length} unread signals; see its field 'unread'`];
   return { unread: unread.slice(0, MAX_LISTED), unreadCount: unread.length, ...(task.hasExactMark && task.end === "completed" && { warnings }) };
 }
 

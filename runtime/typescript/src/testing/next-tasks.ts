@@ -1,5 +1,6 @@
 /** Starts a task with signals, under an id that an ended task has. */
 
+import { ASIDE } from "../replay/host/entries.js";
 import { TaskRecord } from "./record.js";
 
 /** The parts of a ledger that these rules use. */
@@ -29,7 +30,7 @@ export function replace(ledger: Tasks, ended: TaskRecord, fresh: TaskRecord): vo
 
 /** Returns the entries of the signals without an effect, by sender. A task that takes none of its first ones uses up the oldest. */
 export function unusedSignals(task: TaskRecord): Map<string, string> {
-  const isUsed = (entry: string) => task.hasTaken(entry) || task.history.has(`aside:${entry}`);
+  const isUsed = (entry: string) => task.hasTaken(entry) || task.history.has(ASIDE.of(entry));
   const first = [...task.senders].filter(([, sender]) => task.firstSignals.has(sender)).map(([entry]) => entry);
   const spent = first.some(isUsed) ? undefined : first[0];
   return new Map([...task.senders].filter(([entry]) => !isUsed(entry) && entry !== spent).map(([entry, sender]) => [sender, entry]));

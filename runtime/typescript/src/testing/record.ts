@@ -1,17 +1,21 @@
 /** A task of the kit: its fields, its history and its stream. */
 
 import { randomUUID } from "node:crypto";
+import {
+  ANNOUNCED, ASIDE, CANCEL, CANCELLED, CHILD, ENDED, EXACT, FAILED, HEARD, isAnyOf, isOfCall, isReplacing, LOST, NEXT_KEY_STATE, NOTE, PARKED, partOf,
+  POLICY, RETRY, SENT, signalEntry, SLEEP, START, STATE, TAKEN, TIMER, UNWIND, WARNINGS,
+} from "../replay/host/entries.js";
+import { readCheckpoints, readChildStart, readWaitNote, readWarnings, type WaitNote, writeSenderHeaders, writeWaitNote, writeWarnings } from "../replay/host/entry-values.js";
 import type { WireEntry } from "../replay/host/pages.js";
 import type { Claimed } from "../replay/host/run.js";
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import { type Duration, millis } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
 import { checkHeaders, type TaskHeaders } from "../workflow/headers.js";
+import { readPolicy } from "../workflow/policies.js";
 import { check, checkModelled, checkName, Refusal, type Rejection } from "./refusals.js";
 
 export const MONTH_MILLIS = millis("30d");
-export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|heard|aside|rejected|first|version|reply|cancelled|start|announced|unwind|undone|stop|send):/;
-const OF_A_CALL = /^(taken|heard|rejected|first|version|reply|cancelled|stop|send|unwind):|^start:(?!retry:|lost:)/;
 const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags taskHeaders traceparent tracestate";
 
 export type Ended = "completed" | "failed" | "cancelled" | "expired";
@@ -41,11 +45,6 @@ export interface Letter {
   readonly value: Data;
   readonly headers: TaskHeaders | undefined;
   readonly at: number;
-}
-
-/** Returns a part of an entry's name, such as NAME in `retry:NAME:N`. */
-export function partOf(entry: string, index = 1): string {
-  return entry.split(":")[index] ?? "";
 }
 
 function checkDuration(what: string, span: Duration | undefined, least: number): void {
@@ -95,8 +94,7 @@ class Stream {
 
   /** Keeps the text of the steps that have got further, and withdraws that behind dropped checkpoints. */
   followCheckpoints(token: number, oldNote: Data, note: Data): void {
-    const read = (it: Data) => new Map(Object.entries(JSON.parse(textOf(it) || "{}") as Record<string, string>));
-    const [before, after] = [read(oldNote), read(note)];
+    const [before, after] = [readCheckpoints(textOf(oldNote)), readCheckpoints(textOf(note))];
     for (const step of this.#saved.keys()) if (!after.has(step)) this.#withdraw(step);
     for (const [step, checkpoint] of after) {
       const from = checkpoint === before.get(step) ? undefined : this.finish(token, step);
@@ -149,7 +147,7 @@ export class TaskRecord {
   /** Whether this debounced task runs in the place of others. */
   hasReplaced = false;
   /** Never empty, so that a run announces its very first steps, too. */
-  history = new Map<string, Data>([["note:", ""]]);
+  history = new Map<string, Data>([[NOTE.entry, ""]]);
   /** The base of the steps' idempotency keys. */
   seed = randomUUID();
   timers = new Map<string, number>();
@@ -210,15 +208,15 @@ export class TaskRecord {
   }
 
   get hasExactMark(): boolean {
-    return this.history.has("mesh.exact");
+    return this.history.has(EXACT);
   }
 
   get isStopping(): boolean {
-    return !this.end && this.hasExactMark && this.history.has("cancel:");
+    return !this.end && this.hasExactMark && this.history.has(CANCEL.entry);
   }
 
   get isUnwound(): boolean {
-    return this.settled !== undefined && this.history.has("unwind:");
+    return this.settled !== undefined && this.history.has(UNWIND.entry);
   }
 
   get isStuck(): boolean {
@@ -242,7 +240,8 @@ export class TaskRecord {
   /** Whether a failure for good would leave the task stuck. */
   get needsEnding(): boolean {
     if (!this.hasExactMark || this.settled !== undefined) return false;
-    return [...this.history.keys()].some((it) => /^(announced:|cancel:|unwind:$|note:key)/.test(it) || (it.startsWith("start:") && this.text(it).endsWith(" attached")));
+    const isAtStake = (it: string): boolean => isAnyOf(it, ANNOUNCED, CANCEL, NEXT_KEY_STATE) || (START.has(it) && readChildStart(this.text(it)).isAttached);
+    return this.history.has(UNWIND.entry) || [...this.history.keys()].some(isAtStake);
   }
 
   /** The retries that replace those of the kind. */
@@ -251,8 +250,12 @@ export class TaskRecord {
     return retries || backoff ? retries : undefined;
   }
 
+  get warnings(): string[] {
+    return readWarnings(this.text(WARNINGS.entry));
+  }
+
   warn(warning: string): void {
-    this.store("note:warnings", `${this.text("note:warnings")}\n${warning}`.trim());
+    this.store(WARNINGS.entry, writeWarnings([...this.warnings, warning]));
   }
 
   tag(name: string, value: string): void {
@@ -277,7 +280,7 @@ export class TaskRecord {
 
   /** Returns the policy of the kind, but the task's own values come first. */
   policy(): { retries: number; timeout: number; first: number; longest: number } {
-    const [retries = 0, ofKind = 0, first = 200, longest = 30_000] = this.text("note:policy").split(" ").map(Number);
+    const { retries, timeout: ofKind, first, longest } = readPolicy(this.text(POLICY.entry));
     const own = this.fields;
     const timeout = millis(own.timeout ?? ofKind);
     if (this.ownRetries === undefined) return { retries, timeout, first, longest };
@@ -286,6 +289,10 @@ export class TaskRecord {
   }
 
   // -- the history
+
+  get note(): WaitNote {
+    return readWaitNote(this.text(NOTE.entry));
+  }
 
   text(name: string): string {
     return textOf(this.history.get(name) ?? "");
@@ -302,25 +309,22 @@ export class TaskRecord {
   }
 
   store(name: string, value: Data = ""): void {
-    const isReplacing = /^(note|state):/.test(name);
-    if (this.history.has(name) && !isReplacing) return;
+    if (this.history.has(name) && !isReplacing(name)) return;
     this.history.set(name, value);
-    this.hasBegun ||= !isReplacing;
-    if (OF_A_CALL.test(name)) {
-      this.store("note:", this.text("note:").split(" ").filter((it) => it.startsWith("start:")).join(" "));
-    }
+    this.hasBegun ||= !isReplacing(name);
+    if (isOfCall(name)) this.store(NOTE.entry, writeWaitNote({ working: this.note.working, awaited: [] }));
   }
 
   waitFor(entries: readonly string[]): void {
     this.awaited = this.hasUnseenCancel ? [] : entries;
     this.hasBegun = true;
-    const keepsWords = this.isStopping && !this.history.has("cancelled:");
-    const words = keepsWords ? this.text("note:").split(" ").filter((it) => !it.startsWith("start:")) : entries;
-    this.store("note:", words.map((it) => (/^(retry|lost):/.test(it) ? partOf(it) : it)).join(" "));
+    const keepsWords = this.isStopping && !this.history.has(CANCELLED.entry);
+    const awaited = entries.map((it) => (isAnyOf(it, RETRY, LOST) ? partOf(it) : it));
+    this.store(NOTE.entry, writeWaitNote({ ...(keepsWords ? this.note : { awaited }), working: [] }));
   }
 
   isWaiting(): boolean {
-    return this.awaited.length > 0 && !this.awaited.some((it) => this.history.has(it) || this.text(`ended:${it}`));
+    return this.awaited.length > 0 && !this.awaited.some((it) => this.history.has(it) || this.text(ENDED.of(it)));
   }
 
   endTimers(now: number): void {
@@ -334,9 +338,9 @@ export class TaskRecord {
   undo(step: string): void {
     let isAfter = false;
     for (const name of this.history.keys()) {
-      isAfter ||= name === `failed:${step}`;
-      if (!isAfter || !/^(failed|start:sleep|start:timer):/.test(name)) continue;
-      for (const entry of [name, name.replace(/^start:/, "")]) {
+      isAfter ||= name === FAILED.of(step);
+      if (!isAfter || !(FAILED.has(name) || START.wraps(name, SLEEP, TIMER))) continue;
+      for (const entry of [name, START.subject(name)]) {
         this.history.delete(entry);
         this.timers.delete(entry);
       }
@@ -345,24 +349,24 @@ export class TaskRecord {
 
   /** Lets a signal win against the time-out on which the run has ended. Returns whether there is one. */
   takeLateSignal(): boolean {
-    const [first = "", , ...signals] = this.text("note:").split(" ");
-    const isLapsed = first.startsWith("first:") && !this.history.has(first);
-    const winner = isLapsed && [...this.history.keys()].find((it) => signals.includes(it) && !this.history.has(`aside:${it}`));
-    if (winner) this.store(first, winner);
+    const { lapsed, awaited: [, ...signals] } = this.note;
+    if (!lapsed || this.history.has(lapsed)) return false;
+    const winner = [...this.history.keys()].find((it) => signals.includes(it) && !this.history.has(ASIDE.of(it)));
+    if (winner) this.store(lapsed, winner);
     return Boolean(winner);
   }
 
   hasTaken(signal: string): boolean {
-    return this.history.has(`taken:${signal}`) || this.history.has(`heard:${signal}`);
+    return this.history.has(TAKEN.of(signal)) || this.history.has(HEARD.of(signal));
   }
 
   addSignal(letter: Letter): void {
     const { name, id, value, headers = {} } = letter;
     const sender = `${name}:${id}`;
-    let entry = `signal:${name}`;
-    for (let number = 2; this.history.has(entry); number++) entry = `signal:${name}:${number}`;
+    let entry = signalEntry(name, 1);
+    for (let number = 2; this.history.has(entry); number++) entry = signalEntry(name, number);
     // A run reads neither the id nor the checksum.
-    if (Object.keys(headers).length > 0) this.history.set(`sent:${name}:${randomUUID()}`, `0\n${JSON.stringify(headers)}`);
+    if (Object.keys(headers).length > 0) this.history.set(SENT.of(`${name}:${randomUUID()}`), writeSenderHeaders(headers));
     this.history.set(entry, value);
     this.signals.set(sender, letter);
     this.senders.set(entry, sender);
@@ -377,20 +381,20 @@ export class TaskRecord {
   /** Moves the results of children before the cancel, so that these children do not pass for cancelled. */
   putResultsBeforeCancel(): void {
     const entries = [...this.history];
-    const cancel = entries.findIndex(([name]) => name === "cancel:");
-    for (const [name, value] of cancel < 0 ? [] : entries.slice(cancel)) if (!name.startsWith("child:")) this.append(name, value);
+    const cancel = entries.findIndex(([name]) => name === CANCEL.entry);
+    for (const [name, value] of cancel < 0 ? [] : entries.slice(cancel)) if (!CHILD.has(name)) this.append(name, value);
   }
 
   #keepAside(name: string, sender: string): void {
     let number = 1;
-    while (this.keptAside.has(`parked:${name}:${number}`)) number++;
-    this.keptAside.set(`parked:${name}:${number}`, sender);
+    while (this.keptAside.has(PARKED.numbered(name, number))) number++;
+    this.keptAside.set(PARKED.numbered(name, number), sender);
   }
 
   startAfresh(payload: Data, lastTaken: readonly string[]): void {
     const { history, senders } = this;
     const taking = new Set(lastTaken.map((it) => partOf(it)));
-    this.history = new Map([["note:", ""]]);
+    this.history = new Map([[NOTE.entry, ""]]);
     this.seed = randomUUID();
     this.senders = new Map();
     this.timers.clear();
@@ -398,8 +402,8 @@ export class TaskRecord {
     [this.payload, this.error, this.failures, this.hasBegun] = [payload, undefined, 0, true];
     for (const [entry, value] of history) {
       const sender = senders.get(entry);
-      if (["mesh.exact", "cancel:", "state:", "note:warnings"].includes(entry)) this.store(entry, value);
-      else if (sender && history.has(`aside:${entry}`)) this.#keepAside(partOf(entry), sender);
+      if ([EXACT, CANCEL.entry, STATE.entry, WARNINGS.entry].includes(entry)) this.store(entry, value);
+      else if (sender && history.has(ASIDE.of(entry))) this.#keepAside(partOf(entry), sender);
       else if (sender && !taking.has(partOf(entry))) this.addSignal(this.signals.get(sender)!);
       if (lastTaken.includes(entry)) taking.delete(partOf(entry));
     }

@@ -3,10 +3,10 @@
 import { fail } from "node:assert";
 import { describeEnd } from "../checks/traces.js";
 import { unknownOutcome } from "../replay/history/failures.js";
+import { CHUNK, FAILED, isAnyOf, isCounted, isEvent, NEXT_KEY_STATE, NOTE, partOf, RETRY, SETTLED, UNSEEN } from "../replay/host/entries.js";
+import { readWaitNote } from "../replay/host/entry-values.js";
 import type { End, StepRequest } from "../replay/host/run.js";
-import { BY_HANDLER, partOf, type TaskRecord } from "./record.js";
-
-const EVENT = /^(signal|sleep|timer|retry|lost|child|ended|cancel):/;
+import type { TaskRecord } from "./record.js";
 
 /**
  * Decides when a handler runs again from its top, and checks that it then makes the same move.
@@ -28,7 +28,7 @@ export class Replays {
   constructor(private readonly task: TaskRecord) {}
 
   begin(): void {
-    const events = [...this.task.history.keys()].filter((it) => EVENT.test(it)).length;
+    const events = [...this.task.history.keys()].filter((it) => isEvent(it)).length;
     if (events !== this.#events) this.#expected = undefined; // a new event may rightly lead to another move
     [this.isDue, this.#lastStep, this.#events, this.#repeatedChunks] = [false, "", events, this.#chunks];
   }
@@ -36,12 +36,12 @@ export class Replays {
   /** Returns the requests of a report that the ledger gets, and sets `isDue`. */
   follow(requests: readonly StepRequest[], end?: End): readonly StepRequest[] {
     const kept = requests.filter((it) => !this.#isRepeatedChunk(it.name));
-    const noted: string[] = kept.findLast((it) => it.name === "note:")?.value?.match(/(?<=(^| )start:)\S+/g) ?? [];
+    const noted = readWaitNote(kept.findLast((it) => it.name === NOTE.entry)?.value ?? "").working;
     // The mark of a step with `atMostOnce` belongs to the start of that step.
-    const isMark = ({ name, value }: StepRequest): boolean => name.startsWith("unseen:") && value === unknownOutcome(partOf(name));
+    const isMark = ({ name, value }: StepRequest): boolean => UNSEEN.has(name) && value === unknownOutcome(partOf(name));
     for (const { name } of kept.filter((it) => !isMark(it))) {
-      if (BY_HANDLER.test(name) || EVENT.test(name)) this.#compare(`went on to '${name}'`);
-      const step = /^(failed|unseen|retry):/.test(name) ? partOf(name) : name;
+      if (isCounted(name) || isEvent(name)) this.#compare(`went on to '${name}'`);
+      const step = isAnyOf(name, FAILED, UNSEEN, RETRY) ? partOf(name) : name;
       if (this.#working.delete(step)) this.#lastStep = step;
     }
     const steps = noted.filter((step) => !this.task.history.has(step) && !kept.some((it) => it.name === step)).sort();
@@ -52,16 +52,16 @@ export class Replays {
       this.#expected = this.isDue ? { move, after: this.#lastStep } : undefined;
     }
     if (this.isDue) {
-      const stored = kept.filter((it) => !/^note:(|key|settled)$/.test(it.name) && !isMark(it));
+      const stored = kept.filter((it) => it.name !== NOTE.entry && !isAnyOf(it.name, NEXT_KEY_STATE, SETTLED) && !isMark(it));
       // No step works, so the replay must not take a failed try for a lost one.
-      return this.task.hasExactMark ? [...stored, { name: "note:", value: "" }] : stored;
+      return this.task.hasExactMark ? [...stored, { name: NOTE.entry, value: "" }] : stored;
     }
     for (const step of steps) this.#working.add(step);
     return kept;
   }
 
   #isRepeatedChunk(name: string): boolean {
-    if (!/^note:chunk:\d+:$/.test(name)) return false;
+    if (!CHUNK.has(name) || partOf(name, 3) !== "") return false;
     if (--this.#repeatedChunks < 0) this.#chunks++;
     return this.#repeatedChunks >= 0;
   }

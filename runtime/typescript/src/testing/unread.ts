@@ -1,6 +1,8 @@
 /** Checks the stored values that a handler has not come to in the replay of an export. */
 
 import { Buffer } from "node:buffer";
+import { AFTER, ASIDE, CHECKPOINTS, CHILD, FAILED, isAnyOf, KEY_STATE, partOf, RUN, SIGNAL, signalEntry, STEP } from "../replay/host/entries.js";
+import { readCheckpoints } from "../replay/host/entry-values.js";
 import { bytesOf, type Data, referenceIn } from "../values/data.js";
 import { decode } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
@@ -8,7 +10,7 @@ import type { Schema } from "../values/schema.js";
 
 /** Stands for the payload among the names of entries. */
 export const PAYLOAD = "";
-const FOR_HANDLER = /^([^:]*$|signal:|child:|run:|after:|key:)/;
+const FOR_HANDLER = [STEP, SIGNAL, CHILD, RUN, AFTER, KEY_STATE];
 
 /** The reason why a task would stop, or why the replay cannot know that. */
 export interface Finding {
@@ -28,9 +30,9 @@ export class UnreadValues {
   async check(entries: ReadonlyMap<string, Data>): Promise<Finding | undefined> {
     let unknown: Finding | undefined;
     for (const [name, value] of entries) {
-      if (!FOR_HANDLER.test(name) || this.read.has(name) || name.startsWith("mesh.") || entries.has(`failed:${name}`) || entries.has(`aside:${name}`)) continue;
-      const isSignal = name.startsWith("signal:");
-      const schema = this.schemas.get(isSignal ? name.split(":", 2).join(":") : name);
+      if (!isAnyOf(name, ...FOR_HANDLER) || this.read.has(name) || name.startsWith("mesh.") || entries.has(FAILED.of(name)) || entries.has(ASIDE.of(name))) continue;
+      const isSignal = SIGNAL.has(name);
+      const schema = this.schemas.get(isSignal ? signalEntry(partOf(name), 1) : name);
       try {
         if (schema) await decode(`the value of '${name}'`, this.large.get(referenceIn(value) ?? "") ?? value, schema);
       } catch (error) {
@@ -49,12 +51,12 @@ function textOf(data: Data): string {
 }
 
 function placeOf(name: string): string {
-  return name === PAYLOAD ? "its payload" : name === "key:" ? "the state of its key" : `'${name}'`;
+  return name === PAYLOAD ? "its payload" : name === KEY_STATE.entry ? "the state of its key" : `'${name}'`;
 }
 
 /** Only the work of a step names the schema of its checkpoint. */
 function openCheckpoint(entries: ReadonlyMap<string, Data>): Finding | undefined {
-  const steps = Object.keys(JSON.parse(textOf(entries.get("note:checkpoints") ?? "") || "{}") as object);
-  const open = steps.find((it) => !entries.has(it) && !entries.has(`failed:${it}`));
+  const steps = [...readCheckpoints(textOf(entries.get(CHECKPOINTS.entry) ?? "")).keys()];
+  const open = steps.find((it) => !entries.has(it) && !entries.has(FAILED.of(it)));
   return open === undefined ? undefined : { stops: false, why: `only the work of step '${open}' can read its checkpoint` };
 }

@@ -6,13 +6,13 @@ import { pause } from "../http/peers.js";
 import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
 import { execute } from "../replay/execution.js";
-import { CACHED } from "../replay/host/history-cache.js";
+import { BATCH, BATCH_KEY, BATCH_RESULT, CACHED, isAnyOf, SETTLED } from "../replay/host/entries.js";
 import { Orders } from "../replay/host/orders.js";
 import type { OtherTasks } from "../replay/host/other-tasks.js";
 import type { HistoryPage } from "../replay/host/pages.js";
 import type { Claimed, Execution, Report, Run, StepRequest } from "../replay/host/run.js";
 import type { WaitingTasks } from "../replay/host/waiting-tasks.js";
-import { BATCH, type Head, withBatch } from "../replay/key-batch.js";
+import { type Head, withBatch } from "../replay/key-batch.js";
 import type { Session } from "../session/session.js";
 import { messageOf } from "../values/errors.js";
 import { outsideCaller } from "../workflow/contexts.js";
@@ -209,7 +209,7 @@ export class RemoteRun implements Run, Head {
   /** Evicts a run whose end the mesh may lack. Returns the requests that count without that end. */
   #withoutEnd({ steps }: Report): StepRequest[] {
     this.execution.evict?.();
-    return steps.filter((it) => it.name !== CACHED && it.name !== "note:settled" && !it.name.startsWith(BATCH));
+    return steps.filter((it) => !isAnyOf(it.name, CACHED, SETTLED, BATCH, BATCH_KEY, BATCH_RESULT));
   }
 
   /** Releases the locks that the handler has left, because a run may end without its `finally`. */

@@ -14,6 +14,12 @@ export function policyOf({ retries, timeout = 0, backoff }: Kind): string {
   return `${retries} ${millis(timeout)} ${millis(backoff.first)} ${millis(backoff.longest)}`;
 }
 
+/** Reads that value. Its times are in milliseconds, and an empty one has the defaults of the mesh. */
+export function readPolicy(text: string): { retries: number; timeout: number; first: number; longest: number } {
+  const [retries = 0, timeout = 0, first = 200, longest = 30_000] = text.split(" ").map(Number);
+  return { retries, timeout, first, longest };
+}
+
 export function noteHandler(declared: Kind, warn: (message: string) => void): void {
   handled.set(declared.name, declared);
   if (BUILT_IN.includes(declared.name)) warn(`'${declared.name}' is a built-in kind, so peers may run its tasks without your handler; choose another name`);

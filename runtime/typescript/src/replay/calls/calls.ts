@@ -9,8 +9,9 @@ import type {
 } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
+import { CANCEL } from "../host/entries.js";
 import { scopes } from "../host/scope.js";
-import { followerKind, resultOf, startChild, VOTE, votePayload, WINNER } from "./children.js";
+import { followerKind, resultOf, startChild, VOTE, votePayload, WINNER_KIND } from "./children.js";
 import { continueAsNew, uncancellable } from "./course.js";
 import { listen, until } from "./listeners.js";
 import { silenced } from "./logging.js";
@@ -44,7 +45,7 @@ export class Calls implements ExactContext {
     this.#door = door;
     this.#flow = door.flow;
     this.#loss = loss;
-    this.id = door.flow.history.text("cancel:") || claimed.id;
+    this.id = door.flow.history.text(CANCEL.entry) || claimed.id;
     this.kind = claimed.kind;
     this.token = claimed.token;
     this.key = claimed.serialKey;
@@ -108,7 +109,7 @@ export class Calls implements ExactContext {
 
   winner<P, R>(kind: Kind<P, R> | string, id: string): ChildHandle<R> {
     const use = this.#door.call(() => ++this.#winners);
-    return this.child(WINNER, followerKind(this.#door, kind, id) ?? WINNER, id, { id: use === 1 ? undefined : use });
+    return this.child(WINNER_KIND, followerKind(this.#door, kind, id) ?? WINNER_KIND, id, { id: use === 1 ? undefined : use });
   }
 
   sleep(span: Duration): Pending<void> {

@@ -16,6 +16,8 @@ import type { Door } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
 import { ChildTask, Source } from "../history/sources.js";
 import { unsent } from "../history/unsent-requests.js";
+import { AFTER, ANNOUNCED, CHILD, ENDED, START } from "../host/entries.js";
+import { readChildStart, writeAnnouncement } from "../host/entry-values.js";
 import type { StepRequest } from "../host/run.js";
 import { scopes } from "../host/scope.js";
 import { cancelCall, childIdIn, signalChild } from "./handles.js";
@@ -24,26 +26,26 @@ import { checkUndo, idOf } from "./undos.js";
 
 export const VOTE = "mesh.vote";
 /** The built-in kind that waits for another task, and ends as that task does. */
-export const WINNER = "mesh.winner";
+export const WINNER_KIND = "mesh.winner";
 
 export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | string, payload: P, options: ExactChildOptions<R>): ChildHandle<R> {
   const child = door.start<R>(() => {
     if (typeof name !== "string") throw new InvalidValue('a child needs a name before its kind; write task.child("ship", kind, payload)');
     const its = kindOf(kind);
     const { detached = false, id: ownId, taskId, undo, ...fields } = options;
-    const id = name === WINNER ? ownId : idOf(door.flow, ownId);
+    const id = name === WINNER_KIND ? ownId : idOf(door.flow, ownId);
     const { history, host, names, values } = door.flow;
-    const entry = names.named("child:", name, id, [its.name, payload], values.rules.isStrict);
+    const entry = names.named(CHILD, name, id, [its.name, payload], values.rules.isStrict);
     host.run.noteCall?.(entry, payload);
     checkPolicy(kind, (it) => host.run.warn(it));
     const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true, projects: values.rules.projects === true || its.exact === true };
     const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
     checkUndo(door.flow, entry, undo);
     if (undo && detached) throw new InvalidValue(`'${entry}' has an undo, but its parent does not wait for a detached child; remove one of these options`);
-    const isNew = !history.has(`start:${entry}`);
+    const isNew = !history.has(START.of(entry));
     const source = new ChildTask(entry, its.result, !detached, wholeId(door.flow, entry, taskId, fields.key));
     requestChild(door.flow, source, its.name, fields, data, taskId);
-    if (undo && isNew && host.mode.isExact) history.store(`announced:${entry}`, "- undo");
+    if (undo && isNew && host.mode.isExact) history.store(ANNOUNCED.of(entry), writeAnnouncement({ hasUndo: true, isAtMostOnce: false }));
     if (source.isOwned) door.flow.addStarted(source);
     if (undo) door.flow.undos.push({ source, id, run: undo });
     return source;
@@ -66,7 +68,7 @@ function requestChild(flow: Flow, child: ChildTask, kind: string, options: TaskO
   const name = child.entry;
   const fields = taskFields(options);
   if (!flow.isNew(name)) {
-    const [id, check] = flow.history.text(`start:${name}`).split(" ");
+    const { id, check } = readChildStart(flow.history.text(START.of(name)));
     if (check === kind) return;
     throw flow.host.wrongVersion(
       `the handler asks for a task of kind '${kind}' as '${name}', but an earlier run has started` +
@@ -81,11 +83,11 @@ function requestChild(flow: Flow, child: ChildTask, kind: string, options: TaskO
   const data = flow.host.upload(`the payload of '${name}'`, payload());
   const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
   if (flow.cancels.scope.isShielded) flow.history.requests.late?.expect(name);
-  const interception = kind === VOTE || kind === WINNER ? undefined : flow.interception;
+  const interception = kind === VOTE || kind === WINNER_KIND ? undefined : flow.interception;
   const changed = interception?.child(child, kind, options, (it) => checkHeaders(flow, name, { ...fields, tracestate: undefined, ...taskFields(it) }));
-  if (!changed) return flow.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
+  if (!changed) return flow.history.add(unsent(START.of(name), data instanceof Promise ? data.then(request) : request(data), size));
   // The request keeps its place while the interceptors work.
-  flow.history.add(scopes.run(undefined, () => unsent(`start:${name}`, Promise.all([data, changed]).then((it) => request(...it)), size)));
+  flow.history.add(scopes.run(undefined, () => unsent(START.of(name), Promise.all([data, changed]).then((it) => request(...it)), size)));
 }
 
 /** Returns the fields of a child, unless the mesh would drop its headers. */
@@ -125,15 +127,15 @@ export function followerKind<P, R>(door: Door, kind: Kind<P, R> | string, id: st
     if (!door.flow.host.isAtLevel3) {
       throw new InvalidValue(`the handler waits for the winner '${id}', for which all peers need release 0.5; finish the upgrade, and retry this task`);
     }
-    return { ...kindOf<unknown, R>(WINNER), result: kindOf(kind).result };
+    return { ...kindOf<unknown, R>(WINNER_KIND), result: kindOf(kind).result };
   });
 }
 
 export function resultOf<T>(door: Door, id: string, schema?: Schema<T>): Pending<T> {
   return door.start(() => {
     const { history } = door.flow;
-    const entry = `after:${id}`;
-    if (!history.has(entry) && !history.has(`ended:${entry}`)) {
+    const entry = AFTER.of(id);
+    if (!history.has(entry) && !history.has(ENDED.of(entry))) {
       throw new InvalidValue(`the handler asks for the result of task '${id}', which its task has not waited for; name it in 'after'`);
     }
     history.meet(entry);

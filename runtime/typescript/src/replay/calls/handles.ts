@@ -4,10 +4,12 @@ import { MAX_VALUE_BYTES } from "../../values/data.js";
 import { checkName, type Signal, signalOf } from "../../workflow/kinds.js";
 import type { Flow } from "../flow/flow.js";
 import { ChildTask, type Source, Step } from "../history/sources.js";
+import { SEND, START, STOP } from "../host/entries.js";
+import { readChildStart } from "../host/entry-values.js";
 import { requireExact } from "./refusals.js";
 
 export function cancelCall(flow: Flow, source: Source): void {
-  const entry = `stop:${source.entry}`;
+  const entry = STOP.of(source.entry);
   if (isNew(flow, entry, `cancels '${source.entry}'`)) flow.history.store(entry);
   if (source instanceof Step) flow.steps.stop(source);
   else source.isWanted = false;
@@ -15,12 +17,12 @@ export function cancelCall(flow: Flow, source: Source): void {
 
 /** Returns the id of a child's task; empty while the run has yet to read it. */
 export function childIdIn(flow: Flow, child: Source): string {
-  return (child instanceof ChildTask && child.ownId) || flow.history.text(`start:${child.entry}`).replace(/ .*/, "");
+  return (child instanceof ChildTask && child.ownId) || readChildStart(flow.history.text(START.of(child.entry))).id;
 }
 
 export function signalChild(flow: Flow, child: Source, signal: Signal | string, value: unknown): void {
   const declared = signalOf(signal);
-  const entry = flow.nextName(`send:${child.entry}:${checkName(declared.name)}:`);
+  const entry = flow.nextName(SEND.of(`${child.entry}:${checkName(declared.name)}:`));
   if (!isNew(flow, entry, `signals '${child.entry}'`)) return;
   const what = `the signal '${declared.name}' for '${child.entry}'`;
   flow.history.store(entry, flow.values.write(what, value, declared.value, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES }));

@@ -8,6 +8,7 @@ import type { ExactRequest, Listening, SignalListener } from "../../workflow/tas
 import type { Listener } from "../flow/listeners.js";
 import type { Door } from "../flow/pending.js";
 import { UntilWait } from "../flow/waits.js";
+import { TIMER, UNTIL } from "../host/entries.js";
 import { refuseInListener, refuseInUndo, requireExact } from "./refusals.js";
 import { nextRequest, type Within } from "./signals.js";
 import { startUnnamedTimer } from "./timers.js";
@@ -47,7 +48,7 @@ export async function until(door: Door, condition: () => unknown, options: Parti
     refuseInListener(door, what);
     if (typeof condition !== "function") throw new InvalidValue(`${what} without a function; pass () => isPaid, not its value`);
     checkOptions("until", options, ["timeout"]);
-    return { call: flow.nextName("until:"), timeoutMillis: options.timeout === undefined ? undefined : millis(options.timeout) };
+    return { call: flow.nextName(UNTIL.prefix), timeoutMillis: options.timeout === undefined ? undefined : millis(options.timeout) };
   });
   if (!plan) return door.park();
   const holds = (): boolean => {
@@ -59,7 +60,7 @@ export async function until(door: Door, condition: () => unknown, options: Parti
   if (holds()) return true;
   return door.promise(() => {
     const { call, timeoutMillis } = plan;
-    const timers = timeoutMillis === undefined ? [] : [startUnnamedTimer(flow, `timer:mesh.${call}`, timeoutMillis)];
+    const timers = timeoutMillis === undefined ? [] : [startUnnamedTimer(flow, TIMER.of(`mesh.${call}`), timeoutMillis)];
     const wait = new UntilWait(flow, call, timers, AsyncResource.bind(holds));
     // The wait for a Pending opens one microtask after its `await`. This one does, too, so that branches keep their order.
     return Promise.resolve().then(() => door.promise(() => turns.wait(wait)));

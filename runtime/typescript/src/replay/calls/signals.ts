@@ -12,6 +12,7 @@ import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { FirstWait } from "../flow/waits.js";
 import { NextSignal } from "../history/sources.js";
+import { type EntryKind, FIRST, REJECTED, REPLY, TIMER } from "../host/entries.js";
 import { requireExact } from "./refusals.js";
 import { startUnnamedTimer } from "./timers.js";
 
@@ -34,7 +35,7 @@ export function nextRequest(door: Door, signal: Signal): NextSignal {
   next.wrap = (value): ExactRequest<unknown, unknown> => ({
     value,
     headers: mailbox.headersOf(next.signal, next.number),
-    reply: (it) => door.promise(() => answer(door, "reply:", next.entry, () => encoded(it))),
+    reply: (it) => door.promise(() => answer(door, REPLY, next.entry, () => encoded(it))),
     reject: (reason) => door.promise(() => reject(door, next.entry, reason)),
   });
   return next;
@@ -58,8 +59,8 @@ function take<T>(door: Door, create: () => NextSignal, options: Within | undefin
     const next = ask();
     if (next.schema) flow.host.run.noteSchema?.(next.name, next.schema);
     checkOptions(`the wait for '${next.signal}'`, options, ["timeout"]);
-    const call = flow.nextName(`first:${next.signal}:`);
-    const timer = startUnnamedTimer(flow, flow.unnamed(`timer:${next.signal}:`), millis(options.timeout));
+    const call = flow.nextName(FIRST.of(`${next.signal}:`));
+    const timer = startUnnamedTimer(flow, flow.unnamed(TIMER.of(`${next.signal}:`)), millis(options.timeout));
     return door.turns.wait(new FirstWait(flow, call, [next, timer])).then((winner) => {
       if (winner === 1) throw new TimedOut(`the signal '${next.signal}' has not come in time`);
       return door.promise(() => door.get<T>(next));
@@ -70,12 +71,12 @@ function take<T>(door: Door, create: () => NextSignal, options: Within | undefin
 function reject(door: Door, signal: string, reason: string): Promise<void> {
   requireExact(door.flow, `the handler rejects '${signal}'`);
   if (typeof reason !== "string" || !reason) throw new InvalidValue(`the handler rejects '${signal}' with ${inspect(reason).slice(0, 120)}; give the reason as a text`);
-  return answer(door, "rejected:", signal, () => reason.replace(/\p{Surrogate}/gu, "?"));
+  return answer(door, REJECTED, signal, () => reason.replace(/\p{Surrogate}/gu, "?"));
 }
 
-function answer({ flow, turns }: Door, prefix: "reply:" | "rejected:", signal: string, data: () => Soon<Data>): Promise<void> {
-  if (!beginAnswer(flow, prefix + signal, signal)) return turns.chore(() => undefined);
-  flow.history.store(prefix + signal, data());
+function answer({ flow, turns }: Door, kind: EntryKind, signal: string, data: () => Soon<Data>): Promise<void> {
+  if (!beginAnswer(flow, kind.of(signal), signal)) return turns.chore(() => undefined);
+  flow.history.store(kind.of(signal), data());
   return turns.chore(() => flow.history.flush());
 }
 

@@ -10,6 +10,7 @@ import type { Pending, RunningStep, StepHandle, StepOptions } from "../../workfl
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
 import { ChildTask, Step, type StepPlan } from "../history/sources.js";
+import { STEP } from "../host/entries.js";
 import type { RunMode } from "../host/run-mode.js";
 import { cancelCall } from "./handles.js";
 import { checkUndo, idOf } from "./undos.js";
@@ -28,7 +29,7 @@ export function startStep<T>(door: Door, name: string, work: (step: RunningStep)
     const plan = planOf(door.flow, `step '${checkName(name)}'`, work, options, isUnnamed);
     if (!plan.isDraw) cancels.checkMayStart();
     const id = isUnnamed ? undefined : idOf(door.flow, options.id);
-    const step = new Step(names.named("", name, id, options.args), options.result, plan);
+    const step = new Step(names.named(STEP, name, id, options.args), options.result, plan);
     door.flow.host.run.noteCall?.(step.entry, options.args);
     checkUndo(door.flow, step.entry, options.undo);
     door.flow.addStarted(step);

@@ -8,6 +8,8 @@ import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
 import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
+import { ANNOUNCED } from "../host/entries.js";
+import { readAnnouncement } from "../host/entry-values.js";
 import { runIn, undoScope } from "../host/scope.js";
 import { childIdIn } from "./handles.js";
 import { refuseInListener, refuseInUndo } from "./refusals.js";
@@ -28,7 +30,7 @@ export function checkUndo(flow: Flow, entry: string, undo: unknown): void {
   if (undo !== undefined) {
     checkMayUndo(flow, `'${entry}' has an undo`);
     if (typeof undo !== "function") throw new InvalidValue(`the undo of '${entry}' is no function; pass (was) => task.step(...)`);
-  } else if (flow.history.text(`announced:${entry}`).includes(" undo")) {
+  } else if (readAnnouncement(flow.history.text(ANNOUNCED.of(entry))).hasUndo) {
     throw flow.host.wrongVersion(`'${entry}' has no undo, but an earlier run has begun it with one; ${OLD_WAY}`);
   }
 }

@@ -4,17 +4,18 @@ import { checkName } from "../../workflow/kinds.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { RETIRED } from "../history/history.js";
+import { VERSION } from "../host/entries.js";
 import { requireExact } from "./refusals.js";
 
 export function version(door: Door, name: string): boolean {
-  return door.call(() => decideVersion(door.flow, `version:${checkName(name)}`)) ?? false;
+  return door.call(() => decideVersion(door.flow, VERSION.of(checkName(name)))) ?? false;
 }
 
 export function retireVersion(door: Door, name: string): void {
   const { flow } = door;
   door.call(() => {
     if (!flow.host.mode.hasExactKind) requireExact(flow, `the handler retires the version '${name}'`);
-    decideVersion(flow, `version:${checkName(name)}`, flow.host.mode.isExact ? RETIRED : "");
+    decideVersion(flow, VERSION.of(checkName(name)), flow.host.mode.isExact ? RETIRED : "");
   });
 }
 

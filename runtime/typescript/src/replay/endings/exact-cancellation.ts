@@ -2,6 +2,7 @@ import { Cancelled } from "../../workflow/errors.js";
 import { Cancellation, TASK_CANCELLED } from "../flow/cancellation.js";
 import type { Flow } from "../flow/flow.js";
 import { ChildTask, type Source, Step } from "../history/sources.js";
+import { CANCEL, CANCELLED } from "../host/entries.js";
 
 /** The cancel of an exact task, which the handler gets once its work has settled. See "Cancels" in docs/internals/histories.md. */
 export class ExactCancellation extends Cancellation {
@@ -19,7 +20,7 @@ export class ExactCancellation extends Cancellation {
 
   /** A task that is cancelled before the mesh has its `mesh.exact` goes on under another id. It has ended before any block could begin. */
   get canShield(): boolean {
-    return !(this.isPending && this.host.run.claimed.id.startsWith(`${this.history.text("cancel:")}:cleanup`));
+    return !(this.isPending && this.host.run.claimed.id.startsWith(`${this.history.text(CANCEL.entry)}:cleanup`));
   }
 
   override beforeBorder(call: string): void {
@@ -43,7 +44,7 @@ export class ExactCancellation extends Cancellation {
     if (history.has(source.failedEntry) || this.flow.isUnknown(source)) return true;
     if (source instanceof Step) return history.has(source.entry) || source.isCutOff;
     // The cancel has caused the failures of the children that follow it.
-    return position < history.position("cancel:") || (history.has(source.entry) && source instanceof ChildTask);
+    return position < history.position(CANCEL.entry) || (history.has(source.entry) && source instanceof ChildTask);
   }
 
   protected failSteps(error: Cancelled): void {
@@ -54,6 +55,6 @@ export class ExactCancellation extends Cancellation {
   protected override precedesCancel(source: Source): boolean {
     const { history } = this;
     const isSettled = source instanceof Step || (source instanceof ChildTask && source.isOwned);
-    return (isSettled && history.has(source.entry) && history.position(source.entry) < history.position("cancelled:")) || super.precedesCancel(source);
+    return (isSettled && history.has(source.entry) && history.position(source.entry) < history.position(CANCELLED.entry)) || super.precedesCancel(source);
   }
 }

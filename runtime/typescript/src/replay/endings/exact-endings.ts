@@ -9,10 +9,10 @@ import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { untilRejectionsAreKnown } from "../flow/turns.js";
 import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
+import { ANNOUNCED, CANCEL, CONTINUE_AS_NEW, FAILED, STOP, UNDONE, UNWIND } from "../host/entries.js";
+import { readReason, type Reason, writeReason } from "../host/entry-values.js";
 import { ExactCancellation } from "./exact-cancellation.js";
 import { errorText, type RunReport } from "./run-report.js";
-
-const FAILURE = "failure ";
 
 /**
  * Takes an exact task from the call of its handler to its last report: stop, settle, undo, end.
@@ -69,19 +69,19 @@ export class ExactEndings implements Endings, Unwinding {
       result = await handled;
     } catch (error) {
       host.checkGoesOn();
-      if (flow.isStuck || !(flow.sequel ?? history.has("unwind:"))) {
+      if (flow.isStuck || !(flow.sequel ?? history.has(UNWIND.entry))) {
         await this.afterFailure(error);
         throw error;
       }
       if (error instanceof Error && error !== flow.halted) thrown = error;
       if (!flow.halted) await this.replayCleanUps();
     }
-    const reason = history.text("unwind:") || (cancels.isSeen ? "cancel" : "return");
-    if (reason !== "return") flow.sequel = undefined;
+    const reason: Reason = readReason(history.text(UNWIND.entry)) ?? { cause: cancels.isSeen ? "cancel" : "return" };
+    if (reason.cause !== "return") flow.sequel = undefined;
     else if (result === undefined && !flow.sequel) throw host.wrongVersion(history.leftOut("does not return"));
     await this.unwind(reason);
-    if (reason.startsWith(FAILURE)) throw thrown ?? new PermanentFailure(reason.slice(FAILURE.length));
-    return reason === "cancel" ? "" : (result ?? "");
+    if (reason.cause === "failure") throw thrown ?? new PermanentFailure(reason.error);
+    return reason.cause === "cancel" ? "" : (result ?? "");
   }
 
   /** Lets the other branches of a failed handler meet their entries before `unwind:`, where the border halts them. */
@@ -106,42 +106,42 @@ export class ExactEndings implements Endings, Unwinding {
     for (const it of flow.notGot().filter((call) => call.isShielded)) await turns.awaitEnd(it);
     if (!history.hasExactMark) return;
     if (unknown) throw flow.stickAtUnknown(unknown, error);
-    await this.unwind(FAILURE + errorText(error));
+    await this.unwind({ cause: "failure", error: errorText(error) });
   }
 
-  private async unwind(reason: string): Promise<void> {
+  private async unwind(reason: Reason): Promise<void> {
     const { door, flow, report } = this;
     const { history } = flow;
-    const undos = flow.undos.filter((it) => reason !== "return" || isOfLoser(it));
+    const undos = flow.undos.filter((it) => reason.cause !== "return" || isOfLoser(it));
     flow.host.checkGoesOn();
     door.turns.abandonAll();
     flow.beginEnding();
-    if (history.has("unwind:")) this.resume();
+    if (history.has(UNWIND.entry)) this.resume();
     else this.begin(reason, undos);
-    if (flow.started.size + undos.length > 0 || !flow.steps.tries.isIdle) await door.turns.settling.stopAll(reason === "return");
+    if (flow.started.size + undos.length > 0 || !flow.steps.tries.isIdle) await door.turns.settling.stopAll(reason.cause === "return");
     if (undos.length > 0) await door.turns.run(this.undo(undos));
-    if (reason.startsWith(FAILURE) && history.has("unwind:")) {
+    if (reason.cause === "failure" && history.has(UNWIND.entry)) {
       flow.checkReplayed("has ended");
-      report.unwoundError = reason.slice(FAILURE.length);
+      report.unwoundError = reason.error;
     }
-    if (reason !== "return") report.settled = reason === "cancel" ? "cancelled" : "";
+    if (reason.cause !== "return") report.settled = reason.cause === "cancel" ? "cancelled" : "";
   }
 
-  private begin(reason: string, undos: readonly Undo[]): void {
+  private begin(reason: Reason, undos: readonly Undo[]): void {
     const { flow } = this;
     const open = [...flow.started].filter((it) => it instanceof ChildTask && !flow.hasEnded(it));
     const mayYetAct = ({ source }: Undo): boolean => source.isShielded && !flow.hasEnded(source);
     const isNeeded = open.some((it) => !it.isShielded) || undos.some((it) => hasEffect(flow, it.source) || mayYetAct(it));
-    flow.staysRetryable = !isNeeded && reason.startsWith(FAILURE);
+    flow.staysRetryable = !isNeeded && reason.cause === "failure";
     if (flow.staysRetryable && flow.history.isReplayed) flow.keyState.save();
     else flow.checkReplayed("has ended");
-    if (isNeeded) flow.history.store("unwind:", reason);
+    if (isNeeded) flow.history.store(UNWIND.entry, writeReason(reason));
   }
 
   private resume(): void {
     const { history, host, steps } = this.flow;
-    if (!history.isReplayedUpTo("unwind:")) throw host.wrongVersion(history.leftOut("has ended"));
-    history.meetCall("unwind:");
+    if (!history.isReplayedUpTo(UNWIND.entry)) throw host.wrongVersion(history.leftOut("has ended"));
+    history.meetCall(UNWIND.entry);
     // The first ending has awaited the wanted steps inside `uncancellable`, so an open one comes from a handler that has gone further.
     for (const step of steps.all) if (step.isWanted) steps.giveUp(step);
   }
@@ -150,9 +150,9 @@ export class ExactEndings implements Endings, Unwinding {
   undo(undos: readonly Undo[]): Promise<void> {
     const { flow } = this;
     const positionOf = ({ source: { entry } }: Undo): number =>
-      [`announced:${entry}`, entry, `failed:${entry}`].map((it) => flow.history.position(it)).find((it) => it >= 0) ?? -1;
+      [ANNOUNCED.of(entry), entry, FAILED.of(entry)].map((it) => flow.history.position(it)).find((it) => it >= 0) ?? -1;
     const due = undos.filter((it) => hasEffect(flow, it.source)).sort((a, b) => positionOf(a) - positionOf(b));
-    return runUndos(this.door, due, (entry) => meetOrStore(flow, `undone:${entry}`));
+    return runUndos(this.door, due, (entry) => meetOrStore(flow, UNDONE.of(entry)));
   }
 
   // -- while the handler runs
@@ -170,7 +170,7 @@ export class ExactEndings implements Endings, Unwinding {
   }
 
   stopWork(): Promise<void> {
-    meetOrStore(this.flow, this.flow.nextName("unwind:"));
+    meetOrStore(this.flow, this.flow.nextName(UNWIND.prefix));
     return this.door.turns.settling.stopAll();
   }
 
@@ -189,9 +189,9 @@ export class ExactEndings implements Endings, Unwinding {
 
   private crossToContinue(): void {
     const { history } = this.flow;
-    if (history.text("unwind:") === "return") return;
-    if (history.has("cancel:")) throw this.cancels.refuse("continueAsNew:");
-    this.flow.beginNew("continueAsNew:");
+    if (readReason(history.text(UNWIND.entry))?.cause === "return") return;
+    if (history.has(CANCEL.entry)) throw this.cancels.refuse(CONTINUE_AS_NEW.entry);
+    this.flow.beginNew(CONTINUE_AS_NEW.entry);
   }
 
   // -- after the handler
@@ -217,8 +217,8 @@ export class ExactEndings implements Endings, Unwinding {
 /** Returns whether a call may have had an effect. */
 function hasEffect({ history }: Flow, source: Source): boolean {
   if (history.has(source.entry)) return true;
-  const hasFailed = history.has(source.failedEntry) && !history.has(`stop:${source.entry}`); // a stopped step may never have begun
-  return source instanceof Step && (history.has(`announced:${source.entry}`) || hasFailed);
+  const hasFailed = history.has(source.failedEntry) && !history.has(STOP.of(source.entry)); // a stopped step may never have begun
+  return source instanceof Step && (history.has(ANNOUNCED.of(source.entry)) || hasFailed);
 }
 
 function meetOrStore(flow: Flow, entry: string): void {

@@ -6,7 +6,9 @@ import type { Flow } from "../flow/flow.js";
 import { failureNote } from "../history/failures.js";
 import { type Source, Step } from "../history/sources.js";
 import { stackOf } from "../history/stacks.js";
-import { BY_HANDLER, storing } from "../history/unsent-requests.js";
+import { storing } from "../history/unsent-requests.js";
+import { ASIDE, CHILD, FAILED, isByHandler, LAST_ATTEMPT, LAST_FAILURE, NEXT_KEY_STATE, NOTE, POLICY, SETTLED, SLEEP, START, STEP, TIMER, UNDO } from "../host/entries.js";
+import { writeWaitNote } from "../host/entry-values.js";
 import type { End } from "../host/run.js";
 
 const MAX_ERROR = 2000;
@@ -63,7 +65,7 @@ export class RunReport {
     }
     // The state of the key may lack an effect, and a permanent failure would pass that key on.
     if (end.permanent && host.isAtLevel3 && !this.flow.history.hasExactMark && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
-      this.flow.history.requests.add(storing("note:last"));
+      this.flow.history.requests.add(storing(LAST_ATTEMPT.entry));
       return { ...end, permanent: false };
     }
     return end;
@@ -71,7 +73,7 @@ export class RunReport {
 
   /** Makes this attempt the last one, if no retry can get past these failed calls. */
   skipFutileRetries(failed: readonly Source[]): void {
-    if (this.hasDeadChild(failed)) this.flow.history.requests.add(storing("note:last"));
+    if (this.hasDeadChild(failed)) this.flow.history.requests.add(storing(LAST_ATTEMPT.entry));
   }
 
   /** Returns whether the task will not be retried after this error. */
@@ -98,7 +100,7 @@ export class RunReport {
   /** Every later attempt would get the child's failure, too, unless the attempt's number leads to another child. */
   private hasDeadChild(failed: readonly Source[]): boolean {
     const { host } = this.flow;
-    return failed.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt && host.isAtLevel3;
+    return failed.some((it) => CHILD.has(it.entry)) && !host.hasAskedForAttempt && host.isAtLevel3;
   }
 
   /** A step that `unwind` has stopped would fail in each attempt. */
@@ -129,12 +131,12 @@ export class RunReport {
   /** Returns the oldest of some stored failures and those since, if the handler has done nothing else but pause. */
   private undoable(names: string[]): { step: string; since: string[] } | undefined {
     const { history, marks } = this.flow;
-    const positionOf = (name: string): number => history.position(`failed:${name}`);
+    const positionOf = (name: string): number => history.position(FAILED.of(name));
     const step = names.reduce((oldest, it) => (positionOf(it) < positionOf(oldest) ? it : oldest));
     const since = [...history.entries.keys()].filter(
-      (it) => history.position(it) >= positionOf(step) && BY_HANDLER.test(it) && !/^start:(sleep|timer):/.test(it),
+      (it) => history.position(it) >= positionOf(step) && isByHandler(it) && !START.wraps(it, SLEEP, TIMER),
     );
-    if (!this.flow.host.takesNotes || [...marks.keys()].some((it) => !it.startsWith("aside:")) || !since.every((it) => /^failed:[^:]*$/.test(it))) return undefined;
+    if (!this.flow.host.takesNotes || [...marks.keys()].some((it) => !ASIDE.has(it)) || !since.every((it) => FAILED.wraps(it, STEP))) return undefined;
     return { step, since };
   }
 
@@ -145,39 +147,39 @@ export class RunReport {
     if (!undoable) return;
     const { step, since } = undoable;
     for (const name of since) history.entries.delete(name);
-    history.requests.add(storing("note:undo", step));
+    history.requests.add(storing(UNDO.entry, step));
     history.awaited = [step];
     this.hasUndone = true;
   }
 
   /** @param isOwnEnd whether the handler or an interceptor has decided the end, and not one of the calls */
   addLastRequests(end: End, isOwnEnd: boolean): void {
-    const { endings, history, host, keyState, lapsed, steps } = this.flow;
+    const { endings, history, host, keyState, lapse, steps } = this.flow;
     const isError = end.error !== undefined;
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
-      isOwnEnd && !end.wrongVersion && !end.continueAsNew && host.takesNotes && lapsed[0] === history.lastCall && history.requests.withdraw(history.lastCall);
+      isOwnEnd && !end.wrongVersion && !end.continueAsNew && host.takesNotes && lapse?.lapsed === history.lastCall && history.requests.withdraw(history.lastCall);
     if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.mailbox.taken.keys());
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.shown) : "");
     if (end.permanent && history.isReplayed) keyState.save();
     if (isError && this.settled === undefined) steps.leaveOverdue();
     history.addTags();
     history.addState();
-    if (keyState.next !== undefined && !history.hasExactMark && !isError && !end.waitFor) history.requests.add(storing("note:key", keyState.next));
+    if (keyState.next !== undefined && !history.hasExactMark && !isError && !end.waitFor) history.requests.add(storing(NEXT_KEY_STATE.entry, keyState.next));
     endings.addLastNotes?.(end);
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
-    if (isWithdrawn) history.requests.add(storing("note:", lapsed.join(" ")));
+    if (isWithdrawn) history.requests.add(storing(NOTE.entry, writeWaitNote(lapse)));
     else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.working);
-    if (this.settled !== undefined && isOwnEnd && !end.wrongVersion) history.requests.add(storing("note:settled", isError ? "" : this.settled));
+    if (this.settled !== undefined && isOwnEnd && !end.wrongVersion) history.requests.add(storing(SETTLED.entry, isError ? "" : this.settled));
   }
 
   /** Adds the kind's retries, and the error of a task that may be a child. From level 4 on, a child may have any id. */
   private addFailureNotes(isThrown: boolean): void {
     const { requests } = this.flow.history;
     const { id, level = 0, serialKey, token } = this.flow.host.run.claimed;
-    requests.add(storing("note:policy", policyOf(this.flow.kind)));
+    requests.add(storing(POLICY.entry, policyOf(this.flow.kind)));
     if (!isThrown || !(id.includes(":") || serialKey || level >= 4)) return;
     const note = failureNote(token, this.thrown, this.flow.kind, this.flow.host);
-    if (note) requests.add(storing("note:failure", note));
+    if (note) requests.add(storing(LAST_FAILURE.entry, note));
   }
 }

@@ -1,6 +1,7 @@
 import { Cancelled, withCauses } from "../../workflow/errors.js";
 import type { History } from "../history/history.js";
 import { NextSignal, type Source } from "../history/sources.js";
+import { CANCEL, CANCELLED, ENDED, FAILED, STEP } from "../host/entries.js";
 import type { Host } from "../host/host.js";
 import type { Scope } from "../host/scope.js";
 
@@ -54,7 +55,7 @@ export abstract class Cancellation {
   }
 
   get isPending(): boolean {
-    return !this.isSeen && this.history.has("cancel:");
+    return !this.isSeen && this.history.has(CANCEL.entry);
   }
 
   get isDue(): boolean {
@@ -67,7 +68,7 @@ export abstract class Cancellation {
 
   /** Returns whether an earlier run has got the cancel from this call. */
   hasHit(call: string): boolean {
-    return this.isDue && this.history.text("cancelled:") === call;
+    return this.isDue && this.history.text(CANCELLED.entry) === call;
   }
 
   /** Ends the steps that were started before the cancel, and returns the error. */
@@ -92,7 +93,7 @@ export abstract class Cancellation {
   }
 
   protected precedesCancel(source: Source): boolean {
-    const positions = ["", "failed:", "ended:"].map((it) => this.history.position(it + source.entry));
-    return !(source instanceof NextSignal) && positions.some((it) => it >= 0 && it < this.history.position("cancel:"));
+    const positions = [STEP, FAILED, ENDED].map((it) => this.history.position(it.of(source.entry)));
+    return !(source instanceof NextSignal) && positions.some((it) => it >= 0 && it < this.history.position(CANCEL.entry));
   }
 }

@@ -1,5 +1,6 @@
 import { OLD_WAY } from "../history/history.js";
 import { isStep, type NextSignal } from "../history/sources.js";
+import { CANCEL, CANCELLED, FIRST } from "../host/entries.js";
 import type { Flow } from "./flow.js";
 import { isUnchecked } from "./misfits.js";
 import { enter, FirstWait, MAX_AWAITED, type Open, type Wait } from "./waits.js";
@@ -23,7 +24,7 @@ export class Choice {
     const stopped = cancels.stops > 0 && this.open.find((it) => !it.scope.isShielded);
     if (stopped) return stopped;
     if (!isSettled && this.isRaceUnderCancel) return undefined;
-    const mayCancel = cancels.isPending && (isSettled || !cancels.needsSettling || history.has("cancelled:"));
+    const mayCancel = cancels.isPending && (isSettled || !cancels.needsSettling || history.has(CANCELLED.entry));
     return this.earliest() ?? (mayCancel ? this.candidates().find((it) => !it.scope.isShielded) : undefined);
   }
 
@@ -68,8 +69,8 @@ export class Choice {
   /** Peers of 0.3 refuse a name with "~", so a turn that was stored at feature level 1 has another one. */
   private get turnEntry(): string {
     const { history, host } = this.flow;
-    const usual = `first:~turn:${this.turn}`;
-    const atLevel1 = `first::turn:${this.turn}`;
+    const usual = FIRST.of(`~turn:${this.turn}`);
+    const atLevel1 = FIRST.of(`:turn:${this.turn}`);
     return history.has(atLevel1) || !(host.takesNotes || history.has(usual)) ? atLevel1 : usual;
   }
 
@@ -78,14 +79,14 @@ export class Choice {
     const wait = enter(this.flow, open);
     if (cancels.isSticking && wait.isBarred()) return -1;
     open.position = wait.position();
-    if (!history.has("cancel:")) open.knownAt = history.length; // a cancel hides outcomes until the handler has got it
+    if (!history.has(CANCEL.entry)) open.knownAt = history.length; // a cancel hides outcomes until the handler has got it
     return open.position;
   }
 
   /** Whether the only wait is a `first` that must settle before it stores its winner. Among several waits, the positions decide. */
   private get isRaceUnderCancel(): boolean {
     const { cancels, history } = this.flow;
-    if (this.open.length !== 1 || !cancels.needsSettling || history.has("cancelled:")) return false;
+    if (this.open.length !== 1 || !cancels.needsSettling || history.has(CANCELLED.entry)) return false;
     return this.open.every(({ scope, wait }) => !scope.isShielded && wait instanceof FirstWait && !history.has(wait.call));
   }
 

@@ -6,24 +6,25 @@ import { checkName } from "../../workflow/kinds.js";
 import type { CallId } from "../../workflow/task.js";
 import { nameWithId } from "../history/identities.js";
 import { UNWATCHED } from "../host/branch-observer.js";
+import { CHILD, type EntryKind, FIRST, STEP, TIMER } from "../host/entries.js";
 import { type Host, ignore } from "../host/host.js";
-import type { CallNaming, CallObserver, CallPrefix, Plugins } from "./plugins.js";
+import type { CallNaming, CallObserver, Plugins } from "./plugins.js";
 
 /** The method of each sort of call, and its arguments between the name and the options. */
-const SYNTAX = { "": ["step", "work"], "child:": ["child", "kind, payload"], "timer:": ["timer", "span"] } as const;
+const SYNTAX = new Map([[STEP, ["step", "work"]], [CHILD, ["child", "kind, payload"]], [TIMER, ["timer", "span"]]]);
 
 class ExactNaming implements CallNaming {
   private readonly uses = new Map<string, number>();
 
   constructor(private readonly host: Host) {}
 
-  named(prefix: CallPrefix, name: string, id?: CallId): string {
-    const entry = prefix + nameWithId(checkName(name), id);
+  named(kind: EntryKind, name: string, id?: CallId): string {
+    const entry = kind.of(nameWithId(checkName(name), id));
     const use = (this.uses.get(entry) ?? 0) + 1;
     this.uses.set(entry, use);
     if (use === 1) return entry;
-    if (prefix === "first:") return `${entry}~${use}`;
-    const [method, args] = SYNTAX[prefix];
+    if (kind === FIRST) return `${entry}~${use}`;
+    const [method, args] = SYNTAX.get(kind)!;
     throw this.host.refuse(
       `the handler calls the ${method} '${name}' twice${id === undefined ? "" : ` with the id ${inspect(id).slice(0, 120)}`},` +
         ` but each call needs a name of its own (rule 4); give each call its own id, as in task.${method}("${name}", ${args}, { id: item.id })`,

@@ -6,6 +6,8 @@ import type { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
 import { Mailbox } from "../history/mailbox.js";
 import { type Failure, NextSignal, type Source, Step, type Undo } from "../history/sources.js";
+import { ENDED, FAILED, START, STEP, SUPPLIED, TAKEN, UNKNOWN, UNWIND } from "../host/entries.js";
+import type { WaitNote } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
 import type { End } from "../host/run.js";
 import { shielded } from "../host/scope.js";
@@ -49,7 +51,7 @@ export class Flow {
   /** Thrown by the latest wait. */
   mismatch: WrongVersion | undefined;
   /** The note of the latest wait for signals that has timed out. */
-  lapsed: string[] = [];
+  lapse: WaitNote | undefined;
   /** The steps and owned children in the order of their calls, until the handler has seen their results. */
   readonly started = new Set<Source>();
   /** The undos that have not run, in the order of their calls. */
@@ -112,7 +114,7 @@ export class Flow {
 
   /** Returns whether no earlier run has started a timer or a child, so that this run must. */
   isNew(entry: string): boolean {
-    const start = `start:${entry}`;
+    const start = START.of(entry);
     this.cancels.checkMayStart();
     this.cancels.replay(start);
     this.history.meet(entry);
@@ -165,7 +167,7 @@ export class Flow {
   /** Crosses the border. */
   cross(call: string, storesUnseen = true): void {
     if (this.history.isReplayed) this.history.markExact();
-    this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`, storesUnseen);
+    this.checkReplayed(`asks for '${START.subject(call)}'`, storesUnseen);
     this.values.defaults.markNote();
     clear(this.history.waitAhead);
     this.cancels.afterBorder?.(call);
@@ -174,14 +176,14 @@ export class Flow {
   /** Stops the run unless it has met the whole history. Then stores what it has seen. */
   checkReplayed(what: string, storesUnseen = true): void {
     const { history } = this;
-    if (!history.isReplayed) throw history.isReplayedUpTo("unwind:") ? this.halt() : this.host.wrongVersion(history.leftOut(what));
+    if (!history.isReplayed) throw history.isReplayedUpTo(UNWIND.entry) ? this.halt() : this.host.wrongVersion(history.leftOut(what));
     this.keyState.save();
     history.addTags();
     this.names.store();
     this.values.defaults.store();
     if (this.staysRetryable) return this.steps.storeUnseenFailures((it) => !this.steps.isSettled(it));
     for (const [name, failure] of this.caught) {
-      history.store(`failed:${name}`, failure.frozen, failure.tookMillis);
+      history.store(FAILED.of(name), failure.frozen, failure.tookMillis);
       this.stored.set(name, failure.error);
     }
     clear(this.caught);
@@ -195,7 +197,7 @@ export class Flow {
   take(source: Source): void {
     if (!(source instanceof NextSignal) || source.number > 0) return;
     source.number = this.mailbox.take(source.signal);
-    const mark = `taken:${source.entry}`;
+    const mark = TAKEN.of(source.entry);
     this.names.noteSignal(source.signal, this.history.has(mark));
     this.history.meetMark(source.signal, mark);
     if (this.history.has(mark)) return;
@@ -208,7 +210,7 @@ export class Flow {
   position(source: Source): number {
     const position = this.positionOfOutcome(source);
     if (this.cancels.isDue && !this.cancels.yieldsTo(source, position)) return Infinity;
-    const ending = this.isEnding ? undefined : this.history.entries.get("unwind:");
+    const ending = this.isEnding ? undefined : this.history.entries.get(UNWIND.entry);
     // Positions from `firstFresh` on belong to failures that no entry has, such as the cancel.
     return ending && position > ending.position && position < this.history.firstFresh ? Infinity : position;
   }
@@ -223,8 +225,8 @@ export class Flow {
 
   /** Returns whether nobody knows if a step that starts at most once, or a terminated child, has had its effect. */
   isUnknown(source: Source): boolean {
-    if (["", "failed:", "supplied:"].some((it) => this.history.has(it + source.entry))) return false;
-    return source instanceof Step ? source.plan.isAtMostOnce && isOutcomeUnknown(source.failure?.error) : this.history.has(`unknown:${source.entry}`);
+    if ([STEP, FAILED, SUPPLIED].some((it) => this.history.has(it.of(source.entry)))) return false;
+    return source instanceof Step ? source.plan.isAtMostOnce && isOutcomeUnknown(source.failure?.error) : this.history.has(UNKNOWN.of(source.entry));
   }
 
   /** Returns the call whose unknown outcome an error is or has. */
@@ -232,8 +234,9 @@ export class Flow {
     const { history } = this;
     for (const it of withCauses(error)) {
       const source = this.failedSources.get(it);
-      const isUnknown = source instanceof Step ? withCauses(it).some(isOutcomeUnknown) : history.has(`unknown:${source?.entry}`);
-      if (source && isUnknown && !history.has(`supplied:${source.entry}`)) return source;
+      if (!source) continue;
+      const isUnknown = source instanceof Step ? withCauses(it).some(isOutcomeUnknown) : history.has(UNKNOWN.of(source.entry));
+      if (isUnknown && !history.has(SUPPLIED.of(source.entry))) return source;
     }
     return undefined;
   }
@@ -243,7 +246,7 @@ export class Flow {
     const found = history.entries.get(source.failedEntry) ?? history.entries.get(source.entry);
     if (found) return found.position;
     if (source instanceof Step) return source.failure?.position ?? Infinity;
-    const ended = history.entries.get(`supplied:${source.entry}`) ?? history.entries.get(`ended:${source.entry}`);
+    const ended = history.entries.get(SUPPLIED.of(source.entry)) ?? history.entries.get(ENDED.of(source.entry));
     return ended?.value ? ended.position : Infinity;
   }
 

@@ -3,6 +3,7 @@ import { Cancelled, describe, PermanentFailure, WrongVersion } from "../../workf
 import type { Interceptors, RunningTask, RunOutcome, StartChanges } from "../../workflow/interceptors.js";
 import type { History } from "../history/history.js";
 import type { ChildTask, StepPlan } from "../history/sources.js";
+import { CANCEL, CHILD, START } from "../host/entries.js";
 import { type Host, ignore, LEFT } from "../host/host.js";
 import type { End } from "../host/run.js";
 import { runIn, scopes, stepScope } from "../host/scope.js";
@@ -32,7 +33,7 @@ export class Interception {
     const { host } = this;
     const { id, kind, attempt, serialKey: key, fairTenant: tenant, traceparent, tracestate } = host.run.claimed;
     if (this.view) return this.view;
-    const view = { id: this.history.text("cancel:") || id, kind, attempt, key, tenant, headers: host.headers, traceparent, tracestate };
+    const view = { id: this.history.text(CANCEL.entry) || id, kind, attempt, key, tenant, headers: host.headers, traceparent, tracestate };
     // A kept run has one view under all its claims.
     return (this.view = Object.freeze(Object.defineProperty(view, "attempt", { get: () => host.run.claimed.attempt })));
   }
@@ -90,12 +91,12 @@ export class Interception {
    */
   child<T>({ entry, ownId }: ChildTask, kind: string, own: StartChanges, fieldsOf: (changes: StartChanges) => T): Promise<T> | undefined {
     if (!this.interceptors.has("start")) return undefined;
-    const id = ownId ?? `${this.host.run.claimed.id}:${entry.slice("child:".length)}`;
+    const id = ownId ?? `${this.host.run.claimed.id}:${CHILD.subject(entry)}`;
     return scopes.run(undefined, () => {
       const fields: Promise<T> = this.interceptors
         .start(id, kind, own, async (changes) => fieldsOf(changes))
         .catch((error: unknown) => {
-          this.history.requests.withdrawFrom(`start:${entry}`);
+          this.history.requests.withdrawFrom(START.of(entry));
           this.fail(error);
           throw LEFT;
         })

@@ -1,5 +1,6 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { NextSignal } from "../history/sources.js";
+import { CANCELLED, HEARD, UNWIND } from "../host/entries.js";
 import { listenerScope, runIn } from "../host/scope.js";
 import { isOrHasCancel } from "./cancellation.js";
 import type { Flow } from "./flow.js";
@@ -58,8 +59,8 @@ export class Listeners {
     const { cancels, history } = this.flow;
     const entry = history.heard[this.replayed];
     if (!entry || history.text(entry) !== place) return undefined;
-    if (!cancels.isSeen && history.has("cancelled:") && history.position("cancelled:") < history.position(entry)) return undefined;
-    return [...this.open.values()].find((it) => `heard:${it.next.entry}` === entry);
+    if (!cancels.isSeen && history.has(CANCELLED.entry) && history.position(CANCELLED.entry) < history.position(entry)) return undefined;
+    return [...this.open.values()].find((it) => HEARD.of(it.next.entry) === entry);
   }
 
   /**
@@ -71,7 +72,7 @@ export class Listeners {
     const { flow, flow: { cancels, history } } = this;
     cancels.enter(listenerScope(flow.host, waits));
     const first = [...this.open.values()].reduce((best, it) => (flow.position(it.next) < flow.position(best.next) ? it : best));
-    if (flow.position(first.next) >= (ending?.position ?? Infinity) || history.has("unwind:")) return undefined;
+    if (flow.position(first.next) >= (ending?.position ?? Infinity) || history.has(UNWIND.entry)) return undefined;
     if (history.hasUnmet || flow.host.run.isDry) return undefined;
     for (const { wait } of ending ? [ending] : waits) history.meetWait(wait.sources);
     return (!ending || ending.wait instanceof FirstWait ? history.isReplayed : history.isAtEnd) ? first : undefined;
@@ -81,7 +82,7 @@ export class Listeners {
   take(listener: Listener, place: string): NextSignal {
     const { history, mailbox } = this.flow;
     const signal = listener.next;
-    const entry = `heard:${signal.entry}`;
+    const entry = HEARD.of(signal.entry);
     if (history.has(entry)) this.replayed++;
     else {
       this.flow.cross(entry);

@@ -1,6 +1,7 @@
 import type { History } from "../history/history.js";
 import type { Step } from "../history/sources.js";
 import { unsent } from "../history/unsent-requests.js";
+import { START, SUPPLIED } from "../host/entries.js";
 
 /** How long a try that has timed out, or has lost its run, may still work. */
 export const LOST_MILLIS = 30_000;
@@ -14,13 +15,13 @@ export class LostTries {
 
   meet(step: Step): void {
     const { history } = this;
-    for (; history.has(`start:${step.lostTimer(1)}`); step.lost++) history.meet(step.lostTimer(1));
+    for (; history.has(START.of(step.lostTimer(1))); step.lost++) history.meet(step.lostTimer(1));
     if (history.notedSteps.has(step.name) && !history.has(step.name)) this.untimed.add(step);
   }
 
   /** The failure of one try says nothing about another, but a supplied failure does. */
   isKnown({ name }: Step): boolean {
-    return this.history.has(name) || this.history.has(`supplied:${name}`);
+    return this.history.has(name) || this.history.has(SUPPLIED.of(name));
   }
 
   startTimers(isNeeded: (step: Step) => boolean): void {
@@ -29,7 +30,7 @@ export class LostTries {
       this.untimed.delete(step);
       if (this.isKnown(step)) continue;
       step.lost++;
-      this.history.add(unsent(`start:${step.lostTimer()}`, { name: step.lostTimer(), timerMillis: LOST_MILLIS }));
+      this.history.add(unsent(START.of(step.lostTimer()), { name: step.lostTimer(), timerMillis: LOST_MILLIS }));
     }
   }
 

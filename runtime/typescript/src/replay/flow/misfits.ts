@@ -3,6 +3,7 @@
 import { decode } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { NextSignal, type Source } from "../history/sources.js";
+import { ASIDE } from "../host/entries.js";
 import type { Flow } from "./flow.js";
 
 /** At three bytes for each, these characters fit into 1 KiB. */
@@ -24,7 +25,7 @@ export async function check(flow: Flow, signal: NextSignal): Promise<boolean> {
     return true;
   } catch (error) {
     const reason = messageOf(error).slice(0, MAX_REASON).replace(/\p{Surrogate}/gu, "?") || "the value does not fit its schema";
-    flow.marks.set(`aside:${entry}`, reason);
+    flow.marks.set(ASIDE.of(entry), reason);
     flow.mailbox.setAside(signal.signal, signal.ordinal);
     flow.host.run.noteAside?.(entry, reason);
     return false;

@@ -7,10 +7,8 @@ import type { History } from "../history/history.js";
 import type { Source } from "../history/sources.js";
 import type { Warnings } from "../history/warnings.js";
 import type { BranchObserver } from "../host/branch-observer.js";
+import type { EntryKind } from "../host/entries.js";
 import type { Host } from "../host/host.js";
-
-/** Begins the entry of a call with a name. A step has no prefix. */
-export type CallPrefix = "" | "child:" | "timer:" | "first:";
 
 /** Decides which entry of the history belongs to a call. A method may end the run, and then throws LEFT. */
 export interface CallNaming {
@@ -19,11 +17,11 @@ export interface CallNaming {
   /** Requests the notes of this run, at the border of the replay. */
   store(): void;
   /**
-   * Returns the entry of a call with a name.
+   * Returns the entry of a step, a child, a timer or a `first`.
    *
    * @param isStrict whether `args` must be the same in every run
    */
-  named(prefix: CallPrefix, name: string, id?: CallId, args?: unknown, isStrict?: boolean): string;
+  named(kind: EntryKind, name: string, id?: CallId, args?: unknown, isStrict?: boolean): string;
   /** Notes that a call without a name has got the next entry of its prefix. */
   noteUnnamed(prefix: string, entry: string): void;
   /** Notes that the handler takes the next signal of a name. */

@@ -1,6 +1,7 @@
 import { Cancelled } from "../../workflow/errors.js";
 import { OLD_WAY } from "../history/history.js";
 import { type Source, Step } from "../history/sources.js";
+import { CANCELLED } from "../host/entries.js";
 import type { Flow } from "./flow.js";
 import { LOST_MILLIS } from "./lost-tries.js";
 import { bounded } from "./waits.js";
@@ -54,7 +55,7 @@ export class Settling {
 
   /** Settles for a call that was refused at once because it cannot wait. The handler gets no turn meanwhile. */
   async settleRefused(call: string): Promise<void> {
-    if (this.flow.history.text("cancelled:") !== call) {
+    if (this.flow.history.text(CANCELLED.entry) !== call) {
       this.crossForCancel(call);
       await this.settle();
     }
@@ -64,11 +65,11 @@ export class Settling {
   /** Stores or meets `cancelled:` after its settling, and returns the error for the handler. */
   storeCancel(call: string): Cancelled {
     const { cancels, history } = this.flow;
-    if (history.text("cancelled:") === call) history.meetCall("cancelled:");
+    if (history.text(CANCELLED.entry) === call) history.meetCall(CANCELLED.entry);
     else {
       this.checkKnown([]);
       this.flow.cross(call);
-      history.store("cancelled:", call);
+      history.store(CANCELLED.entry, call);
     }
     return cancels.cancel();
   }

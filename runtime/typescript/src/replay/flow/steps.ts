@@ -8,6 +8,8 @@ import type { Entry, History } from "../history/history.js";
 import { type Failure, isStep, type Source, type Step } from "../history/sources.js";
 import { stackOf } from "../history/stacks.js";
 import { unsent } from "../history/unsent-requests.js";
+import { ANNOUNCED, CAUSE, CHILD, ENDED, RETRIED, START, SUPPLIED, UNKNOWN, WINNER } from "../host/entries.js";
+import { writeAnnouncement } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
 import type { Chunks } from "./chunks.js";
 import { LostTries } from "./lost-tries.js";
@@ -53,9 +55,9 @@ export class Steps implements TryListener {
     this.all.add(step);
     if (step.plan.doNotRetry) this.listings.set(step.name, { ...this.kind, doNotRetry: [...(this.kind.doNotRetry ?? []), ...step.plan.doNotRetry] });
     history.meet(step.name);
-    while (history.has(`start:${step.retryTimer(1)}`)) {
+    while (history.has(START.of(step.retryTimer(1)))) {
       step.retried++;
-      if (history.position(`start:${step.retryTimer()}`) < history.position("retried:")) step.forgiven++;
+      if (history.position(START.of(step.retryTimer())) < history.position(RETRIED.entry)) step.forgiven++;
       history.meet(step.retryTimer());
     }
     for (; history.has(step.unseenEntry(1)); step.unseen++) {
@@ -78,23 +80,23 @@ export class Steps implements TryListener {
 
   /** Returns the failure that an operator has given a step or a child. */
   suppliedFailure(name: string): Failure | undefined {
-    const entry = this.history.entries.get(`supplied:${name}`);
+    const entry = this.history.entries.get(SUPPLIED.of(name));
     return entry?.value ? this.failure(name, entry.position, new PermanentFailure(textOf(entry.value))) : undefined;
   }
 
   /** Returns the failure of a child or a predecessor. */
   failureOfTask(name: string): Failure {
-    const position = this.history.position(`ended:${name}`);
-    if (this.history.has(`unknown:${name}`)) return this.failure(name, position, new OutcomeUnknown(this.history.text(`ended:${name}`)));
-    const frozen = this.history.position(`cause:${name}`) === position - 1 ? this.history.text(`cause:${name}`) : "";
+    const position = this.history.position(ENDED.of(name));
+    if (this.history.has(UNKNOWN.of(name))) return this.failure(name, position, new OutcomeUnknown(this.history.text(ENDED.of(name))));
+    const frozen = this.history.position(CAUSE.of(name)) === position - 1 ? this.history.text(CAUSE.of(name)) : "";
     const summary = summaryIn(frozen);
     try {
       if (frozen) return this.failure(name, position, Object.assign(thaw(frozen, this.kind, this.host.mode), summary));
     } catch {
       // The child's error has a class that only its own program knows.
     }
-    const supersededBy = this.history.text(`winner:${name}`);
-    return this.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), summary, supersededBy && { supersededBy }));
+    const supersededBy = this.history.text(WINNER.of(name));
+    return this.failure(name, position, Object.assign(new NotCompleted(this.history.text(ENDED.of(name))), summary, supersededBy && { supersededBy }));
   }
 
   private listingOf(name: string): Kind {
@@ -116,7 +118,7 @@ export class Steps implements TryListener {
 
   /** Copies an error, and warns if the copy lacks something. */
   failure(name: string, position: number, thrown: unknown): Failure {
-    if (this.host.mode.isExact && name.startsWith("child:") && isOutcomeUnknown(thrown)) {
+    if (this.host.mode.isExact && CHILD.has(name) && isOutcomeUnknown(thrown)) {
       const frozen = freezeUnknown(messageOf(thrown));
       return { position, error: this.thaw(name, frozen), frozen };
     }
@@ -138,7 +140,7 @@ export class Steps implements TryListener {
 
   private unseenFailure(step: Step): Entry | undefined {
     const entry = this.history.entries.get(step.unseenEntry());
-    const isForgiven = entry && entry.position < this.history.position("retried:") && !step.plan.isAtMostOnce;
+    const isForgiven = entry && entry.position < this.history.position(RETRIED.entry) && !step.plan.isAtMostOnce;
     return entry?.value && !isForgiven && !this.isSettled(step) ? entry : undefined;
   }
 
@@ -261,8 +263,8 @@ export class Steps implements TryListener {
   announce(due: readonly Step[]): void {
     if (!this.host.mode.isExact) return;
     for (const { name, plan: { hasUndo, isAtMostOnce } } of due) {
-      if (!(hasUndo || isAtMostOnce) || this.history.has(`announced:${name}`)) continue;
-      this.history.store(`announced:${name}`, `${this.tries.keyOf(name)}${hasUndo ? " undo" : ""}${isAtMostOnce ? " once" : ""}`);
+      if (!(hasUndo || isAtMostOnce) || this.history.has(ANNOUNCED.of(name))) continue;
+      this.history.store(ANNOUNCED.of(name), writeAnnouncement({ key: this.tries.keyOf(name), hasUndo, isAtMostOnce }));
     }
   }
 
@@ -341,7 +343,7 @@ export class Steps implements TryListener {
       step.retried++;
       history.noteStack(stackOf(outcome.error));
       if (!step.isGivenUp) this.host.run.logRetry?.(step.name, outcome.error);
-      history.add(unsent(`start:${step.retryTimer()}`, { name: step.retryTimer(), timerMillis, note }));
+      history.add(unsent(START.of(step.retryTimer()), { name: step.retryTimer(), timerMillis, note }));
       this.enqueue(step);
     } else if (step.plan.isAtMostOnce && outcome.error instanceof TimedOut) {
       const frozen = unknownOutcome(step.name, "has timed out");

@@ -9,7 +9,9 @@ import type { HandlerValues } from "../history/handler-values.js";
 import type { History } from "../history/history.js";
 import { idempotencyKeyOf } from "../history/identities.js";
 import type { Step } from "../history/sources.js";
-import { ADDITIONS, storing } from "../history/unsent-requests.js";
+import { storing } from "../history/unsent-requests.js";
+import { ADDITIONS, ANNOUNCED } from "../host/entries.js";
+import { readAnnouncement } from "../host/entry-values.js";
 import { type Host, LEFT } from "../host/host.js";
 import { runIn, stepScope } from "../host/scope.js";
 import { type Chunks, Halves } from "./chunks.js";
@@ -188,7 +190,7 @@ export class Tries {
 
   /** Returns the idempotency key of a step. Fails the task for good if the mesh has sent no seed. */
   keyOf(step: string): string {
-    const [announced] = this.history.text(`announced:${step}`).split(" ");
+    const announced = readAnnouncement(this.history.text(ANNOUNCED.of(step))).key;
     if (announced) return announced;
     const { seed } = this.host.run.claimed;
     if (seed) return idempotencyKeyOf(seed, step);

@@ -1,6 +1,7 @@
 import { dataOf, referenceIn, sizeOf } from "../../values/data.js";
 import { isStep, type Source, type Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
+import { BACKLOG, BEGUN, WORKING } from "../host/entries.js";
 import { LEFT } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
@@ -79,7 +80,7 @@ export class Waiting {
     const goesAhead = due.length === 1 && listened.length === 0 && this.mayGoAhead(due[0] as Step, awaited);
     const stand = `${call} ${turn}`;
     if (due.length > 0 || stand !== this.noted) {
-      if (due.length > 0 && !goesAhead && listened.length === 0 && this.canKeepWindow()) history.requests.add(storing("note:working", "all"));
+      if (due.length > 0 && !goesAhead && listened.length === 0 && this.canKeepWindow()) history.requests.add(storing(WORKING.entry, "all"));
       this.noted = stand;
       history.awaited = words();
       if (goesAhead) history.requests.replaceStart([history.noteOf(due)]);
@@ -93,7 +94,7 @@ export class Waiting {
   private canKeepWindow(): boolean {
     const { wait } = this.open[0] as Open;
     if (this.open.length > 1 || !(wait instanceof AllWait) || wait.sources.length < 2) return false;
-    return sizeOf(this.flow.history.value("backlog:")) > 0 && this.flow.steps.areAllSteps(wait.sources);
+    return sizeOf(this.flow.history.value(BACKLOG.entry)) > 0 && this.flow.steps.areAllSteps(wait.sources);
   }
 
   /** Returns whether this is a lone repeatable step that needs no commit before its work. */
@@ -123,12 +124,12 @@ export class Waiting {
     const payload = host.hasRunStep ? "" : dataOf(host.run.claimed, "payload");
     const mustWait = host.hasRunStep || (host.mode.isExact && [...steps.running].some((it) => it.isShielded));
     if (mustWait || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
-      if (!host.hasRunStep && !host.isBegunStored && !host.mode.marksHistory) history.store("begun:");
+      if (!host.hasRunStep && !host.isBegunStored && !host.mode.marksHistory) history.store(BEGUN.entry);
       history.note(steps.running);
     } else if (host.mode.marksHistory) {
       history.requests.addStart([history.noteOf(steps.running)]);
     } else {
-      history.requests.addStart([storing("begun:"), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);
+      history.requests.addStart([storing(BEGUN.entry), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);
     }
   }
 }

@@ -1,8 +1,9 @@
 /** The ways to wait: for all of some outcomes, for the first, and for a condition. `Turns` decides when a wait ends. */
 
 import { WrongVersion } from "../../workflow/errors.js";
-import { OLD_WAY, TIMER } from "../history/history.js";
+import { OLD_WAY } from "../history/history.js";
 import { NextSignal, type Source, Step } from "../history/sources.js";
+import { CHILD, isTimer, SUPPLIED } from "../host/entries.js";
 import type { Scope } from "../host/scope.js";
 import type { Flow } from "./flow.js";
 
@@ -88,7 +89,7 @@ export class AllWait<T> implements Wait<T> {
   private positionOf(source: Source): number {
     const { history } = this.flow;
     const position = this.flow.position(source);
-    if (position < Infinity || !history.has(`supplied:${source.entry}`)) return position;
+    if (position < Infinity || !history.has(SUPPLIED.of(source.entry))) return position;
     return this.sources.slice(0, this.sources.indexOf(source)).some((it) => history.has(it.failedEntry)) ? 0 : Infinity;
   }
 
@@ -203,7 +204,7 @@ export class FirstWait implements Wait<number> {
     flow.history.reach(flow.position(winner));
     flow.history.store(this.call, winner.entry);
     const signals = sources.filter((it) => it instanceof NextSignal).map((it) => it.entry);
-    if (TIMER.test(winner.entry) && signals.length > 0) flow.lapsed = [this.call, winner.entry, ...signals];
+    if (isTimer(winner.entry) && signals.length > 0) flow.lapse = { lapsed: this.call, working: [], awaited: [winner.entry, ...signals] };
   }
 }
 
@@ -256,6 +257,5 @@ export class UntilWait implements Wait<boolean> {
 /** Keeps as many entries as the mesh takes. Children come last, so that a fan-out cannot hide its time-out. */
 export function bounded(entries: string[]): string[] {
   if (entries.length <= MAX_AWAITED) return entries;
-  const isChild = (entry: string): boolean => entry.startsWith("child:");
-  return [...entries.filter((it) => !isChild(it)), ...entries.filter(isChild)].slice(0, MAX_AWAITED);
+  return [...entries.filter((it) => !CHILD.has(it)), ...entries.filter((it) => CHILD.has(it))].slice(0, MAX_AWAITED);
 }

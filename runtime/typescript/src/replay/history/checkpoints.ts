@@ -6,13 +6,13 @@ import { hasTags } from "../../values/tags.js";
 import { Cancelled, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
 import { checkSchemas } from "../../workflow/kinds.js";
 import type { Checkpoint } from "../../workflow/task.js";
+import { CHECKPOINTS, FAILED } from "../host/entries.js";
+import { readCheckpoints, writeCheckpoints } from "../host/entry-values.js";
 import { type Host, LEFT } from "../host/host.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { History } from "./history.js";
 import { storing } from "./unsent-requests.js";
 
-/** A JSON object that has the JSON of each step's checkpoint as a text. */
-const NOTE = "note:checkpoints";
 const MAX_NOTE_BYTES = 32 * 1024;
 
 /** The checkpoints of a run's open steps. */
@@ -49,21 +49,21 @@ export class Checkpoints {
     checkWorks();
     const json = textOf(await this.values.write(`the checkpoint of step '${step}'`, value, schema, { keepsUndeclared: true }));
     checkWorks();
-    const open = new Map([...this.stored()].filter(([name]) => !history.has(name) && !history.has(`failed:${name}`))).set(step, json);
-    const note = JSON.stringify(Object.fromEntries(open));
+    const open = new Map([...this.stored()].filter(([name]) => !history.has(name) && !history.has(FAILED.of(name)))).set(step, json);
+    const note = writeCheckpoints(open);
     if (sizeOf(note) > MAX_NOTE_BYTES) {
       throw new PermanentFailure(`with that of step '${step}', the checkpoints have ${sizeOf(note)} bytes, more than ${MAX_NOTE_BYTES}; save only a position`);
     }
     this.byStep = open;
     if (!host.takesNotes) return this.values.warnings.add(`peers of 0.3 store no checkpoints, so step '${step}' may begin afresh`);
     if (hasTags(json)) history.markAdditions();
-    await history.requests.sendAhead(storing(NOTE, note));
+    await history.requests.sendAhead(storing(CHECKPOINTS.entry, note));
     host.checkTakesWork();
   }
 
   private stored(): Map<string, string> {
     try {
-      return (this.byStep ??= new Map(Object.entries(JSON.parse(this.history.text(NOTE) || "{}") as Record<string, string>)));
+      return (this.byStep ??= readCheckpoints(this.history.text(CHECKPOINTS.entry)));
     } catch (error) {
       throw new WrongVersion(`another library has written the checkpoints: ${messageOf(error)}`);
     }

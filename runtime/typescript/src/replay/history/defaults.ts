@@ -7,14 +7,14 @@ import { placeOf } from "../../values/losses.js";
 import { parse, validate } from "../../values/reading.js";
 import type { Schema } from "../../values/schema.js";
 import type { Soon } from "../../values/soon.js";
+import { TYPES } from "../host/entries.js";
 import type { Host } from "../host/host.js";
 import type { History } from "./history.js";
 import { storing } from "./unsent-requests.js";
 import type { Warnings } from "./warnings.js";
 
 export const PAYLOAD = "payload:";
-const STEP = "mesh.defaults.";
-const NOTE = "note:types";
+const STEP_PREFIX = "mesh.defaults.";
 const MAX_NOTE_BYTES = 2 * 1024;
 /** A small value is read so often, because a random choice among few values may come out the same. */
 const READINGS = 16;
@@ -43,8 +43,8 @@ export class Defaults {
   constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings, private readonly keepsNew: boolean) {}
 
   load(): void {
-    const names = [NOTE];
-    while (this.history.has(`${STEP}${this.steps + 1}`)) names.push(`${STEP}${++this.steps}`);
+    const names = [TYPES.entry];
+    while (this.history.has(`${STEP_PREFIX}${this.steps + 1}`)) names.push(`${STEP_PREFIX}${++this.steps}`);
     for (const name of names) {
       if (!this.history.has(name)) continue;
       this.history.meet(name);
@@ -56,7 +56,7 @@ export class Defaults {
 
   store(): void {
     if (this.unstored.length === 0) return;
-    for (const data of this.unstored.splice(0)) this.history.store(`${STEP}${++this.steps}`, data);
+    for (const data of this.unstored.splice(0)) this.history.store(`${STEP_PREFIX}${++this.steps}`, data);
   }
 
   /** Keeps workers of release 0.4, which ignore the note, from a handler that is about to use steps. */
@@ -92,9 +92,9 @@ export class Defaults {
       this.warnings.add(`${what} gets a generated default${place}, but an earlier run has gone on without this one; send that field, or let a step return it`);
     }
     this.remember(of, data);
-    const isNote = of === PAYLOAD && !history.has(NOTE) && sizeOf(data) <= MAX_NOTE_BYTES;
+    const isNote = of === PAYLOAD && !history.has(TYPES.entry) && sizeOf(data) <= MAX_NOTE_BYTES;
     if (!isNote) return void this.unstored.push(data);
-    history.requests.add(storing(NOTE, data));
+    history.requests.add(storing(TYPES.entry, data));
     await history.requests.flush();
   }
 

@@ -9,6 +9,7 @@ import { parse } from "../../values/reading.js";
 import { parseTagged } from "../../values/tags.js";
 import { write } from "../../values/writer.js";
 import { NotCompleted, OutcomeUnknown, PermanentFailure, StepStopped, WrongVersion } from "../../workflow/errors.js";
+import { writeLastFailure } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
 import { RunMode } from "../host/run-mode.js";
 import { ErrorClasses, type Listing, simpleNameOf } from "./error-classes.js";
@@ -146,7 +147,7 @@ export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, mode 
 export function failureNote(token: number, thrown: unknown, kind: Listing, { isAtLevel3, mode }: Host): string | undefined {
   const { entry } = freeze(thrown, kind, isAtLevel3, mode);
   const forms = mode.namesErrors ? formsWithSummary(parseTagged(entry) as Stored) : [entry];
-  return forms.map((it) => `${token} ${it}`).find((it) => sizeOf(it) <= MAX_NOTE_BYTES);
+  return forms.map((it) => writeLastFailure(token, it)).find((it) => sizeOf(it) <= MAX_NOTE_BYTES);
 }
 
 /** Returns the forms of a failure with its summary, the fullest first. The failure of a child keeps the summary that it has come with. */

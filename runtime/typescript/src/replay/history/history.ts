@@ -1,17 +1,19 @@
 import { type Data, dataOf, field, textOf } from "../../values/data.js";
 import type { Soon } from "../../values/soon.js";
+import {
+  ADDITIONS, AFTER, ANNOUNCED, BEGUN, CANCEL, CAUSE, ENDED, EXACT, FAILED, FIRST, HEARD, isAnyOf, isOfCall, isSignalOf, LOST, mustBeMet, NOTE, partOf,
+  RETRIED, SENT, SIGNAL, STACK, START, STATE, STEP, TAG, TIMER, UNKEPT, UNTAG, UPGRADED, VERSION,
+} from "../host/entries.js";
+import { readWaitNote, writeWaitNote } from "../host/entry-values.js";
 import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/history-cache.js";
-import { EXACT, type Host } from "../host/host.js";
+import type { Host } from "../host/host.js";
 import type { HistoryPage, WireEntry } from "../host/pages.js";
-import { STACK_NOTE } from "./stacks.js";
-import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, UnsentRequests } from "./unsent-requests.js";
+import { showsSteps, storing, type Unsent, unsent, UnsentRequests } from "./unsent-requests.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
-export const TIMER = /^(sleep|timer|retry|lost):/;
 /** The value of a version that no run has to meet. */
 export const RETIRED = "retired";
-const OF_A_CALL = /^((taken|heard|first|version|reply|rejected|cancelled|stop|send|unwind):|start:(?!retry:|lost:))/;
-const OF_A_BEGUN_TASK = ["begun:", "cancel:", "upgraded:"];
+const OF_A_BEGUN_TASK = [BEGUN.entry, CANCEL.entry, UPGRADED.entry];
 
 export interface Entry {
   readonly position: number;
@@ -111,14 +113,13 @@ export class History {
     if (isBaseMissing || this.addPage(delta ?? claimed)) await this.refresh();
     this.firstFresh = this.positions;
     for (const name of this.entries.keys()) {
-      if (name.startsWith("version:") && this.text(name) === RETIRED) continue;
-      if (name.startsWith("heard:")) this.heard.push(name);
-      if (BY_HANDLER.test(name) || TIMER.test(name) || /^(run|child):/.test(name)) this.unmet.add(name);
+      if (VERSION.has(name) && this.text(name) === RETIRED) continue;
+      if (HEARD.has(name)) this.heard.push(name);
+      if (mustBeMet(name)) this.unmet.add(name);
     }
-    for (const word of this.text("note:").split(" ")) {
-      if (word.startsWith("start:")) this.openSteps.add(word.slice("start:".length));
-      else if (word && !word.startsWith("first:")) this.waitAhead.add(word);
-    }
+    const { working, awaited } = readWaitNote(this.text(NOTE.entry));
+    for (const step of working) this.openSteps.add(step);
+    for (const entry of awaited) this.waitAhead.add(entry);
     for (const step of this.openSteps) this.notedSteps.add(step);
   }
 
@@ -127,7 +128,7 @@ export class History {
     const delta = deltaOf(this.host.run.claimed) as Delta;
     this.awaited = [];
     this.raw.replace(delta);
-    this.addEntries(delta.replaced.filter((it) => it.name.startsWith("note:")));
+    this.addEntries(delta.replaced.filter((it) => NOTE.has(it.name)));
     if (this.addPage(delta)) await this.refresh();
   }
 
@@ -148,18 +149,18 @@ export class History {
     for (const step of steps) {
       const { name } = step;
       const value = step.valueBase64 ? dataOf(step, "value") : (step.value ?? "");
-      if (name.startsWith("signal:") && this.lastRead?.name.startsWith(`sent:${name.split(":")[1]}:`)) this.senders.set(name, dataOf(this.lastRead, "value"));
+      if (SIGNAL.has(name) && this.lastRead?.name.startsWith(SENT.of(`${partOf(name)}:`))) this.senders.set(name, dataOf(this.lastRead, "value"));
       this.lastRead = step;
       if (name === ADDITIONS) this.hasAdditions = true;
-      else if (!this.has(name) || /^(ended|cause|retried):/.test(name)) this.append(name, value);
-      else if (/^(start|note):/.test(name)) this.entries.set(name, { position: this.position(name), value });
+      else if (!this.has(name) || isAnyOf(name, ENDED, CAUSE, RETRIED)) this.append(name, value);
+      else if (isAnyOf(name, START, NOTE)) this.entries.set(name, { position: this.position(name), value });
       this.host.isBegunStored ||= name !== ADDITIONS && showsSteps(name);
     }
   }
 
   /** Whether an earlier run has made a call. This holds only before the replay. `continueAsNew` leaves an empty note. */
   get hasBegun(): boolean {
-    return this.unmet.size > 0 || this.text("note:") !== "" || OF_A_BEGUN_TASK.some((it) => this.has(it));
+    return this.unmet.size > 0 || this.text(NOTE.entry) !== "" || OF_A_BEGUN_TASK.some((it) => this.has(it));
   }
 
   get hasUnmet(): boolean {
@@ -182,7 +183,7 @@ export class History {
 
   /** Whether the mesh has told of a cancel that the run has yet to read. */
   get lacksCancel(): boolean {
-    return this.host.run.orders?.isCancelled === true && this.host.mode.isExact && !this.hasReadCancel && !this.has("cancel:");
+    return this.host.run.orders?.isCancelled === true && this.host.mode.isExact && !this.hasReadCancel && !this.has(CANCEL.entry);
   }
 
   /** Whether no earlier run has come further than this one. */
@@ -196,12 +197,12 @@ export class History {
     const [missing] = this.unmet.size > 0 ? this.unmet : this.openSteps;
     const [signal] = this.moved.keys();
     return missing
-      ? `the handler ${what}, but has left out '${missing.replace(/^(start|announced):/, "")}' of an earlier run; ${OLD_WAY}`
+      ? `the handler ${what}, but has left out '${START.subject(ANNOUNCED.subject(missing))}' of an earlier run; ${OLD_WAY}`
       : `the handler ${what}, but takes the signal '${signal}' at another point than an earlier run did; ${OLD_WAY}`;
   }
 
   meet(name: string): void {
-    if (this.unmet.size > 0) for (const prefix of ["", "start:", "failed:", "announced:"]) this.unmet.delete(prefix + name);
+    if (this.unmet.size > 0) for (const kind of [STEP, START, FAILED, ANNOUNCED]) this.unmet.delete(kind.of(name));
     this.openSteps.delete(name);
     this.noteAsked(name);
   }
@@ -213,7 +214,7 @@ export class History {
 
   /** Fails the task for good if the result of another task is lost. That task has succeeded, so the handler must not compensate. */
   checkKept(name: string): void {
-    if (this.has(`unkept:${name}`) && this.host.mode.isTyped) throw this.host.refuse(this.text(`ended:${name}`));
+    if (this.has(UNKEPT.of(name)) && this.host.mode.isTyped) throw this.host.refuse(this.text(ENDED.of(name)));
   }
 
   noteAsked(entry: string): void {
@@ -224,7 +225,7 @@ export class History {
     this.meet(name);
     this.reach(this.position(name));
     for (const [signal, mark] of this.moved) {
-      const isItsTimeout = name.startsWith(`start:timer:${signal}:`) || name.startsWith(`first:${signal}:`);
+      const isItsTimeout = name.startsWith(START.of(TIMER.of(`${signal}:`))) || name.startsWith(FIRST.of(`${signal}:`));
       if (mark < this.position(name) && !isItsTimeout) this.moved.delete(signal);
     }
   }
@@ -234,8 +235,8 @@ export class History {
     while (this.oldestUnmet !== undefined && !this.unmet.has(this.oldestUnmet)) this.oldestUnmet = this.unmetInOrder.next().value;
     const oldest = this.oldestUnmet ?? mark;
     // A failure is stored before the marks, and that of a predecessor needs no earlier call.
-    const isAhead = this.position(oldest) < this.position(mark) && !oldest.startsWith("failed:after:");
-    const isMoved = this.unmet.has(mark) && !this.has("upgraded:") && (this.moved.has(signal) || this.isBehind(mark) || isAhead);
+    const isAhead = this.position(oldest) < this.position(mark) && !FAILED.wraps(oldest, AFTER);
+    const isMoved = this.unmet.has(mark) && !this.has(UPGRADED.entry) && (this.moved.has(signal) || this.isBehind(mark) || isAhead);
     const { reached } = this;
     this.meetCall(mark);
     if (isMoved) {
@@ -249,19 +250,19 @@ export class History {
     this.waitAhead.clear();
     this.reach(this.nextPosition());
     for (const signal of this.moved.keys()) {
-      if (!awaited.some((it) => `${it.entry}:`.startsWith(`signal:${signal}:`))) this.moved.delete(signal);
+      if (!awaited.some((it) => isSignalOf(it.entry, signal))) this.moved.delete(signal);
     }
   }
 
   /** The mesh notes a settling's wait for a lost try under the name of the step. */
   private standsForLostTry(step: string): boolean {
-    return this.has(`failed:${step}`) && this.has(`start:lost:${step}:1`);
+    return this.has(FAILED.of(step)) && this.has(START.of(LOST.numbered(step, 1)));
   }
 
   /** Drops the entries of the wait ahead that a settling of these calls may have awaited. */
   passSettling(calls: Iterable<{ readonly entry: string }>): void {
     for (const it of calls) this.waitAhead.delete(it.entry);
-    for (const it of this.waitAhead) if (it.startsWith("lost:")) this.waitAhead.delete(it);
+    for (const it of this.waitAhead) if (LOST.has(it)) this.waitAhead.delete(it);
   }
 
   reach(position: number): void {
@@ -274,11 +275,11 @@ export class History {
 
   /** Returns whether an earlier run has started this timer, or the like one just before, at an earlier point. */
   isLateTimer(timer: string, isAfterNewSignal: boolean): boolean {
-    const start = `start:${timer}`;
+    const start = START.of(timer);
     const series = timer.slice(0, timer.lastIndexOf(":"));
     const isLate =
       this.has(start) &&
-      (this.isBehind(start) || (isAfterNewSignal && !this.has("upgraded:")) || this.late.get(series) === this.reached);
+      (this.isBehind(start) || (isAfterNewSignal && !this.has(UPGRADED.entry)) || this.late.get(series) === this.reached);
     if (isLate) this.late.set(series, this.reached);
     return isLate;
   }
@@ -298,8 +299,8 @@ export class History {
 
   /** Shows a stack with the task. An empty one removes the last. */
   noteStack(stack: string): void {
-    if (!this.host.isAtLevel3 || !(stack || this.hasSentStack || this.text(STACK_NOTE))) return;
-    this.requests.setRider(storing(STACK_NOTE, stack));
+    if (!this.host.isAtLevel3 || !(stack || this.hasSentStack || this.text(STACK.entry))) return;
+    this.requests.setRider(storing(STACK.entry, stack));
     this.hasSentStack = true;
   }
 
@@ -310,19 +311,17 @@ export class History {
   }
 
   add(request: Unsent, value: Data = ""): void {
-    if (request.entry !== "state:") this.markExact();
+    if (request.entry !== STATE.entry) this.markExact();
     this.requests.add(request);
     this.append(request.entry, value);
-    if (OF_A_CALL.test(request.entry)) {
+    if (isOfCall(request.entry)) {
       this.lastCall = request.entry;
       this.awaited = [];
     }
   }
 
   noteOf(working: Iterable<{ readonly entry: string }>): Unsent {
-    let starts = "";
-    for (const it of working) starts += `start:${it.entry} `;
-    return storing("note:", (starts + this.awaited.join(" ")).trimEnd());
+    return storing(NOTE.entry, writeWaitNote({ working: Array.from(working, (it) => it.entry), awaited: this.awaited }));
   }
 
   note(working: Iterable<{ readonly entry: string }>): void {
@@ -339,13 +338,13 @@ export class History {
     if (this.tags.size === 0 || !this.isReplayed) return;
     for (const name of [...this.tags.keys()].sort()) {
       const value = this.tags.get(name);
-      this.requests.add(storing(`note:${value ? "tag" : "untag"}:${name}`, value));
+      this.requests.add(storing((value ? TAG : UNTAG).of(name), value));
     }
     this.tags.clear();
   }
 
   /** Adds the latest state, but none that a replay has only passed through. */
   addState(): void {
-    if (this.state && this.isReplayed && this.text("state:") !== this.state) this.store("state:", this.state);
+    if (this.state && this.isReplayed && this.text(STATE.entry) !== this.state) this.store(STATE.entry, this.state);
   }
 }

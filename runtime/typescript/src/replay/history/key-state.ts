@@ -6,12 +6,13 @@ import type { PartMatcher } from "../../values/part-matcher.js";
 import type { Schema } from "../../values/schema.js";
 import type { Soon } from "../../values/soon.js";
 import { keepUnknownFields, UncertainField } from "../../values/unknown-fields.js";
+import { KEY_STATE, NEXT_KEY_STATE } from "../host/entries.js";
 import { type Host, ignore } from "../host/host.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { History } from "./history.js";
 import { NEEDLESS, unsent } from "./unsent-requests.js";
 
-const KEY_STATE = "the state of the key";
+const WHAT = "the state of the key";
 
 /** A state of the key, as the handler has set it. */
 export interface WrittenState {
@@ -45,11 +46,11 @@ export class KeyState {
     this.requireKey();
     this.keySchema = schema ?? this.keySchema;
     this.readSchema = schema ?? this.readSchema;
-    const [state, of] = [this.written?.data ?? this.history.value("key:"), `key:${this.keyWrites}`];
-    this.host.run.noteRead?.("key:");
+    const [state, of] = [this.written?.data ?? this.history.value(KEY_STATE.entry), KEY_STATE.of(`${this.keyWrites}`)];
+    this.host.run.noteRead?.(KEY_STATE.entry);
     const [isStored, trace] = [this.keyWrites === 0, this.written?.trace];
     return async () => {
-      const value = (await state).length > 0 ? await this.values.read(KEY_STATE, of, await state, schema) : undefined;
+      const value = (await state).length > 0 ? await this.values.read(WHAT, of, await state, schema) : undefined;
       if (isStored) this.origins.addStored(value);
       else this.origins.addWritten(value, trace);
       return value;
@@ -60,7 +61,7 @@ export class KeyState {
     this.requireKey();
     this.keySchema = schema ?? this.keySchema;
     this.keyWrites++;
-    const data = state === undefined ? "" : this.values.write(KEY_STATE, state, schema, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
+    const data = state === undefined ? "" : this.values.write(WHAT, state, schema, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
     if (data instanceof Promise) data.catch(ignore); // the refusal has ended the run
     const isAfterRemoval = state === undefined || this.written?.isAfterRemoval === true;
     return (this.written = { data, trace: this.origins.trace(state), isAfterRemoval });
@@ -69,12 +70,12 @@ export class KeyState {
   /** Requests the state of an exact workflow, if it differs from the one that the mesh has last written. */
   save(): void {
     const { history, saved, written } = this;
-    if (!history.hasExactMark || (saved ? saved.written === written : !written && !history.has("note:key"))) return;
-    const last = saved?.state ?? history.value(history.has("note:key") ? "note:key" : "key:");
-    const state = written ? this.withUnknownFields(written) : Promise.resolve(history.value("key:"));
+    if (!history.hasExactMark || (saved ? saved.written === written : !written && !history.has(NEXT_KEY_STATE.entry))) return;
+    const last = saved?.state ?? history.value(history.has(NEXT_KEY_STATE.entry) ? NEXT_KEY_STATE.entry : KEY_STATE.entry);
+    const state = written ? this.withUnknownFields(written) : Promise.resolve(history.value(KEY_STATE.entry));
     this.saved = { written, state };
-    const request = Promise.all([last, state]).then(([before, now]) => (isSame(before, now) ? NEEDLESS : { name: "note:key", ...field("value", now) }));
-    history.requests.add(unsent("note:key", request));
+    const request = Promise.all([last, state]).then(([before, now]) => (isSame(before, now) ? NEEDLESS : { name: NEXT_KEY_STATE.entry, ...field("value", now) }));
+    history.requests.add(unsent(NEXT_KEY_STATE.entry, request));
   }
 
   /** Chooses the state that goes with the end of the run. */
@@ -89,14 +90,14 @@ export class KeyState {
   }
 
   isUnchanged(state: Data): boolean {
-    return isSame(state, this.history.value("key:"));
+    return isSame(state, this.history.value(KEY_STATE.entry));
   }
 
   async withUnknownFields({ data, trace, isAfterRemoval }: WrittenState): Promise<Data> {
     const next = { data: await data, trace, schema: this.keySchema, readWith: this.readSchema };
-    const stored = isAfterRemoval ? "" : this.history.value("key:");
+    const stored = isAfterRemoval ? "" : this.history.value(KEY_STATE.entry);
     try {
-      return await keepUnknownFields(KEY_STATE, stored, next, this.matchParts, { ...this.values.rules, log: this.values.warnings.log, maxBytes: MAX_VALUE_BYTES });
+      return await keepUnknownFields(WHAT, stored, next, this.matchParts, { ...this.values.rules, log: this.values.warnings.log, maxBytes: MAX_VALUE_BYTES });
     } catch (error) {
       this.host.withdrawSuccess();
       if (error instanceof UncertainField) throw this.host.wrongVersion(error.message);
@@ -105,7 +106,7 @@ export class KeyState {
   }
 
   private requireKey(): void {
-    if (!this.history.has("key:")) throw this.host.refuse("the handler uses the state of a key, but its task has no key; submit the task with one");
+    if (!this.history.has(KEY_STATE.entry)) throw this.host.refuse("the handler uses the state of a key, but its task has no key; submit the task with one");
   }
 }
 

@@ -1,9 +1,7 @@
 import type { TaskHeaders } from "../../workflow/headers.js";
+import { ASIDE, HEARD, REJECTED, REPLY, signalEntry, TAKEN } from "../host/entries.js";
+import { readSenderHeaders } from "../host/entry-values.js";
 import type { History } from "./history.js";
-
-export function signalEntry(name: string, number: number): string {
-  return number === 1 ? `signal:${name}` : `signal:${name}:${number}`;
-}
 
 /** Finds the entries of a run's signals. The ordinal of a signal counts only those of its name that are not set aside. */
 export class Mailbox {
@@ -36,11 +34,11 @@ export class Mailbox {
 
   /** Returns whether an earlier run has gone on from a signal. */
   isMarked(entry: string): boolean {
-    return ["taken:", "heard:", "reply:", "rejected:"].some((it) => this.history.has(it + entry));
+    return [TAKEN, HEARD, REPLY, REJECTED].some((it) => this.history.has(it.of(entry)));
   }
 
   isAside(entry: string): boolean {
-    return this.newlyAside.has(entry) || this.history.has(`aside:${entry}`);
+    return this.newlyAside.has(entry) || this.history.has(ASIDE.of(entry));
   }
 
   setAside(name: string, ordinal: number): void {
@@ -52,7 +50,7 @@ export class Mailbox {
 
   headersOf(name: string, ordinal = this.count(name)): TaskHeaders {
     const sent = ordinal > 0 ? this.history.senderOf(this.entryOf(name, ordinal)) : "";
-    return Object.freeze(sent.includes("\n") ? (JSON.parse(sent.slice(sent.indexOf("\n"))) as TaskHeaders) : {});
+    return Object.freeze(readSenderHeaders(sent));
   }
 
   private numberAfter(name: string, last: number): number {

@@ -6,8 +6,9 @@ import type { Schema } from "../../values/schema.js";
 import { StepStopped } from "../../workflow/errors.js";
 import type { ErrorClass } from "../../workflow/kinds.js";
 import type { CallId, RunningStep, Undone } from "../../workflow/task.js";
+import { FAILED, LOST, RETRY, signalEntry, UNSEEN } from "../host/entries.js";
 import type { Scope } from "../host/scope.js";
-import { type Mailbox, signalEntry } from "./mailbox.js";
+import type { Mailbox } from "./mailbox.js";
 
 /** A timer or a predecessor, and the base of steps, children and signals. */
 export class Source {
@@ -25,7 +26,7 @@ export class Source {
   readonly failedEntry: string;
 
   constructor(readonly name: string, readonly schema?: Schema<unknown>) {
-    this.failedEntry = `failed:${name}`;
+    this.failedEntry = FAILED.of(name);
   }
 
   get entry(): string {
@@ -159,15 +160,15 @@ export class Step extends Source {
   }
 
   retryTimer(later = 0): string {
-    return `retry:${this.name}:${this.retried + later}`;
+    return RETRY.numbered(this.name, this.retried + later);
   }
 
   lostTimer(later = 0): string {
-    return `lost:${this.name}:${this.lost + later}`;
+    return LOST.numbered(this.name, this.lost + later);
   }
 
   unseenEntry(later = 0): string {
-    return `unseen:${this.name}:${this.unseen + later}`;
+    return UNSEEN.numbered(this.name, this.unseen + later);
   }
 }
 

@@ -2,7 +2,6 @@ import { Buffer } from "node:buffer";
 import { isObject } from "../../values/builtins.js";
 import { describe, withCauses } from "../../workflow/errors.js";
 
-export const STACK_NOTE = "note:stack";
 const MAX_BYTES = 4 * 1024;
 const MAX_ERRORS = 16;
 

@@ -1,4 +1,5 @@
 import { type Data, field, sizeOf } from "../../values/data.js";
+import { ADDITIONS, BEGUN, CHILD, CHUNK, isByHandler, NOTE, START, WORKING } from "../host/entries.js";
 import { type Host, ignore } from "../host/host.js";
 import type { End, StepRequest } from "../host/run.js";
 
@@ -11,9 +12,6 @@ const CHUNK_LINGER_MILLIS = 20;
 /** With so many results of repeatable steps unstored, the next step waits. */
 const MAX_REPEATABLE = 32;
 
-/** The step in front of the first result with tags. A worker of release 0.4 would skip the tags, but cannot meet this step. */
-export const ADDITIONS = "mesh.additions";
-export const BY_HANDLER = /^([^:]+$|(failed|unseen|taken|heard|first|version|reply|rejected|cancelled|start|announced|unwind|undone|stop|send):)/;
 /** The body of a promised request that has turned out to be needless. */
 export const NEEDLESS: StepRequest = { name: "" };
 
@@ -51,7 +49,7 @@ export function storing(name: string, value: Data = "", tookMillis = 0): Unsent 
 
 /** Returns whether an entry tells the mesh that the handler uses steps. */
 export function showsSteps(entry: string): boolean {
-  return entry === "begun:" || BY_HANDLER.test(entry);
+  return entry === BEGUN.entry || isByHandler(entry);
 }
 
 function isPromised(request: Unsent): boolean {
@@ -149,7 +147,7 @@ export class UnsentRequests {
 
   /** Adds a chunk to the stream. Resolves when less than a batch of chunks is unsent. */
   async addChunk(step: string, data: Data): Promise<void> {
-    const request = storing(`note:chunk:${++this.chunks}:${step}`, data);
+    const request = storing(CHUNK.of(`${++this.chunks}:${step}`), data);
     this.addAhead(request, this.chunks > 1 ? CHUNK_LINGER_MILLIS : 0);
     this.chunkBytes += request.size;
     if (this.chunkBytes + request.size > BATCH_BYTES) await (this.room ??= this.send(false).catch(ignore));
@@ -158,7 +156,7 @@ export class UnsentRequests {
   addStart(requests: Unsent[]): void {
     this.stopStandby();
     // The note stays out, because it could arrive after a newer one.
-    const begun = [this.host.begunRequest, ...(this.host.takesNotes ? [{ name: "note:working" }] : [])];
+    const begun = [this.host.begunRequest, ...(this.host.takesNotes ? [{ name: WORKING.entry }] : [])];
     this.stopStandby = this.host.run.storeIfBlocked?.(begun) ?? ignore;
     this.replaceStart(requests);
   }
@@ -222,7 +220,7 @@ export class UnsentRequests {
         await host.ask(() => host.run.store(bodies));
       } catch (error) {
         // A bad child must not cost the results before it, so those go with the end of the run.
-        this.others = own.slice(0, Math.max(0, own.findIndex((it) => it.entry.startsWith("start:child:"))));
+        this.others = own.slice(0, Math.max(0, own.findIndex((it) => START.wraps(it.entry, CHILD))));
         // Later results of repeatable steps may rest on the refused ones.
         if (own.some((it) => this.repeatable.includes(it))) this.ahead = this.ahead.filter((it) => !this.repeatable.includes(it));
         throw error;
@@ -233,15 +231,15 @@ export class UnsentRequests {
       for (const { entry } of own) this.late?.confirm(entry);
       host.isBegunStored ||= batch.some((it) => showsSteps(it.entry));
       if (host.isBegunStored) this.stopStandby();
-      if (this.start === start && (host.isBegunStored || batch.some((it) => it.entry === "note:"))) this.start = [];
+      if (this.start === start && (host.isBegunStored || batch.some((it) => it.entry === NOTE.entry))) this.start = [];
     }
     if (this.start.length > 0) this.linger(START_LINGER_MILLIS);
   }
 
   /** Adds what tells the mesh that the run has begun, or still works. */
   private framed(batch: Unsent[], isFlush: boolean): Unsent[] {
-    const lacksNote = this.host.takesNotes && batch.every((it) => it.entry !== "note:");
-    if (lacksNote && this.start.length === 0) return [...batch, storing("note:working")];
+    const lacksNote = this.host.takesNotes && batch.every((it) => it.entry !== NOTE.entry);
+    if (lacksNote && this.start.length === 0) return [...batch, storing(WORKING.entry)];
     return lacksNote || !isFlush ? [...this.start, ...batch] : batch;
   }
 
@@ -266,7 +264,7 @@ export class UnsentRequests {
     }
     const isKnown = this.host.isBegunStored || rest.slice(0, bodies.length).some((it) => showsSteps(it.entry));
     const needed = bodies.filter((it) => it !== NEEDLESS);
-    return this.host.hasRunStep && !isKnown ? [{ name: "begun:", value: "" }, ...needed] : needed;
+    return this.host.hasRunStep && !isKnown ? [{ name: BEGUN.entry, value: "" }, ...needed] : needed;
   }
 
   /** Forgets the requests that `close` has returned. */

@@ -1,11 +1,12 @@
 import { sizeOf } from "../../values/data.js";
 import { isNewToLog } from "../../values/losses.js";
 import type { Kind } from "../../workflow/kinds.js";
+import { WARNINGS } from "../host/entries.js";
+import { readWarnings, writeWarnings } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
 import type { History } from "./history.js";
 import { storing } from "./unsent-requests.js";
 
-const NOTE = "note:warnings";
 const MAX_NOTE_BYTES = 4 * 1024;
 const MAX_LINE = 600;
 const OVERFLOW = "more warnings did not fit; see the worker's log";
@@ -24,10 +25,10 @@ export class Warnings {
   readonly add = (warning: string): void => {
     const line = warning.slice(0, MAX_LINE).replace(/[\p{Control}\p{Surrogate}]/gu, "?");
     this.log(line);
-    const lines = (this.lines ??= this.history.text(NOTE).split("\n").filter(Boolean));
+    const lines = (this.lines ??= readWarnings(this.history.text(WARNINGS.entry)));
     if (!this.host.isAtLevel3 || lines.includes(line) || lines.includes(OVERFLOW)) return;
-    lines.push(sizeOf([...lines, line, OVERFLOW].join("\n")) <= MAX_NOTE_BYTES ? line : OVERFLOW);
-    const note = lines.join("\n");
-    if (sizeOf(note) <= MAX_NOTE_BYTES) this.history.requests.setRider(storing(NOTE, note));
+    lines.push(sizeOf(writeWarnings([...lines, line, OVERFLOW])) <= MAX_NOTE_BYTES ? line : OVERFLOW);
+    const note = writeWarnings(lines);
+    if (sizeOf(note) <= MAX_NOTE_BYTES) this.history.requests.setRider(storing(WARNINGS.entry, note));
   };
 }

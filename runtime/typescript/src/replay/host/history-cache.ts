@@ -1,29 +1,24 @@
 /** The histories that a worker keeps between the runs of its tasks. See "Cached histories" in docs/internals/histories.md. */
 
 import { sizeOf } from "../../values/data.js";
+import { CACHED } from "./entries.js";
+import { type CachedClaim, readCachedClaim } from "./entry-values.js";
 import type { HistoryPage, WireEntry } from "./pages.js";
 
-/** In a report, the number of entries that the worker has. In a claim, the head of a `Delta`. */
-export const CACHED = "note:cached";
 /** A smaller history costs less than the wait for its last worker. */
 const MIN_BYTES = 4 * 1024;
 const ENTRY_BYTES = 80;
 
 /** The changes of a history since a run has ended with `note:cached`. Its `steps` follow the cached entries. */
-export interface Delta extends HistoryPage {
-  /** The token of that run. */
-  readonly token: number;
-  /** The number of cached entries. */
-  readonly length: number;
-  readonly positions: readonly number[];
+export interface Delta extends HistoryPage, CachedClaim {
   /** The new entries at those positions. */
   readonly replaced: readonly WireEntry[];
 }
 
 /** Returns undefined if a claim has the history from its start. */
 export function deltaOf({ steps, moreSteps }: HistoryPage): Delta | undefined {
-  if (steps?.[0]?.name !== CACHED) return undefined;
-  const [token = NaN, length = NaN, ...positions] = (steps[0].value ?? "").split(" ").map(Number);
+  if (steps?.[0]?.name !== CACHED.entry) return undefined;
+  const { token, length, positions } = readCachedClaim(steps[0].value ?? "");
   const rest = 1 + positions.length;
   return { token, length, positions, replaced: steps.slice(1, rest), steps: steps.slice(rest), moreSteps };
 }

@@ -4,6 +4,7 @@ import type { Soon } from "../../values/soon.js";
 import { Cancelled, MeshError, withCauses } from "../../workflow/errors.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import { UNWATCHED } from "./branch-observer.js";
+import { BEGUN, EXACT } from "./entries.js";
 import { RunMode } from "./run-mode.js";
 import type { End, Run, StepRequest } from "./run.js";
 import { mainScope, type Owner, type Scope, scopes } from "./scope.js";
@@ -15,9 +16,6 @@ export const LEFT = new Error("the run is over");
 export class RunEnded extends Error {
   override name = "RunEnded";
 }
-
-/** The first entry of an exact task. Code whose kind is not exact does not meet it. */
-export const EXACT = "mesh.exact";
 
 export function ignore(): void {}
 
@@ -74,7 +72,7 @@ export class Host implements Owner {
 
   /** The request that tells the mesh that the handler uses steps. */
   get begunRequest(): StepRequest {
-    return this.mode.marksHistory ? { name: EXACT, value: "true" } : { name: "begun:" };
+    return this.mode.marksHistory ? { name: EXACT, value: "true" } : { name: BEGUN.entry };
   }
 
   get isAs04(): boolean {
