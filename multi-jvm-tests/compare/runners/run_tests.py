@@ -14,7 +14,8 @@ def write(name: str, status: str, detail: str) -> None:
 
 
 def name_of(test: unittest.TestCase) -> str:
-    name = re.sub(r"(?s)^(\S+ \[.*?\]) \(.*", r"\1", test.id())  # a case with a label needs no parameters
+    whole = type(test).id(test)  # a test may have an attribute of that name
+    name = re.sub(r"(?s)^(\S+ \[.*?\]) \(.*", r"\1", whole)  # a case with a label needs no parameters
     return f"{sys.argv[1]} > " + name.removeprefix(sys.argv[1] + ".").replace(" ", " > ", 1)
 
 
