@@ -245,7 +245,21 @@ public enum Behaviour {
   // ---- level 5, release 0.7
 
   /** A signal of a backlog keeps its place in the history. Before, outcomes can overtake it. */
-  SIGNALS_IN_PLACE(LEVEL_5);
+  SIGNALS_IN_PLACE(LEVEL_5),
+  /** A handler can drop the undo of a call. Before, that is refused. */
+  STANDING_WORK(LEVEL_5),
+  /** A cancel reaches a listener beside {@code uncancellable}. Before, that block shields it. */
+  LISTENER_SCOPES(LEVEL_5),
+  /** A wait can end at any further event. Before, it ends only at those that it lists. */
+  WIDE_WAITS(LEVEL_5),
+  /** An exact task gets each accepted signal. Before, a first, stuck or ending one may not. */
+  HEARD_SIGNALS(LEVEL_5),
+  /** A full history has a reserve for signals and the end. Before, requests can fail its task. */
+  HISTORY_RESERVE(LEVEL_5),
+  /** A running child with an undo settles. Before, it ends at once if it has stored nothing. */
+  SETTLED_CHILDREN(LEVEL_5),
+  /** The repairs that a stuck task advises end that task. Before, some have no effect. */
+  TRUE_ADVICE(LEVEL_5);
 
   private final int level;
 

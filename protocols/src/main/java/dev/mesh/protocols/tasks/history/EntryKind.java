@@ -73,6 +73,8 @@ public enum EntryKind {
   UNWIND_CALL("unwind:", HANDLER, REPLAYED, CALL, SHOWN),
   /** {@code undone:X} says that the undo of X has returned. */
   UNDONE("undone:", HANDLER, REPLAYED, SHOWN),
+  /** {@code stands:X} says that no run undoes X, whatever its code is. */
+  STANDS("stands:", HANDLER, SHOWN),
   /** {@code stop:X} cancels the child or the step X. */
   STOP("stop:", HANDLER, REPLAYED, CALL, SHOWN),
   /** {@code send:X:SIGNAL:N} sends a signal to the child X. Only the request has the value. */

@@ -2,7 +2,6 @@ package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
-import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StartedCall;
@@ -109,26 +108,10 @@ public final class Undos {
           });
     } catch (Throwable failure) {
       end.checkGoesOn();
-      throw end.fail(new Stuck(StoredFailures.unwrap(failure), adviceFor(undo.call(), before)));
+      throw end.fail(
+          new Stuck(
+              StoredFailures.unwrap(failure),
+              new UndoAdvice(history, started).adviceFor(undo.call(), before)));
     }
-  }
-
-  /**
-   * Names a failed undo, and the last of its children that has no result. A retry of the parent
-   * alone would not run that child.
-   */
-  private String adviceFor(StartedCall undone, int firstOwnCall) {
-    String remedy =
-        started.all().stream()
-            .skip(firstOwnCall)
-            .filter(
-                it -> it instanceof StartedCall.Child && it.isSeen && !history.isSettled(it.name))
-            .reduce((earlier, later) -> later)
-            .flatMap(it -> history.find(EntryKind.START.entry(it.name)))
-            .map(
-                it ->
-                    "its child %s and then this task".formatted(Started.Child.of(it.value()).id()))
-            .orElse("this task");
-    return " (in the undo of %s; fix the cause, and retry %s)".formatted(undone.name, remedy);
   }
 }

@@ -21,6 +21,7 @@ final class EndingChecks {
           EntryKind.UNWIND,
           EntryKind.UNWIND_CALL,
           EntryKind.UNDONE,
+          EntryKind.STANDS,
           EntryKind.LOST,
           EntryKind.STOP,
           EntryKind.SEND,
@@ -38,6 +39,11 @@ final class EndingChecks {
           "peers of 0.5 cannot store '%.270s'; send it only if the claimed task has a 'level' of at least %d",
           request.entry(),
           Behaviour.ENDINGS.level());
+      require(
+          plain.command().kind() != EntryKind.STANDS || Behaviour.STANDING_WORK.isAt(level),
+          "peers of 0.6 cannot store '%.270s'; send it only if the claimed task has a 'level' of at least %d",
+          request.entry(),
+          Behaviour.STANDING_WORK.level());
       if (plain.command() instanceof Store it) {
         checkSubject(it.name(), it.kind());
         checkValue(it, report);
@@ -48,7 +54,7 @@ final class EndingChecks {
   private static void checkSubject(String name, EntryKind kind) {
     EntryKind subject = kind.kindOfSubject(name);
     switch (kind) {
-      case ANNOUNCED, UNDONE ->
+      case ANNOUNCED, UNDONE, STANDS ->
           checkName(
               name,
               subject.isChild() || (subject == EntryKind.STEP && !name.equals(kind.entry())),
