@@ -49,6 +49,7 @@ final class NameChecks {
       Wait wait = Wait.fromBytes(result.output());
       List<String> entries = wait.entries();
       if (wait.equals(Wait.forAny(entries))
+          && !wait.isWide()
           && entries.stream().noneMatch(it -> mayCome(it, history, result))) {
         return Optional.of(
             "the run waits for '%s', which was never started; start that timer or child in 'steps'"

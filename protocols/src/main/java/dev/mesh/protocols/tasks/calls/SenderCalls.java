@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
@@ -272,6 +273,7 @@ final class SenderCalls {
    */
   private boolean hasRoom(TaskRow task, ContentCall.Signal call) {
     return shares.hasRoom(task.kind(), call.value().length(), 1)
+        || task.record().history().unfinishedWait().filter(History.Wait::isWide).isPresent()
         || task.record().history().unfinishedWait().stream()
             .flatMap(wait -> wait.entries().stream())
             .anyMatch(

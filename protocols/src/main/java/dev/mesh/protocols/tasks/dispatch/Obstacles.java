@@ -149,7 +149,8 @@ final class Obstacles {
   }
 
   private static String handlerWaits(History history, Stamp now) {
-    List<String> entries = history.awaits().map(Wait::entries).orElseThrow();
+    Wait wait = history.awaits().orElseThrow();
+    List<String> entries = wait.named();
     if (entries.contains(Wait.ROOM)) {
       return "its handler waits for room on the disk for a child (mesh.tasks.max-open-bytes)";
     }
@@ -160,6 +161,10 @@ final class Obstacles {
         history.until() == Long.MAX_VALUE
             ? ""
             : " until " + Instant.ofEpochMilli(history.until() + now.offset());
+    if (wait.isWide()) {
+      return "its handler waits for %s%s"
+          .formatted(events.isEmpty() ? "many events" : named + " or many other events", until);
+    }
     return "its handler " + (events.isEmpty() ? "sleeps" : "waits for " + named + more) + until;
   }
 

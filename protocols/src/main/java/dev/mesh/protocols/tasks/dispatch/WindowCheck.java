@@ -56,13 +56,19 @@ final class WindowCheck {
 
   /** Returns the change that stops the run; empty if its report can count. */
   Optional<Change.WidenWindow> widening() {
-    if (canGoOnBesideSteps() && stillWorking().isEmpty()) {
+    if (hasWideWait() || (canGoOnBesideSteps() && stillWorking().isEmpty())) {
       return Optional.of(new Change.WidenWindow(report.id(), report.token(), Optional.empty()));
     }
     return Stream.concat(awaited(), behindUsedUpWindows())
         .filter(it -> backlog.mayHave(it) && !history.has(it))
         .findFirst()
         .map(it -> new Change.WidenWindow(report.id(), report.token(), Optional.of(it)));
+  }
+
+  /** A wide wait may be for any signal behind the window. */
+  private boolean hasWideWait() {
+    return report.outcome() == Outcome.SUSPENDED
+        && History.Wait.fromBytes(report.output()).isWide();
   }
 
   private Stream<String> awaited() {

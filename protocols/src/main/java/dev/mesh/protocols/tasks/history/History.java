@@ -12,6 +12,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -21,7 +22,8 @@ import java.util.stream.Stream;
  *
  * @param entries oldest first. Of two entries with the same name, the later counts
  * @param awaits the events that the handler waits for
- * @param until when that wait ends at the latest, by the ledger's steady clock
+ * @param until when that wait ends at the latest, by the ledger's steady clock. An event sets it to
+ *     0 for a wide wait, so that a repair which moves entries cannot hide that event
  */
 public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long until) {
   /** The maximum number of entries of each {@link Author}. */
@@ -57,6 +59,25 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
     /** What a handler waits for while the kind of its child has no room on the disk. */
     public static final String ROOM = "room:";
 
+    /** {@code more:N}, as the last word, stands for any event at a position of N or more. */
+    private static final String MORE = "more:";
+
+    private static final Pattern WHOLE_MORE = Pattern.compile(MORE + "[0-9]{1,9}");
+
+    /**
+     * Returns a wait for any number of entries, which {@link #isWide is wide} if they do not fit.
+     * From level 5 on.
+     *
+     * @param read the number of entries that the run has read from the mesh
+     */
+    public static Wait forAny(List<String> entries, int read) {
+      return forAny(
+          entries.size() <= MAX_ENTRIES
+              ? entries
+              : Stream.concat(entries.stream().limit(MAX_ENTRIES - 1), Stream.of(MORE + read))
+                  .toList());
+    }
+
     public static Wait forAny(List<String> entries) {
       return new Wait(String.join(" ", entries), Long.MAX_VALUE, Optional.empty());
     }
@@ -80,6 +101,24 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
 
     public List<String> entries() {
       return List.of(step.split(" "));
+    }
+
+    /** Returns the {@link #entries} without {@code more:N}. */
+    public List<String> named() {
+      List<String> all = entries();
+      return isWide() ? all.subList(0, all.size() - 1) : all;
+    }
+
+    /**
+     * Returns whether each signal, timer or end of a task that the run has not read ends the wait.
+     */
+    public boolean isWide() {
+      int last = step.lastIndexOf(' ') + 1;
+      return step.startsWith(MORE, last) && WHOLE_MORE.matcher(step.substring(last)).matches();
+    }
+
+    private int firstUnread() {
+      return Integer.parseInt(step.substring(step.lastIndexOf(':') + 1));
     }
 
     public Bytes toBytes() {
@@ -226,12 +265,15 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
     return OVERHEAD + step.bytes() + SharedValue.hiddenBytes(step);
   }
 
-  /** Returns the wait of the handler, unless one of its entries is there. */
+  /** Returns the wait of the handler, unless an event has ended it. */
   public Optional<Wait> unfinishedWait() {
     return awaits.isEmpty()
         ? awaits
         : awaits.filter(
-            it -> it.task().isEmpty() && it.entries().stream().noneMatch(this::hasOutcome));
+            it ->
+                it.task().isEmpty()
+                    && !(until == 0 && it.isWide())
+                    && it.entries().stream().noneMatch(this::hasOutcome));
   }
 
   // ---- changing
@@ -243,7 +285,8 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
 
   /** Returns the history with {@code step} added, which hides any entry with the same name. */
   public History plus(HistoryEntry step) {
-    return new History(list().plus(step), awaits, until);
+    boolean endsWait = awaits.isPresent() && awaits.get().isWide() && step.isEvent();
+    return new History(list().plus(step), awaits, endsWait ? 0 : until);
   }
 
   /** Returns the history without the entries of a kind. */
@@ -268,6 +311,13 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
 
   /** Returns a history whose wait ends at {@code latest}, or with the first awaited timer. */
   public History waitingFor(Wait next, long latest) {
+    if (next.isWide()) {
+      boolean isOver =
+          entries.subList(Math.min(next.firstUnread(), entries.size()), entries.size()).stream()
+              .anyMatch(HistoryEntry::isEvent);
+      return new History(
+          entries, Optional.of(next), isOver ? 0 : Math.min(latest, list().nextTimer()));
+    }
     long end = latest;
     for (String entry : next.entries()) {
       Optional<HistoryEntry> start =

@@ -53,6 +53,16 @@ public record HistoryEntry(String name, long at, Bytes result, String peer, long
     return EntryKind.SIGNAL.matches(name);
   }
 
+  /** Returns whether this is a signal, or the end of a timer or of another task. */
+  boolean isEvent() {
+    EntryKind kind = kind();
+    return switch (kind) {
+      case SIGNAL, AFTER, SHARED -> true;
+      case ENDED -> !result.isEmpty();
+      default -> kind.isTimer() || kind.isChild();
+    };
+  }
+
   /** Returns the number of bytes of the name and the result. */
   public int bytes() {
     return name.length() + result.length();

@@ -48,7 +48,7 @@ public final class Notes {
       return history;
     }
     List<String> awaited =
-        history.awaits().get().entries().stream()
+        history.awaits().get().named().stream()
             .filter(it -> !it.equals(Wait.ROOM))
             .map(Notes::stepOrEvent)
             .toList();

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.workflows;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -112,7 +113,7 @@ public final class Deadlocks {
   }
 
   private static List<String> awaitedEntries(TaskRow task) {
-    return task.record().history().unfinishedWait().map(Wait::entries).orElse(List.of());
+    return task.record().history().unfinishedWait().map(Wait::named).orElse(List.of());
   }
 
   private static boolean waitsForChild(TaskRow task) {
@@ -230,9 +231,12 @@ public final class Deadlocks {
   /** A detached child may well run after its parent, if a timer or a signal can end the wait. */
   private static List<String> awaitedChildren(TaskRow parent) {
     List<String> awaited = awaitedEntries(parent);
-    boolean needsChild = awaited.stream().allMatch(it -> EntryKind.of(it).isChild());
+    History history = parent.record().history();
+    boolean mayTimeOut =
+        history.awaits().filter(Wait::isWide).isPresent() && history.until() != Long.MAX_VALUE;
+    boolean needsChild = !mayTimeOut && awaited.stream().allMatch(it -> EntryKind.of(it).isChild());
     return awaited.stream()
-        .flatMap(it -> Children.startOf(parent.record().history(), it).stream())
+        .flatMap(it -> Children.startOf(history, it).stream())
         .filter(it -> needsChild || !it.isDetached())
         .map(Started.Child::id)
         .toList();

@@ -77,6 +77,14 @@ class SignalBacklogTest {
   }
 
   @Test
+  void aWideWaitGetsTheWholeQueue() {
+    Run run = secondRun(false);
+    task.suspend(run, "signal:b more:" + run.history().entries().size());
+
+    assertEquals(SIGNALS - 1, task.run().values().size());
+  }
+
+  @Test
   void anotherNameWakesTheTaskAndOvertakesNothing() {
     task.suspend(secondRun(false), "signal:close");
     task.post("close", "c", "end", false);

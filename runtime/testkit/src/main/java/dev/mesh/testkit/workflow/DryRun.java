@@ -172,6 +172,9 @@ final class DryRun extends DryHost {
   }
 
   private Optional<String> lostWait(List<String> signals) {
+    if (History.Wait.forAny(awaited).isWide()) {
+      return Optional.empty();
+    }
     return signals.stream()
         .filter(
             it ->

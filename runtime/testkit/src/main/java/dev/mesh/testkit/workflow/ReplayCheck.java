@@ -161,8 +161,7 @@ final class ReplayCheck {
   private static String describe(RunOutput end) {
     return switch (end.outcome()) {
       case SUCCESS -> "returned '%s'".formatted(shown(end.output()));
-      case SUSPENDED ->
-          "waited for " + new TreeSet<>(History.Wait.fromBytes(end.output()).entries());
+      case SUSPENDED -> "waited for " + new TreeSet<>(History.Wait.fromBytes(end.output()).named());
       case CONTINUED ->
           "continued with '%s'".formatted(shown(Continuation.fromBytes(end.output()).payload()));
       default -> "failed (%s)".formatted(end.output().asUtf8());

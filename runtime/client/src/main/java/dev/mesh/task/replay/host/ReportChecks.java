@@ -138,13 +138,18 @@ public final class ReportChecks {
         bytes,
         MAX_BYTES);
     if (report.outcome() == Outcome.SUSPENDED) {
-      List<String> entries = Wait.fromBytes(report.output()).entries();
+      Wait wait = Wait.fromBytes(report.output());
+      List<String> entries = wait.entries();
       require(
           entries.size() <= Wait.MAX_ENTRIES,
           "the run waits for %d entries; name at most %d",
           entries.size(),
           Wait.MAX_ENTRIES);
-      entries.forEach(it -> checkName(it, isEvent(it), SIGNALS + ", a timer or a child"));
+      require(
+          !wait.isWide() || Behaviour.WIDE_WAITS.isAt(level),
+          "peers of 0.6 cannot wait for 'more:N'; send it only if the claimed task has a 'level' of at least %d",
+          Behaviour.WIDE_WAITS.level());
+      wait.named().forEach(it -> checkName(it, isEvent(it), SIGNALS + ", a timer or a child"));
     } else if (report.outcome() == Outcome.CONTINUED) {
       Continuation.fromBytes(report.output())
           .lastTaken()

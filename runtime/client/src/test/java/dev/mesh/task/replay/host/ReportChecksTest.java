@@ -158,4 +158,20 @@ class ReportChecksTest {
   void refusesChunksTagsAndRepliesWithWrongNames(String name) {
     assertRefused(storing(name, 1, 1), true);
   }
+
+  @Test
+  void takesAWideWaitAtLevel5() {
+    RunOutput report = waitingFor("signal:a", "more:7");
+
+    assertEquals(report, ReportChecks.check(report, 5));
+    assertThrows(InvalidTaskException.class, () -> ReportChecks.check(report, 4));
+    for (String wrong : List.of("more:", "more:-1", "more:9999999999", "more:1 signal:a")) {
+      assertThrows(InvalidTaskException.class, () -> ReportChecks.check(waitingFor(wrong), 5));
+    }
+  }
+
+  private static RunOutput waitingFor(String... entries) {
+    return new RunOutput(
+        Outcome.SUSPENDED, History.Wait.forAny(List.of(entries)).toBytes(), List.of());
+  }
 }
