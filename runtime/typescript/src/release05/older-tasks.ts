@@ -27,20 +27,20 @@ export class OlderTasks extends Cleanups implements Unwinding {
       }
     }
     if (cancels.isSeen) flow.sequel = undefined;
-    await this.unwind(flow.undos.filter((it) => cancels.isSeen || isOfLoser(it)));
+    await this.unwind([...flow.undos.values()].filter((it) => cancels.isSeen || isOfLoser(it)));
     return result;
   }
 
   async afterFailure(error: unknown): Promise<void> {
     const { flow, report } = this;
-    if (flow.host.isOver || flow.isStuck || flow.isEnding || flow.undos.length === 0) return;
+    if (flow.host.isOver || flow.isStuck || flow.isEnding || flow.undos.size === 0) return;
     const unknown = flow.unknownIn(error);
     // A result that is stored meanwhile can make the failure final.
     if (!report.isFinal(error)) await flow.steps.drain();
     if (!report.isFinal(error)) return;
     for (const it of flow.notGot().filter((call) => call.isShielded)) await this.door.turns.awaitEnd(it);
     if (unknown) throw flow.stickAtUnknown(unknown, error);
-    await this.unwind([...flow.undos], errorText(error));
+    await this.unwind([...flow.undos.values()], errorText(error));
   }
 
   private async unwind(undos: readonly Undo[], error?: string): Promise<void> {
@@ -67,6 +67,10 @@ export class OlderTasks extends Cleanups implements Unwinding {
     return runUndos(this.door, undos.filter(({ source }) => isStep(source) || this.flow.history.has(source.entry)));
   }
 
+  drop(calls: readonly Source[]): void {
+    for (const it of calls) this.flow.undos.delete(it);
+  }
+
   override requireUndos(): Unwinding {
     return this;
   }
@@ -83,7 +87,7 @@ export class OlderTasks extends Cleanups implements Unwinding {
 
   protected override crossToContinue(): void {
     const { history, undos } = this.flow;
-    if (undos.length === 0 || history.isReplayed) super.crossToContinue(); // otherwise the ending meets the entries of undos
+    if (undos.size === 0 || history.isReplayed) super.crossToContinue(); // otherwise the ending meets the entries of undos
   }
 
   protected override endWithSequel(payload: Soon<Data>): Promise<never> {

@@ -13,7 +13,7 @@ import { isNewToLog } from "../values/losses.js";
 import { soon } from "../values/soon.js";
 import { Cancelled, describe, PermanentFailure } from "../workflow/errors.js";
 import type { Kind } from "../workflow/kinds.js";
-import type { ExactHandler } from "../workflow/task.js";
+import type { SagaHandler } from "../workflow/task.js";
 import { Calls } from "./calls/calls.js";
 import { ExactEndings } from "./endings/exact-endings.js";
 import { fitError, RunReport } from "./endings/run-report.js";
@@ -35,13 +35,13 @@ import { resting, Stint } from "./stint.js";
 const warnedOfLevel1 = new WeakSet<Kind>();
 
 /** Calls a handler once, or resumes its kept run. Turns what it returns or throws into the run's last report. */
-export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ExactHandler<P, R>): Execution {
+export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: SagaHandler<P, R>): Execution {
   watchRejections();
-  return run.waiting?.resume(run) ?? begin(new Host(run), kind, handler as ExactHandler);
+  return run.waiting?.resume(run) ?? begin(new Host(run), kind, handler as SagaHandler);
 }
 
 /** Reads the history first, because the history decides by which rules the handler runs. */
-function begin(host: Host, kind: Kind, handler: ExactHandler): Execution {
+function begin(host: Host, kind: Kind, handler: SagaHandler): Execution {
   const history = new History(host);
   const reading = readHistory(host, history);
   const stint = new Stint(resting(host, (reason) => host.lose(reason)));
@@ -89,7 +89,7 @@ class HandlerRun implements Keepable, HandlerCode {
   /** Whether the handler had an open wait at the end of the run. */
   private wasAwaited = false;
 
-  constructor(private readonly flow: Flow, private readonly handler: ExactHandler, stint: Stint) {
+  constructor(private readonly flow: Flow, private readonly handler: SagaHandler, stint: Stint) {
     const host = (this.host = flow.host);
     this.kind = flow.kind;
     this.turns = new Turns(this.flow, (end) => this.keeping.wait(end));

@@ -2,7 +2,7 @@
 
 import type { Repair, RepairPlan } from "../client/repairs.js";
 import {
-  ANNOUNCED, CANCEL, CHILD, FAILED, NEXT_KEY_STATE, partOf, RETRY, SEND, START, STEP, STOP, SUPPLIED, TERMINATED, UNDONE, UNKNOWN, UNSEEN, UNWIND,
+  ANNOUNCED, CANCEL, CHILD, FAILED, NEXT_KEY_STATE, partOf, RETRY, SEND, STANDS, START, STEP, STOP, SUPPLIED, TERMINATED, UNDONE, UNKNOWN, UNSEEN, UNWIND,
 } from "../replay/host/entries.js";
 import { readAnnouncement } from "../replay/host/entry-values.js";
 import { type Data, dataOf } from "../values/data.js";
@@ -72,7 +72,7 @@ export function repair(ledger: Tasks, task: TaskRecord, asked: Repair & { readon
 /** Returns the calls whose undos never run. */
 function terminate(ledger: Tasks, task: TaskRecord, prefix: string): string[] {
   const announced = [...task.history.keys()].filter((it) => ANNOUNCED.has(it) && readAnnouncement(task.text(it)).hasUndo);
-  const skipped = announced.map((it) => ANNOUNCED.subject(it)).filter((it) => !task.history.has(UNDONE.of(it)) && (!CHILD.has(it) || task.history.has(it)));
+  const skipped = announced.map((it) => ANNOUNCED.subject(it)).filter((it) => ![UNDONE, STANDS].some((kind) => task.history.has(kind.of(it))) && (!CHILD.has(it) || task.history.has(it)));
   task.append(TERMINATED.entry, skipped.join(" "));
   ledger.endStopped(task, "cancelled");
   const below = task.children.filter((it) => it.isAttached && (!it.end || it.isStuck)).flatMap((it) => terminate(ledger, it, `${it.id}/`));

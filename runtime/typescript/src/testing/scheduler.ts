@@ -157,7 +157,7 @@ export class Scheduler {
     return {
       orders,
       reportsEveryStep: this.replaysEveryStep,
-      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 4, seed, ...attempts, steps: task.page() },
+      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 5, seed, ...attempts, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");
       },

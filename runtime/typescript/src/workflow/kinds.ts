@@ -6,7 +6,7 @@ import { InvalidValue } from "../values/errors.js";
 import type { Schema } from "../values/schema.js";
 import { PermanentFailure } from "./errors.js";
 
-const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict", "exact", "doNotRetry"];
+const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict", "exact", "doNotRetry", "undoGrace"];
 
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
@@ -41,6 +41,8 @@ export interface KindOptions<P, R> {
   readonly strict?: boolean;
   /** Knows each call by its name and its `id`, and guesses nothing. Implies `strict`. Choose this for each new kind. */
   readonly exact?: boolean;
+  /** How long a working try with an undo may go on at a cancel, an ending or `unwind`, before it is aborted with a warning: 0 to 1 hour. Needs `exact`. */
+  readonly undoGrace?: Duration;
 }
 
 /** A kind of task, with the payload P and the result R. */
@@ -50,7 +52,7 @@ export interface Kind<P = unknown, R = unknown> extends KindOptions<P, R> {
   readonly backoff: Backoff;
 }
 
-/** A kind that is declared with `exact: true`. The `task` of its handler is an `ExactContext`. */
+/** A kind that is declared with `exact: true`. The `task` of its handler is a `SagaContext`. */
 export interface ExactKind<P = unknown, R = unknown> extends Kind<P, R> {
   readonly exact: true;
 }
@@ -85,6 +87,10 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   }
   if (options.exact !== undefined && typeof options.exact !== "boolean") throw new InvalidValue(`'exact' of ${what} is ${inspect(options.exact)}; give true or false`);
   if (options.exact && options.strict === false) throw new InvalidValue(`${what} is exact, which implies 'strict'; remove { strict: false }`);
+  if (options.undoGrace !== undefined) {
+    checkRange(`'undoGrace' of ${what} in ms`, millis(options.undoGrace), 0, millis("1h"));
+    if (!options.exact) throw new InvalidValue(`${what} has an 'undoGrace', but only exact kinds have undos; declare it with { exact: true }`);
+  }
   return { ...options, ...(options.exact && { strict: true }), name, retries, backoff };
 }
 

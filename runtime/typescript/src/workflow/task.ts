@@ -14,6 +14,9 @@ export type ContextHandler<P = unknown, R = unknown> = (payload: P, task: TaskCo
 /** A handler that also takes the calls of exact kinds. Every `ContextHandler` is one. */
 export type ExactHandler<P = unknown, R = unknown> = (payload: P, task: ExactContext) => R | PromiseLike<R>;
 
+/** A handler that also takes `dropUndos`. Every `ExactHandler` is one. */
+export type SagaHandler<P = unknown, R = unknown> = (payload: P, task: SagaContext) => R | PromiseLike<R>;
+
 /** The outcome of a step, a child, a timer or a signal. Await it, or give it to `all` or `first`. */
 export interface Pending<T> extends Promise<T> {
   readonly [Symbol.toStringTag]: "Pending";
@@ -281,7 +284,7 @@ export interface TaskContext extends Task {
 }
 
 /**
- * A handler's task, with all calls, of which some need an exact kind. `TaskContext` lacks these, so that a test's own one stays valid.
+ * A handler's task, with further calls, of which some need an exact kind. `TaskContext` lacks these, so that a test's own one stays valid.
  *
  * ```ts
  * await task.step("pay", (step) => bank.charge(step.idempotencyKey), {
@@ -332,4 +335,12 @@ export interface ExactContext extends TaskContext {
   winner<P, R>(kind: Kind<P, R> | string, id: string): ChildHandle<R>;
   /** Stops all steps and attached children, waits for their outcomes, and runs all undos so far, the latest first. The handler may then go on. */
   unwind(): Promise<void>;
+}
+
+/** The task of an exact kind's handler, with all calls. `ExactContext` lacks `dropUndos`, so that a test's own one stays valid. */
+export interface SagaContext extends ExactContext {
+  /** Lets all work so far stand: its undos never run, also those of failed and running calls. This stops no work, and never throws Cancelled. */
+  dropUndos(): void;
+  /** Lets the work of one step or child stand. */
+  dropUndos(call: Pending<unknown>): void;
 }

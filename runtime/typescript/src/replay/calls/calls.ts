@@ -5,7 +5,7 @@ import type { TaskHeaders } from "../../workflow/headers.js";
 import { checkSchemas, type Kind, type Signal, signalOf } from "../../workflow/kinds.js";
 import type { TaskOptions } from "../../workflow/options.js";
 import type {
-  CallOptions, ChildHandle, ExactChildOptions, ExactContext, ExactRequest, Listening, Pending, RunningStep, SendOptions, SignalListener, StepHandle, StepOptions, Verdict, Vote,
+  CallOptions, ChildHandle, ExactChildOptions, ExactRequest, Listening, Pending, RunningStep, SagaContext, SendOptions, SignalListener, StepHandle, StepOptions, Verdict, Vote,
 } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
@@ -20,12 +20,12 @@ import { emit, publish, tag, untag } from "./output.js";
 import { takeRequest, takeSignal, type Within } from "./signals.js";
 import { giveUp, now, startStep, startUnnamedStep } from "./steps.js";
 import { sleep, timer } from "./timers.js";
-import { Unwinds } from "./undos.js";
+import { dropUndos, Unwinds } from "./undos.js";
 import { retireVersion, version } from "./versions.js";
 import { awaitAll, awaitFirst } from "./waits.js";
 
 /** The calls of a handler. `TaskContext` says what they mean, and the other files of this folder have their rules. */
-export class Calls implements ExactContext {
+export class Calls implements SagaContext {
   readonly id: string;
   readonly kind: string;
   token: number;
@@ -196,6 +196,10 @@ export class Calls implements ExactContext {
 
   unwind(): Promise<void> {
     return (this.#unwinds ??= new Unwinds(this.#door)).unwind();
+  }
+
+  dropUndos(...calls: Pending<unknown>[]): void {
+    dropUndos(this.#door, calls);
   }
 
   version(name: string): boolean {

@@ -22,7 +22,7 @@ import type { StepRequest } from "../host/run.js";
 import { scopes } from "../host/scope.js";
 import { cancelCall, childIdIn, signalChild } from "./handles.js";
 import { requireExact } from "./refusals.js";
-import { checkUndo, idOf } from "./undos.js";
+import { addUndo, checkUndo, idOf } from "./undos.js";
 
 export const VOTE = "mesh.vote";
 /** The built-in kind that waits for another task, and ends as that task does. */
@@ -47,7 +47,7 @@ export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | st
     requestChild(door.flow, source, its.name, fields, data, taskId);
     if (undo && isNew && host.mode.isExact) history.store(ANNOUNCED.of(entry), writeAnnouncement({ hasUndo: true, isAtMostOnce: false }));
     if (source.isOwned) door.flow.addStarted(source);
-    if (undo) door.flow.undos.push({ source, id, run: undo });
+    if (undo) addUndo(door.flow, source, id, undo);
     return source;
   });
   const id = (): Promise<string> => door.promise(() => door.turns.chore(() => childId(door.flow, door.sourceOf(child))));

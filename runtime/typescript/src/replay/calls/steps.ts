@@ -13,7 +13,7 @@ import { ChildTask, Step, type StepPlan } from "../history/sources.js";
 import { STEP } from "../host/entries.js";
 import type { RunMode } from "../host/run-mode.js";
 import { cancelCall } from "./handles.js";
-import { checkUndo, idOf } from "./undos.js";
+import { addUndo, checkUndo, idOf } from "./undos.js";
 
 const MAX_NODE_TIMER_MILLIS = 2 ** 31 - 1;
 
@@ -34,7 +34,7 @@ export function startStep<T>(door: Door, name: string, work: (step: RunningStep)
     checkUndo(door.flow, step.entry, options.undo);
     door.flow.addStarted(step);
     steps.add(step);
-    if (options.undo) door.flow.undos.push({ source: step, id, run: options.undo });
+    if (options.undo) addUndo(door.flow, step, id, options.undo);
     return step;
   });
   return Object.assign(started, { cancel: () => door.promise(() => Promise.resolve(cancelCall(door.flow, door.sourceOf(started)))) });
@@ -90,6 +90,7 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
     doNotRetry: options.doNotRetry,
     isDraw: isUnnamed && host.mode.isExact,
     hasUndo: options.undo !== undefined,
+    graceMillis: options.undo && kind.undoGrace !== undefined ? millis(kind.undoGrace) : undefined,
     isFinal,
     isAtMostOnce,
     isRepeatable: Boolean(options.repeatable) && host.mode.marksHistory && !host.run.reportsEveryStep,

@@ -1,14 +1,15 @@
-/** Registers and runs the undos of steps and children. See "Undos" in docs/internals/histories.md. */
+/** Registers, drops and runs the undos of steps and children. See "Undos" in docs/internals/histories.md. */
 
+import { AsyncResource } from "node:async_hooks";
 import { InvalidValue } from "../../values/errors.js";
 import { describe, WrongVersion } from "../../workflow/errors.js";
 import type { CallId, Undone } from "../../workflow/task.js";
 import type { Unwinding } from "../flow/endings.js";
 import type { Flow } from "../flow/flow.js";
-import type { Door } from "../flow/pending.js";
+import { type Door, Started } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
 import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
-import { ANNOUNCED } from "../host/entries.js";
+import { ANNOUNCED, STANDS } from "../host/entries.js";
 import { readAnnouncement } from "../host/entry-values.js";
 import { runIn, undoScope } from "../host/scope.js";
 import { childIdIn } from "./handles.js";
@@ -33,6 +34,27 @@ export function checkUndo(flow: Flow, entry: string, undo: unknown): void {
   } else if (readAnnouncement(flow.history.text(ANNOUNCED.of(entry))).hasUndo) {
     throw flow.host.wrongVersion(`'${entry}' has no undo, but an earlier run has begun it with one; ${OLD_WAY}`);
   }
+}
+
+/** Opens an undo, unless an earlier run has dropped it. */
+export function addUndo({ history, host, undos }: Flow, source: Source, id: CallId | undefined, run: Undo["run"]): void {
+  source.stands = history.has(STANDS.of(source.entry));
+  if (!source.stands) undos.set(source, { source, id, run, carried: host.scope && new AsyncResource("mesh.undo") });
+}
+
+/** @param given the arguments of the call, because an undefined handle must not drop all undos */
+export function dropUndos(door: Door, given: readonly unknown[]): void {
+  door.call(() => {
+    const { undos } = door.flow;
+    const unwinding = checkMayUndo(door.flow, "the handler calls dropUndos");
+    if (given.length === 0) return unwinding.drop([...undos.keys()]);
+    const [handle] = given;
+    // Only steps and children have `cancel`, also those that the task's cancel has kept from starting.
+    if (given.length > 1 || !(handle instanceof Started && handle.door === door && "cancel" in handle)) {
+      throw new InvalidValue("dropUndos has got something other than one step or child of this run; pass the result of task.step or task.child without await, or nothing");
+    }
+    unwinding.drop(handle.source instanceof Error || !undos.has(handle.source) ? [] : [handle.source]);
+  });
 }
 
 /** Returns whether an undo runs even if the task completes: its call has failed, or has lost. */
@@ -103,6 +125,8 @@ export class Unwinds {
 
   private async settle(unwinding: Unwinding): Promise<Undo[]> {
     await unwinding.stopWork();
-    return this.door.flow.undos.splice(0);
+    const undos = [...this.door.flow.undos.values()];
+    this.door.flow.undos.clear();
+    return undos;
   }
 }

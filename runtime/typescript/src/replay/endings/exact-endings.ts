@@ -38,7 +38,8 @@ export class ExactEndings implements Endings, Unwinding {
     const { flow, turns } = this.door;
     let result: Data = "";
     try {
-      result = await code.encoded(await code.callHandler());
+      const returned = await code.callHandler();
+      if (!this.cancels.isSeen) result = await code.encoded(returned);
       if (flow.notGot().length > 0) await turns.run(this.awaitStarted());
     } catch (error) {
       if (!this.isCancel(error)) throw error;
@@ -112,7 +113,7 @@ export class ExactEndings implements Endings, Unwinding {
   private async unwind(reason: Reason): Promise<void> {
     const { door, flow, report } = this;
     const { history } = flow;
-    const undos = flow.undos.filter((it) => reason.cause !== "return" || isOfLoser(it));
+    const undos = [...flow.undos.values()].filter((it) => reason.cause !== "return" || isOfLoser(it));
     flow.host.checkGoesOn();
     door.turns.abandonAll();
     flow.beginEnding();
@@ -172,6 +173,18 @@ export class ExactEndings implements Endings, Unwinding {
   stopWork(): Promise<void> {
     meetOrStore(this.flow, this.flow.nextName(UNWIND.prefix));
     return this.door.turns.settling.stopAll();
+  }
+
+  drop(calls: readonly Source[]): void {
+    const { flow, flow: { history, host } } = this;
+    if (!host.isAtLevel5) throw host.refuse("the handler calls dropUndos, for which all peers need release 0.7; finish the upgrade, and retry this task");
+    if (history.isUnmet(history.lastUnwind)) return; // older code has begun to undo these calls
+    for (const it of calls) {
+      it.stands = true;
+      flow.undos.delete(it);
+      flow.standing.add(it.entry);
+    }
+    if (calls.length > 0 && history.isAtEnd) flow.checkReplayed("drops undos");
   }
 
   continueAsNew(payload: Soon<Data>): Promise<never> {

@@ -18,11 +18,13 @@ export interface ChosenWait {
   position(): number;
 }
 
-/** The two stages of `task.unwind`. */
+/** The two stages of `task.unwind`, and the rules of `task.dropUndos`. */
 export interface Unwinding {
   stopWork(): Promise<void>;
   /** Runs the undos of the calls that may have had an effect. The promise stays pending if one of them fails. */
   undo(undos: readonly Undo[]): Promise<void>;
+  /** Drops the open undos of these calls. */
+  drop(calls: readonly Source[]): void;
 }
 
 /** How a task gets its cancel, and how it ends. ../execution.ts chooses these rules by the `RunMode`; begin with `ExactEndings`. */

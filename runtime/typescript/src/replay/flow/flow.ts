@@ -6,7 +6,7 @@ import type { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
 import { Mailbox } from "../history/mailbox.js";
 import { type Failure, NextSignal, type Source, Step, type Undo } from "../history/sources.js";
-import { ENDED, FAILED, START, STEP, SUPPLIED, TAKEN, UNKNOWN, UNWIND } from "../host/entries.js";
+import { ENDED, FAILED, STANDS, START, STEP, SUPPLIED, TAKEN, UNKNOWN, UNWIND } from "../host/entries.js";
 import type { WaitNote } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
 import type { End } from "../host/run.js";
@@ -54,8 +54,10 @@ export class Flow {
   lapse: WaitNote | undefined;
   /** The steps and owned children in the order of their calls, until the handler has seen their results. */
   readonly started = new Set<Source>();
-  /** The undos that have not run, in the order of their calls. */
-  readonly undos: Undo[] = [];
+  /** The undos that have neither run nor been dropped, in the order of their calls. */
+  readonly undos = new Map<Source, Undo>();
+  /** The calls whose entries `stands:` the next border stores. */
+  readonly standing = new Set<string>();
   /** Why the handler gets no more turns, although the run goes on. */
   halted: Error | undefined;
   /** Returns the end of an exact run whose handler continues as new. */
@@ -190,6 +192,8 @@ export class Flow {
     if (storesUnseen) this.steps.storeUnseenFailures();
     for (const [mark, value] of this.marks) history.store(mark, value);
     clear(this.marks);
+    for (const entry of this.standing) history.store(STANDS.of(entry));
+    clear(this.standing);
     this.steps.lost.startTimers((it) => it.plan.hasUndo);
   }
 

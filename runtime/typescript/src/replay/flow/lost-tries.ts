@@ -19,9 +19,9 @@ export class LostTries {
     if (history.notedSteps.has(step.name) && !history.has(step.name)) this.untimed.add(step);
   }
 
-  /** The failure of one try says nothing about another, but a supplied failure does. */
-  isKnown({ name }: Step): boolean {
-    return this.history.has(name) || this.history.has(SUPPLIED.of(name));
+  /** The failure of one try says nothing about another, but a supplied failure does. The tries of a step that stands no longer matter. */
+  isKnown({ name, stands }: Step): boolean {
+    return stands || this.history.has(name) || this.history.has(SUPPLIED.of(name));
   }
 
   startTimers(isNeeded: (step: Step) => boolean): void {

@@ -78,9 +78,9 @@ export class Settling {
   async advance({ awaited = [], spared = [], hasReturned = false }: Stand): Promise<boolean> {
     const { host, started, steps } = this.flow;
     const goesOn = (it: Step): boolean => it.isShielded || spared.includes(it);
-    const counts = (it: Step): boolean => !hasReturned || it.plan.hasUndo;
+    const counts = (it: Step): boolean => !it.stands && (!hasReturned || it.plan.hasUndo);
     host.checkGoesOn();
-    steps.tries.interrupt((it) => !goesOn(it) && !it.plan.isAtMostOnce);
+    steps.tries.interruptAfterGrace((it) => !goesOn(it) && !it.plan.isAtMostOnce);
     if ([...steps.lost.untimed].some((it) => counts(it) && !steps.lost.isKnown(it))) {
       this.flow.checkReplayed("settles");
       steps.lost.startTimers(counts);

@@ -20,7 +20,7 @@ import { LOST_MILLIS } from "./lost-tries.js";
 import type { CallObserver } from "./plugins.js";
 
 /** The time that a try gets to obey the abort of its time-out, before its run ends. */
-const GRACE_MILLIS = 250;
+const OBEY_MILLIS = 250;
 
 export type Outcome = { readonly result: Data } | { readonly error: unknown };
 
@@ -36,6 +36,8 @@ class Try implements RunningStep {
   readonly name: string;
   private readonly controller = new AbortController();
   isOver = false;
+  /** Ends the grace that a settling has given this try. */
+  grace: NodeJS.Timeout | undefined;
   private readonly halves = new Halves();
   readonly #step: Step;
   readonly #number: number;
@@ -76,8 +78,13 @@ class Try implements RunningStep {
     return (this.signal.reason as Error | undefined) ?? new Error(`step '${this.name}' has ended; ${action} before its work returns`);
   }
 
-  abort(reason: Error): void {
+  end(): void {
     this.isOver = true;
+    clearTimeout(this.grace);
+  }
+
+  abort(reason: Error): void {
+    this.end();
     this.controller.abort(reason);
   }
 }
@@ -142,7 +149,7 @@ export class Tries {
     const deadlines: Deadlines = new Deadlines(source, expire);
     const leavesInTime = (): boolean => {
       deadlines.stop();
-      step.isOver = true;
+      step.end();
       this.working.delete(step);
       this.observer.endTry(name);
       const hasExpired = working.timedOutAt !== undefined;
@@ -221,6 +228,26 @@ export class Tries {
     }
   }
 
+  /** Interrupts tries for a settling. A try with an open undo first works on for the `undoGrace` of its kind. */
+  interruptAfterGrace(applies: (step: Step) => boolean): void {
+    for (const [step, { source }] of this.working) {
+      if (step.isOver || step.grace || !applies(source)) continue;
+      const { graceMillis } = source.plan;
+      source.isInterrupted = true;
+      if (graceMillis && !source.stands) step.grace = setTimeout(() => this.endGrace(source), graceMillis);
+      else this.endGrace(source);
+    }
+  }
+
+  private endGrace(step: Step): void {
+    this.interrupt((it) => it === step);
+    if (step.plan.graceMillis === undefined || step.stands) return;
+    this.values.warnings.add(
+      `step '${step.name}' was interrupted after its grace of ${step.plan.graceMillis} ms, and may still have its effect after its undo;` +
+        " raise undoGrace, or let the other system refuse the keys that were undone",
+    );
+  }
+
   /** The steps with a timed-out try that still works. */
   get overdue(): Step[] {
     return [...this.working.values()].filter((it) => it.timedOutAt !== undefined).map((it) => it.source);
@@ -234,8 +261,8 @@ export class Tries {
   /** Waits briefly for the tries with an undo that have just timed out, so that those which stop need no timer. */
   async awaitStops(): Promise<void> {
     for (const { source, returned, timedOutAt = -Infinity } of this.working.values()) {
-      const leftMillis = timedOutAt + GRACE_MILLIS - performance.now();
-      if (!source.plan.hasUndo || leftMillis <= 0) continue;
+      const leftMillis = timedOutAt + OBEY_MILLIS - performance.now();
+      if (!source.plan.hasUndo || source.stands || leftMillis <= 0) continue;
       let timer: NodeJS.Timeout | undefined;
       await Promise.race([Promise.allSettled([returned]), new Promise((resolve) => (timer = setTimeout(resolve, leftMillis)))]);
       clearTimeout(timer);

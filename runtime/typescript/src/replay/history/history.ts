@@ -2,7 +2,7 @@ import { type Data, dataOf, field, textOf } from "../../values/data.js";
 import type { Soon } from "../../values/soon.js";
 import {
   ADDITIONS, AFTER, ANNOUNCED, BEGUN, CANCEL, CAUSE, ENDED, EXACT, FAILED, FIRST, HEARD, isAnyOf, isOfCall, isSignalOf, LOST, mustBeMet, NOTE, partOf,
-  RETRIED, SENT, SIGNAL, STACK, START, STATE, STEP, TAG, TIMER, UNKEPT, UNTAG, UPGRADED, VERSION,
+  RETRIED, SENT, SIGNAL, STACK, STANDS, START, STATE, STEP, TAG, TIMER, UNDONE, UNKEPT, UNTAG, UNWIND, UPGRADED, VERSION,
 } from "../host/entries.js";
 import { readWaitNote, writeWaitNote } from "../host/entry-values.js";
 import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/history-cache.js";
@@ -33,6 +33,8 @@ export class History {
   hasAskedAhead = false;
   /** The entries `heard:` of earlier runs, oldest first. */
   readonly heard: string[] = [];
+  /** The latest entry `unwind:` of earlier runs, with or without a number. */
+  lastUnwind = "";
   /** Set by the handler, and not yet requested. An empty value removes its tag. */
   readonly tags = new Map<string, string>();
   state: Data | undefined;
@@ -115,6 +117,7 @@ export class History {
     for (const name of this.entries.keys()) {
       if (VERSION.has(name) && this.text(name) === RETIRED) continue;
       if (HEARD.has(name)) this.heard.push(name);
+      if (UNWIND.has(name)) this.lastUnwind = name;
       if (mustBeMet(name)) this.unmet.add(name);
     }
     const { working, awaited } = readWaitNote(this.text(NOTE.entry));
@@ -165,6 +168,10 @@ export class History {
 
   get hasUnmet(): boolean {
     return this.unmet.size + this.openSteps.size > 0;
+  }
+
+  isUnmet(entry: string): boolean {
+    return this.unmet.has(entry);
   }
 
   get isReplayed(): boolean {
@@ -317,6 +324,8 @@ export class History {
     if (isOfCall(request.entry)) {
       this.lastCall = request.entry;
       this.awaited = [];
+    } else if (isAnyOf(request.entry, UNDONE, STANDS)) {
+      this.lastCall = request.entry; // a time-out before these entries cannot be withdrawn
     }
   }
 

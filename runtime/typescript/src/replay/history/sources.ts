@@ -19,6 +19,8 @@ export class Source {
   hasGivenResult = false;
   /** Whether the task waits for this step or child; not for a loser. */
   isWanted = true;
+  /** Whether the undo of this step or child is dropped. */
+  stands = false;
   /** The scope that has started this step or owned child. */
   scope: Scope | undefined;
   /** Whether this timer may be that of a call which the code has lost. */
@@ -57,6 +59,8 @@ export class ChildTask extends Source {
 export interface Undo {
   readonly source: Source;
   readonly id: CallId | undefined;
+  /** The variables at the call. */
+  readonly carried: AsyncResource | undefined;
   run(was: Undone<unknown>): unknown;
 }
 
@@ -111,6 +115,8 @@ export interface StepPlan {
   /** Whether this is `now`, `uuid` or `random` in an exact run, which no cancel stops. */
   readonly isDraw: boolean;
   readonly hasUndo: boolean;
+  /** How long a settling lets a try work on. Without this, it aborts the try at once, and gives no warning. */
+  readonly graceMillis: number | undefined;
   readonly isFinal: boolean;
   readonly isAtMostOnce: boolean;
   /** False in a run that treats a repeatable step as an ordinary one. */
@@ -127,7 +133,7 @@ export class Step extends Source {
   isGivenUp = false;
   /** Whether the handler has cancelled the step. */
   isStopped = false;
-  /** Whether a settling has aborted the working try. */
+  /** Whether a settling has aborted the working try, or has begun its grace. */
   isInterrupted = false;
   /** The number of its timers `lost:`. */
   lost = 0;

@@ -75,6 +75,7 @@ export const STICKY_CANCEL = define("cancelled:sticky", ...CALL);
 export const ANNOUNCED = define("announced:", ...OWN);
 export const UNWIND = define("unwind:", ...CALL);
 export const UNDONE = define("undone:", ...OWN);
+export const STANDS = define("stands:", "byHandler", "counted");
 export const STOP = define("stop:", ...CALL);
 export const SEND = define("send:", ...CALL);
 

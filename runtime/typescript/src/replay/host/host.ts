@@ -75,6 +75,10 @@ export class Host implements Owner {
     return this.mode.marksHistory ? { name: EXACT, value: "true" } : { name: BEGUN.entry };
   }
 
+  get isAtLevel5(): boolean {
+    return (this.run.claimed.level ?? 0) >= 5;
+  }
+
   get isAs04(): boolean {
     return this.run.isAs04 === true && !this.mode.hasExactKind;
   }

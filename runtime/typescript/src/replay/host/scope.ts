@@ -1,6 +1,6 @@
 /** The context of a handler's code. All scopes are made here, so this file shows what each one inherits. */
 
-import { AsyncLocalStorage, type AsyncResource } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { PermanentFailure } from "../../workflow/errors.js";
 import type { CallId, StepContext } from "../../workflow/task.js";
 import type { BranchObserver } from "./branch-observer.js";
@@ -34,7 +34,9 @@ export interface Scope {
 export const scopes = new AsyncLocalStorage<Scope | undefined>();
 
 export function runIn<T>(scope: Scope, code: () => T): T {
-  return scope.carried ? scope.carried.runInAsyncScope(() => scopes.run(scope, code)) : scopes.run(scope, code);
+  // The code gets a copy, so that its `enterWith` does not reach the next try.
+  const copy = scope.carried?.runInAsyncScope(() => new AsyncResource("mesh.scope"));
+  return copy ? copy.runInAsyncScope(() => scopes.run(scope, code)) : scopes.run(scope, code);
 }
 
 export function mainScope(owner: Owner): Scope {
@@ -59,9 +61,9 @@ export function listenerScope(owner: Owner, paused: readonly { readonly scope: S
   return { owner, isShielded: paused.every((it) => it.scope.isShielded), carried, hearing };
 }
 
-/** Returns the scope of an undo, which has the id of its call. It inherits the variables of the ending, or of the caller of `unwind`. */
-export function undoScope(owner: Owner, undo: { readonly id: CallId | undefined }): Scope {
-  return { owner, id: undo.id, isShielded: true, carried: undefined, undo };
+/** Returns the scope of an undo, which has the id and the variables of its call. */
+export function undoScope(owner: Owner, undo: Pick<Scope, "id" | "carried">): Scope {
+  return { owner, id: undo.id, isShielded: true, carried: undo.carried, undo };
 }
 
 /** @param carried the variables at the call of `step` */
