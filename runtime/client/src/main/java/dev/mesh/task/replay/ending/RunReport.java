@@ -159,7 +159,8 @@ public final class RunReport {
     RunOutput report = fail(stuck.getCause());
     Bytes error =
         report.outcome().isFailure()
-            ? Bytes.utf8(report.output().asUtf8() + stuck.getMessage())
+            ? Bytes.utf8(
+                report.output().asUtf8() + stuck.advice(failures.sourcesOf(stuck.getCause())))
             : report.output();
     return logged(
         new RunOutput(report.outcome(), error, report.requests()), Optional.of(stuck.getCause()));

@@ -1,5 +1,8 @@
 package dev.mesh.task.replay.flow;
 
+import java.util.List;
+import java.util.Optional;
+
 /**
  * Says that only an operator can let the task go on. The run reports its cause, and no handler sees
  * it.
@@ -7,13 +10,26 @@ package dev.mesh.task.replay.flow;
 public final class Stuck extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  private final transient Optional<UndoAdvice> advice;
+
   /** Creates the mark for a cause whose message says all. */
   public Stuck(Throwable cause) {
-    this(cause, "");
+    super(cause);
+    this.advice = Optional.empty();
   }
 
-  /** Creates the mark with a text that follows the cause's message in the task's error. */
-  Stuck(Throwable cause, String addition) {
-    super(addition, cause);
+  Stuck(Throwable cause, UndoAdvice advice) {
+    super(cause);
+    this.advice = Optional.of(advice);
+  }
+
+  /**
+   * Returns the text that follows the cause's message in the task's error. Call this after the
+   * report is made, because that may remove a stored failure.
+   *
+   * @param sources the calls whose failure the cause is or has
+   */
+  public String advice(List<String> sources) {
+    return advice.map(it -> it.text(sources)).orElse("");
   }
 }

@@ -111,7 +111,7 @@ public final class Undos {
       throw end.fail(
           new Stuck(
               StoredFailures.unwrap(failure),
-              new UndoAdvice(history, started).adviceFor(undo.call(), before)));
+              new UndoAdvice(history, started, undo.call(), before)));
     }
   }
 }
