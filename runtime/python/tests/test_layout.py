@@ -138,7 +138,7 @@ class Layout(unittest.TestCase):
         page = (ROOT.parent / "docs/internals/histories.md").read_text(encoding="utf-8")
         cells = re.findall(r"(?m)^\| (`.*?) \|", page.partition("## The replay")[0])
         kinds = {internals._kind_of(it).name for cell in cells for it in re.findall("`(.*?)`", cell)}
-        no_entries = {"ALL", "UNTIL", "CONTINUE_AS_NEW", "OTHER"}
+        no_entries = {"MORE", "ALL", "UNTIL", "CONTINUE_AS_NEW", "OTHER"}
         self.assertEqual({it.name for it in internals._EntryKind} - no_entries, kinds)
 
     def test_a_name_means_the_same_in_all_modules(self) -> None:

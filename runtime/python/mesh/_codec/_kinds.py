@@ -6,7 +6,7 @@ import re
 from typing import Any, Generic, Iterable, NamedTuple, TypeVar, Union, overload
 
 from .._core._errors import _flat_name
-from .._core._values import Seconds, T, _millis, _pauses_of
+from .._core._values import Seconds, T, _millis, _pauses_of, _seconds
 from ._losses import _log_once
 
 P = TypeVar("P")
@@ -71,38 +71,45 @@ class Kind(Generic[P, R]):
         replay. Its wait leaves `with` and `finally` only when it is evicted, which may happen at any wait
     only_state: promises that the handler changes nothing but the state of its key. A worker may then run several tasks
         of a key in a row and report them together, and may run a task again whose result the mesh has dropped
+    undo_grace: in an exact kind, how long a running try with an undo works on before a cancel, an ending or unwind()
+        interrupts it; at most 1 hour
     """
 
     __module__ = _flat_name(__name__)
     exact = False  # for a pickle of release 0.5
     do_not_retry: tuple[type[Exception], ...] = ()  # the same
+    undo_grace: Seconds | None = None  # for a pickle of release 0.6
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
                  keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
-                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...) -> None: ...
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...,
+                 undo_grace: Seconds | None = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
                  keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
-                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...) -> None: ...
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...,
+                 undo_grace: Seconds | None = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
                  keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
-                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...) -> None: ...
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ...,
+                 undo_grace: Seconds | None = ...) -> None: ...
 
     def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
                  retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
                  keep_alive: int = 0, only_state: bool = False, exact: bool = False,
-                 do_not_retry: type[Exception] | Iterable[type[Exception]] = ()) -> None:
+                 do_not_retry: type[Exception] | Iterable[type[Exception]] = (),
+                 undo_grace: Seconds | None = None) -> None:
         first, longest = map(_millis, _pauses_of(f"kind '{name}'", backoff))
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
@@ -115,6 +122,10 @@ class Kind(Generic[P, R]):
             raise ValueError(f"kind '{name}' has the concurrency {concurrency!r}; choose 1 to 10,000, or None")
         if not (type(keep_alive) is int and 0 <= keep_alive <= 10_000):
             raise ValueError(f"kind '{name}' keeps {keep_alive!r} runs alive; choose 0 to 10,000")
+        if undo_grace is not None and not exact:
+            raise ValueError(f"kind '{name}' has an undo_grace, which needs an exact kind; give it exact=True")
+        if undo_grace is not None and not 0 <= _seconds(undo_grace) <= 3_600:
+            raise ValueError(f"kind '{name}' has the undo_grace {undo_grace}; choose 0 to 1 hour")
         self.name = _valid_name(name)
         self.payload: Any = payload
         self.result: Any = result
@@ -128,6 +139,7 @@ class Kind(Generic[P, R]):
         self.concurrency = concurrency
         self.keep_alive = keep_alive
         self.only_state = only_state
+        self.undo_grace = undo_grace
         self._policy = _Policy(retries, _millis(timeout or 0), first, longest).text()
 
     def __repr__(self) -> str:

@@ -17,10 +17,11 @@ from typing import Any, Callable, Iterator, NamedTuple
 from .._core._background import _running_loop
 from .._core._blocks import _block
 from .._core._errors import Cancelled, _Left
+from .._replay.flow._scopes import _branch_variable
 from .._replay.flow._tries import _current_try
 
-_owner_of_branch: contextvars.ContextVar[_Branches | None] = contextvars.ContextVar("mesh_branches", default=None)
-_open_blocks: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks", default=())
+_owner_of_branch: contextvars.ContextVar[_Branches | None] = _branch_variable("mesh_branches", None)
+_open_blocks: contextvars.ContextVar[tuple[object, ...]] = _branch_variable("mesh_blocks", ())
 _TIMEOUT: Any = getattr(asyncio, "Timeout", None)  # from Python 3.11 on
 _SUSPENDED = {"cr": "cr_await", "ag": "ag_await", "gi": "gi_yieldfrom"}  # by the prefix of the type's attributes
 _WRAPPERS = {"async_generator_asend", "async_generator_athrow", "anext_awaitable", "coroutine_wrapper"}

@@ -43,8 +43,7 @@ class _ExactEndings(_Endings):
                 raise
             end, run.end = run.end or {}, None
             if end is _STOPPED and _EntryKind.UNWIND.entry() not in self._history:
-                await flow.settle()  # for a call that could not wait, and gets the cancel in the next run
-                raise await flow.turns.hand_over() from None
+                raise await flow.settle_and_hand_over() from None
         reason = self._stored_reason() or _Reason("cancel" if flow.cancels.is_seen else "return")
         if reason.is_return and end is _STOPPED:
             raise run.wrong_version(self._history.left_out("does not return"))
@@ -82,6 +81,9 @@ class _ExactEndings(_Endings):
             if (text := self.failure.final_text(error)) is None:
                 return
             reason = _Reason("failure", text)
+            if listener := flow.mailbox.skipped_cleanup:
+                flow.values.warn(f"a listener of '{listener}' has failed, so the handler's clean-up has not run; catch"
+                                 " the failure inside the listener, or give the work an undo")
             await self._await_shielded()
             if flow.failures.has_unknown_outcome(error):
                 await flow.drain()
@@ -169,10 +171,10 @@ class _ExactEndings(_Endings):
 
     async def before_report(self, end: Json) -> None:
         if "error" in end:
-            await self.flow.steps.lost.await_stops(self.flow.steps.all)
+            await self.flow.steps.lost.await_stops()
 
     def add_to_failure(self, end: Json) -> None:
-        self.flow.steps.lost.leave_behind(self.flow.steps.all)
+        self.flow.steps.lost.leave_behind()
         if end.get("permanent") or (self.failure.is_last_attempt() and "wrongVersion" not in end):
             self.key_state.store()
 

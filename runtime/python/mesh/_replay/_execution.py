@@ -13,7 +13,7 @@ from .._stored._entries import _EntryKind
 from .._stored._old_releases import _Feature
 from ._parking import _cache_history, _Parking
 from .calls._endings import _Endings, _HandlerCall
-from .flow._flow import _Flow
+from .flow._flow import _GIVEN_BACK, _Flow
 from .flow._scopes import _MAIN_SCOPE, _current_scope
 from .host._kept import _Home
 from .host._run import _storing
@@ -55,7 +55,8 @@ class _Execution:
     async def execute(self, handler: _HandlerCall) -> Json | None:
         """Calls the handler, and returns the report of its end; None if the run is lost, or has sent that report."""
         run, home, parking, is_own_end = self.run, self._home, None, False
-        if home and self._kind and (bound := self._kind.keep_alive or home.min_kept):
+        if home and self._kind:
+            bound = self._kind.keep_alive or home.min_kept
             parking = _Parking(self._endings, home, bound, self._announce_policy)
             self.flow.turns.outlast = parking.outlast
         try:
@@ -95,6 +96,9 @@ class _Execution:
             steps = self.flow.steps
             steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", steps.thrown)
         with contextlib.suppress(_Left):
+            if run.end is _GIVEN_BACK:
+                await unsent.flush()
+                run.is_lost = True
             if run.end and not run.is_lost:
                 await self._endings.before_report(run.end)
                 self._add_last_requests(run.end, is_own_end)

@@ -32,6 +32,7 @@ class _Parking:
     """
 
     LONGEST_STAY = 600  # seconds
+    MIN_UNDOING = 16  # the bound for the runs that undo many calls, also without keep_alive
 
     def __init__(self, endings: _Endings, home: _Home, bound: int, on_resume: Callable[[], None]) -> None:
         self.has_reported = False  # whether the end of the run has left already
@@ -49,12 +50,13 @@ class _Parking:
         """Returns when a claim has resumed the run. Raises _Left if the run is not kept, or is evicted."""
         run, history = self._run, self._flow.history
         left = run.leave(end)
-        if run.end is not end or not self._may_park():
+        bound = max(self._bound, self.MIN_UNDOING) if run.undoes_many else self._bound
+        if run.end is not end or not (bound and self._may_park()):
             raise left
         run.on_late_call = self._disturb
         await self._prepare_report(end)
         self._stay = stay = _Stay(run, len(history.read.all))
-        if run.is_lost or self._is_disturbed or not self._home.kept.park(stay, self._bound):
+        if run.is_lost or self._is_disturbed or not self._home.kept.park(stay, bound):
             raise left
         self.has_reported = run.is_parked = True
         try:
@@ -75,7 +77,7 @@ class _Parking:
         flow = self._flow
         if flow.history.unsent.has_chunks_outside_steps:
             warn = _log_once if self._run.mode.is_exact else flow.values.warn
-            if not self._home.min_kept:
+            if self._bound and not self._home.min_kept:
                 warn("the handler emits outside steps, so its runs are not kept alive; emit inside a step")
             return False
         run, home = self._run, self._home

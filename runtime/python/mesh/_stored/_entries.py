@@ -44,6 +44,7 @@ class _EntryKind(enum.Enum):
     ANNOUNCED = "announced:", _BY_HANDLER, _REPLAYED
     UNWIND = "unwind:", _BY_HANDLER, _REPLAYED, _CALL  # without a number, it has a _Reason
     UNDONE = "undone:", _BY_HANDLER, _REPLAYED
+    STANDS = "stands:", _BY_HANDLER
     STOP = "stop:", _BY_HANDLER, _REPLAYED, _CALL
     SEND = "send:", _BY_HANDLER, _REPLAYED, _CALL
 
@@ -102,6 +103,7 @@ class _EntryKind(enum.Enum):
     UNTIL = "until:"
     CONTINUE_AS_NEW = "continueAsNew:"
 
+    MORE = "more:"  # in a wait, stands for each event from a position on
     OTHER = ":"  # any prefix that this library ignores
 
     def __init__(self, prefix: str, *traits: _Trait) -> None:

@@ -41,6 +41,21 @@ class _StartedChild(NamedTuple):
         return f"{self.id} {self.check} {'attached' if self.is_attached else 'detached'}".encode()
 
 
+class _Heard(NamedTuple):
+    """The value of HEARD."""
+
+    place: str
+    is_unshielded: bool  # whether the listener is outside uncancellable(), although all paused waits are inside
+
+    @staticmethod
+    def parse(text: str) -> _Heard:
+        place = text.removesuffix(" unshielded")
+        return _Heard(place, place != text)
+
+    def encode(self) -> bytes:
+        return (self.place + " unshielded" * self.is_unshielded).encode()
+
+
 class _Reason(NamedTuple):
     """The value of the UNWIND that begins an ending."""
 
@@ -79,7 +94,7 @@ class _WaitNote(NamedTuple):
                 working.append(kind.subject(word))
             elif kind is _EntryKind.FIRST:
                 lapsed = word
-            else:
+            elif kind is not _EntryKind.MORE:
                 awaited.append(word)
         return _WaitNote(working, awaited, lapsed)
 

@@ -22,11 +22,11 @@ from .._core._values import _MAX_VALUE_BYTES, Json, _dump
 from ._entries import _EntryKind
 from ._freezer import _CUTS, _dump_failure, _Freezer
 
-# -- meshes at feature levels 1 to 3
+# -- meshes at feature levels 1 to 4
 
 
 class _Feature(enum.Enum):
-    """The features of levels 2 to 4. Each comment says what a worker does without the feature."""
+    """The features of levels 2 to 5. Each comment says what a worker does without the feature."""
 
     __hash__ = object.__hash__  # that of Enum is slow
 
@@ -62,8 +62,14 @@ class _Feature(enum.Enum):
     EXACT_RUNS = enum.auto()  # runs the new tasks of an exact kind by the rules of 0.5
     EMPTY_RESULTS = enum.auto()  # does not say that the empty result of a clean-up is the handler's own
 
+    # From level 5 on.
+    STANDING_WORK = enum.auto()  # refuses drop_undos(), and takes an undo that comes too late for a wrong version
+    LISTENER_SCOPES = enum.auto()  # lets a listener inherit the shield of the waits that it pauses
+    WIDE_WAITS = enum.auto()  # waits for the first 100 events, with a warning
 
-_OF_LEVEL_4 = frozenset(_Feature)
+
+_OF_LEVEL_5 = frozenset(_Feature)
+_OF_LEVEL_4 = _OF_LEVEL_5 - {_Feature.STANDING_WORK, _Feature.LISTENER_SCOPES, _Feature.WIDE_WAITS}
 _OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS,
                              _Feature.EMPTY_RESULTS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
@@ -75,7 +81,7 @@ _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STA
 def _features_of(claimed: Json) -> frozenset[_Feature]:
     """Returns the features of the mesh from which a claimed task has come."""
     if (level := claimed.get("level", 0)) >= 3:
-        return _OF_LEVEL_3 if level == 3 else _OF_LEVEL_4
+        return _OF_LEVEL_3 if level == 3 else _OF_LEVEL_4 if level == 4 else _OF_LEVEL_5
     return _OF_LEVEL_2 if claimed.get("notes") else frozenset()
 
 

@@ -43,7 +43,7 @@ class _Slots:
         self.home = _Home(cache, kept, self._stays_known, self._may_park, self._vacate)
         self.claims = _Claims(client, count, lease, stopping, self._take)
         self.runs: dict[_Run, _Claimed] = {}
-        self.kept_kinds = {kind for kind, it in handlers.items() if it.rules.policy and it.rules.policy.keep_alive}
+        self.kept_kinds = {kind for kind, it in handlers.items() if it.rules.keep_alive or it.serves_exact_kind}
         self._count = count
         self._moved_at = time.monotonic()  # when a run has last taken a slot, ended or parked
         self._handlers = handlers
@@ -62,7 +62,7 @@ class _Slots:
     def start(self, claim: Json, instance: str) -> None:
         for _ in range(self._count if self._has_threads else 0):
             self._add_thread()
-        if self.kept_kinds:
+        if any(it.rules.keep_alive for it in self._handlers.values()):
             self.claims.warn_unless_sessions_last()
         self.claims.start({**claim, "kinds": list(self._handlers)}, instance)
 
@@ -203,7 +203,7 @@ class _Slots:
     def lend(self, run: _Run, awaited: Json, is_request: bool) -> Iterator[None]:
         """Has one more slot while a run waits for a task that needs one of these slots."""
         current = _current_try.get()
-        if is_request and awaited["id"] == run.id and current and not current.step.blocks_handler():
+        if is_request and awaited["id"] == run.id and current and not current.step.blocks_handler:
             yield  # the handler can reply while its step waits
             return
         key, is_lent = run.claimed.get("serialKey"), awaited["kind"] in self._handlers

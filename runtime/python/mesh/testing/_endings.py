@@ -121,7 +121,8 @@ class _EndingLedger(_Ledger):
                 self.terminate(child)
         calls = [_EntryKind.ANNOUNCED.subject(name) for name, it in reversed(task.history.items())
                  if _kind_of(name) is _EntryKind.ANNOUNCED and _Announcement.parse(it.decode()).has_undo]
-        return [it for it in calls if _EntryKind.UNDONE.entry(it) not in task.history]
+        return [it for it in calls
+                if not task.history.keys() & {_EntryKind.UNDONE.entry(it), _EntryKind.STANDS.entry(it)}]
 
     def supply(self, task: _Record, call: str, result: bytes, failure: str) -> None:
         if call in task.history or not task.is_stuck():

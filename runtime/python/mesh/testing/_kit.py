@@ -200,14 +200,17 @@ class _KitRun(_Run):
         self._test_context = contextvars.copy_context()
         self._replay: _DryReplay | None = None
         self._kept = _KeptRuns()
+        self._alarms: dict[Callable[[], None], float] = {}  # each with its time by the kit's clock
 
     def execute(self, handler: _Handler) -> Json | None:
         """Blocks until the run has ended. The steps of an async handler work on the test's thread, too."""
         kit, kind, home = self._kit, handler.rules.policy, None
         if (kind and kind.exact) if kit.checks is None else kit.checks:
             kit._has_checked, self._replay = True, _DryReplay(self, handler, kit._exempt, _later_clock)
-        if self._replay and kit._keeps_runs and kind and not kind.only_state:
-            home = _Home(_HistoryCache(0), self._kept, lambda _: True, lambda _: True, lambda _: None, min_kept=1)
+        keeps_all = bool(self._replay and kit._keeps_runs)
+        if kind and not kind.only_state and (keeps_all or (kind.exact and not kit._scheduler._replays_every_step)):
+            home = _Home(_HistoryCache(0), self._kept, lambda _: True, lambda it: keeps_all or it.undoes_many,
+                         lambda _: None, min_kept=1)
         if end := self._call(handler, home):
             self._check(end)
         return end
@@ -233,7 +236,8 @@ class _KitRun(_Run):
 
         task, length = self._task, _CacheNote.parse(wait["steps"].pop()["value"]).length  # the last request is CACHED
         known = list(task.history)[:length]
-        self._check(wait)
+        if not self.undoes_many:  # a check for each undo would be quadratic
+            self._check(wait)
         if self._kit._scheduler.outlast(task, wait) and known == list(task.history)[:length]:
             steps = _CachedClaim(self.token, length, {}, task.page(length)).steps()
             claimed = {**self.claimed, "tags": {}, **task.summary(), "token": task.token, "steps": steps}
@@ -264,6 +268,18 @@ class _KitRun(_Run):
         """Measures the work by the kit's clock, which the work may move."""
         outcome = _outcome_of(work)
         return outcome if seconds_left() > 0 else None
+
+    def set_alarm(self, seconds: float, action: Callable[[], None]) -> Callable[[], object]:
+        """Rings by the kit's clock or by the real one, whichever comes first."""
+        self._alarms[action], turn_off = self._kit._ledger.now + _millis(seconds), super().set_alarm(seconds, action)
+        return lambda: (turn_off(), self._alarms.pop(action))
+
+    def note_stopping(self) -> None:
+        """Is also called whenever a step of a stopping task has moved the clock."""
+        super().note_stopping()
+        for action, due in self._alarms.copy().items():
+            if due <= self._kit._ledger.now:
+                action()
 
     def renew(self, note: str | None = None) -> None:
         self._task.progress = note

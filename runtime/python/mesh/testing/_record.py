@@ -267,11 +267,13 @@ class _Record:
     # -- the history
 
     def page(self, first: int = 0) -> list[Json]:
-        return [{"name": name, **_field("value", it)} for name, it in list(self.history.items())[first:]]
+        return [{"name": name, **_field("value", it)}
+                for name, it in itertools.islice(self.history.items(), first, None)]
 
     def append(self, name: str, value: bytes = b"") -> None:
         """Adds an entry that hides an earlier one of its name."""
-        self.history.pop(name, None)
+        if self.history.pop(name, None) is not None and self._wide_from() is not None:
+            self.awaited = []  # the positions have moved
         self.history[name] = value
 
     def store(self, name: str, value: bytes = b"") -> None:
@@ -292,7 +294,15 @@ class _Record:
             awaited = list(self._wait_note().awaited)
         self.store(_EntryKind.NOTE.entry(), _WaitNote(awaited=awaited).encode())
 
+    def _wide_from(self) -> int | None:
+        """Returns the position from which each event ends the wait, if it has one."""
+        is_wide = self.awaited and _kind_of(self.awaited[-1]) is _EntryKind.MORE
+        return int(_EntryKind.MORE.subject(self.awaited[-1])) if is_wide else None
+
     def is_waiting(self) -> bool:
+        if (first := self._wide_from()) is not None and any(
+                _kind_of(it).is_event for it in itertools.islice(self.history, first, None)):
+            return False
         return bool(self.awaited) and not any(it in self.history or self.history.get(_EntryKind.ENDED.entry(it))
                                               for it in self.awaited)
 

@@ -106,8 +106,8 @@ class _Scheduler:
         kinds = () if self.running else self._kinds()
         return next((it for it in self._ledger.open if it.kind in kinds and not self._ledger.obstacle(it)), None)
 
-    def _claim(self, task: _Record) -> None:
-        self._work += _WORK_OF_A_RUN + len(task.history)
+    def _claim(self, task: _Record, is_replayed: bool = True) -> None:
+        self._work += _WORK_OF_A_RUN + is_replayed * len(task.history)
         if self._work > _MAX_WORK:
             raise AssertionError(f"task '{task.id}' runs again and again; test an endless workflow with run_for()")
         self._ledger.claim(task)
@@ -126,7 +126,7 @@ class _Scheduler:
         try:
             while not (task.end or self._is_over()) and len(self._kept) <= _MAX_KEPT:
                 if (due := self._next_due()) is task:
-                    self._claim(task)
+                    self._claim(task, is_replayed=not (run and run.undoes_many))
                     return True
                 if due in self._kept or not self._turn(self._end):
                     break
@@ -153,7 +153,7 @@ class _Scheduler:
             while task.token:
                 if replays:
                     replays.begin()
-                end = self._execute({**task.summary(), "token": task.token, "notes": True, "level": 4,
+                end = self._execute({**task.summary(), "token": task.token, "notes": True, "level": 5,
                                      "seed": task.seed, **task.attempts(), "steps": task.page()})
                 if end and self.run and self._takes(task, self.run.token, end.get("steps", []), end):
                     self._ledger.end_run(task, end)

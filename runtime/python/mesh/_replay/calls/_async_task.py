@@ -376,6 +376,11 @@ class AsyncTask(_BaseTask):
         """Stops and undoes the steps and children of all branches so far. See Task.unwind()."""
         return self._later("unwind()", self._endings.unwind)
 
+    def drop_undos(self, pending: AsyncPending[Any] = _UNSET) -> None:
+        """Drops all undos so far, or that of one step or child. It needs no await. See Task.drop_undos()."""
+        begun = pending._pending if isinstance(pending, AsyncPending) else None
+        self._plain.drop_undos(begun or cast("Pending[Any]", pending))
+
     def _listed(self, pending: Iterable[AsyncPending[T]]) -> list[AsyncPending[T]]:
         listed = list(pending)
         for call in listed:

@@ -115,7 +115,8 @@ class _BaseTask:
     def is_lost(self) -> bool:
         """Whether the run was cancelled, has timed out, has lost its lease, or has ended. Long steps may ask."""
         current = _current_try.get()
-        return self._flow.run.is_lost or self._flow.run.has_returned or bool(current and current.step.is_interrupted)
+        is_stopped = bool(current and (current.step.is_interrupted or current.was_stopped))
+        return self._flow.run.is_lost or self._flow.run.has_returned or is_stopped
 
     @property
     def is_replaying(self) -> bool:

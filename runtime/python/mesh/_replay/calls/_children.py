@@ -23,7 +23,7 @@ from ..history._history import _OLD_WAY
 from ..host._run import _Run
 from ._child_handles import _ChildHandle
 from ._step_calls import _check_undo
-from ._undos import _Undo
+from ._undos import _give_undo, _Undo
 from ._votes import _VOTE_KIND
 
 
@@ -69,7 +69,8 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
                 f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
                 f" has started task '{earlier.id}' there, with the kind '{earlier.check}'; {_OLD_WAY}")
     started = handle(flow, entry, hint)
-    started.undo, started.call_id, started.is_shielded = undo, call_id, flow.scope.is_shielded
+    _give_undo(flow, started, undo)
+    started.call_id, started.is_shielded = call_id, flow.scope.is_shielded
     if flow.run.mode.has_exact_kind and not is_detached:
         flow.steps.effects.append(started)
     return started

@@ -14,15 +14,13 @@ from ..._codec._hints import _function_in, _signature_of
 from ..._codec._kinds import Kind, _error_classes, _ErrorClasses
 from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
-from ..._stored._entries import _EntryKind
-from ..._stored._entry_values import _Announcement
 from ..._stored._old_releases import _Feature, _LooseAnnotation
 from ..flow._flow import _Flow
 from ..flow._names import _CallId
 from ..flow._scopes import _id_or_inherited
 from ..flow._tries import _result_hint, _Step
 from ..history._history import _OLD_WAY
-from ._undos import _refuse_inside_undo, _Undo
+from ._undos import _give_undo, _has_announced_undo, _refuse_inside_undo, _Undo
 
 _Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
 
@@ -101,7 +99,7 @@ def _checked_limits(flow: _Flow, name: str, options: Json) -> tuple[float | None
 def _check_undo(flow: _Flow, entry: str, undo: _Undo | None) -> None:
     """Ends the run unless a call may have this undo, or may lack one."""
     if undo is None:
-        if _Announcement.parse(flow.history.text(_EntryKind.ANNOUNCED.entry(entry))).has_undo:
+        if _has_announced_undo(flow, entry):
             raise flow.run.wrong_version(f"'{entry}' has no undo, but an earlier run has begun it with one; {_OLD_WAY}")
         return
     flow.run.require_exact_kind(f"an undo for '{entry}'")
@@ -157,7 +155,8 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     entry = flow.names.of_step(name, work, args, keywords, is_at_most_once, call_id)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     _check_undo(flow, entry, undo)
-    step.undo, step.call_id, step.ignores_cancel = undo, call_id, ignores_cancel
+    _give_undo(flow, step, undo)
+    step.call_id, step.ignores_cancel = call_id, ignores_cancel
     if returns is _UNSET and not flow.rules.trusts_annotations:
         step.loose = _LooseAnnotation(entry, work, hint, flow.run.acts_as_0_4)
     if timeout is not None:

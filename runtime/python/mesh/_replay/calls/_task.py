@@ -35,7 +35,7 @@ from ._other_tasks import _OtherTask
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _start_step, _StepOptions
 from ._timers import _comes_in_time, _sleep, _start_timer
-from ._undos import _Undo
+from ._undos import _drop_undos, _Undo
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
 if TYPE_CHECKING:
@@ -134,7 +134,7 @@ class Task(_BaseTask):
             step = _start_step(flow, name, work, args, keywords, _StepOptions(
                 retries=retries, backoff=backoff, returns=returns, timeout=timeout, final_failure=final_failure,
                 at_most_once=at_most_once))
-        step.context = None
+        step.context, step.blocks_handler = None, True
         return step.get()
 
     @overload
@@ -383,6 +383,18 @@ class Task(_BaseTask):
         """
         self._flow.check_call()
         _finish(self._endings.unwind())
+
+    def drop_undos(self, pending: Pending[Any] = _UNSET) -> None:
+        """Lets work stand: drops all undos so far, or that of one step or child. It needs an exact kind.
+
+        Use it at a point of no return. It never raises Cancelled, and it neither stops nor spares running work.
+        """
+        with self._flow.call() as flow:
+            flow.run.require_exact_kind("drop_undos()")
+            if flow.run.mode.is_exact and not flow.run.has(_Feature.STANDING_WORK):
+                raise flow.run.refuse("the handler uses drop_undos(), for which all peers need release 0.7; finish the"
+                                      " upgrade, and retry this task")
+            _drop_undos(flow, pending, is_stored=flow.run.mode.is_exact)
 
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""

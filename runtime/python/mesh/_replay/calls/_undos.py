@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+import contextvars
 import inspect
-from typing import Any, Awaitable, Callable, Generic
+import itertools
+from typing import Any, Awaitable, Callable, Coroutine, Generic
 
+from ..._codec._classes import _UNSET
 from ..._core._errors import WrongVersion, _describe, _flat_name, _Left, _text_of
 from ..._core._values import T
-from ..._stored._entries import _EntryKind
-from ..flow._flow import _Flow
-from ..flow._pending import _Effect
-from ..flow._scopes import _current_scope, _Scope, _shielded
+from ..._stored._entries import _EntryKind, _kind_of
+from ..._stored._entry_values import _Announcement
+from ..._stored._old_releases import _Feature
+from ..flow._flow import _GIVEN_BACK, _Flow
+from ..flow._pending import Pending, _Effect
+from ..flow._scopes import _inside_scope, _Scope, _shielded
 from ..flow._tries import _awaited_value_of, _Step
 
 
@@ -31,12 +36,71 @@ class Undone(Generic[T]):
 
 
 _Undo = Callable[[Undone[Any]], object]
-_UndoRunner = Callable[[_Flow, _Effect[Any]], Awaitable[None]]
+_UndoRunner = Callable[[_Flow, _Effect[Any]], Coroutine[Any, Any, None]]
 
 
 def _refuse_inside_undo(flow: _Flow, what: str) -> None:
     if undone := flow.scope.undone:
         raise flow.run.refuse(f"the undo of '{undone}' uses {what}; leave that out, because an undo is final")
+
+
+def _has_announced_undo(flow: _Flow, call: str) -> bool:
+    return _Announcement.parse(flow.history.text(_EntryKind.ANNOUNCED.entry(call))).has_undo
+
+
+def _give_undo(flow: _Flow, effect: _Effect[Any], undo: _Undo | None) -> None:
+    if _EntryKind.STANDS.entry(effect._name) in flow.history:
+        effect.stands = True
+    elif undo:
+        effect.undo, effect.variables, effect.order = undo, contextvars.copy_context(), len(flow.steps.effects)
+        flow.undoable.append(effect)
+
+
+def _drop_undos(flow: _Flow, pending: object, is_stored: bool) -> None:
+    """pending: _UNSET for all calls so far"""
+    _refuse_inside_undo(flow, "drop_undos()")
+    if pending is _UNSET:
+        effects, flow.undoable = flow.undoable, []
+    elif isinstance(pending, _Effect) and pending._flow is flow:
+        effects = [pending]
+    else:
+        what = pending._entry() if isinstance(pending, Pending) else pending
+        raise flow.run.refuse(f"drop_undos() has got {what!r:.120}, which is no step or child of this run; give it what"
+                              " start() or child() has returned, or no argument for all calls so far")
+    dropped = [it for it in effects if it.undo and not (it.is_undone or _is_unwound_later(flow, it))]
+    for effect in dropped:
+        effect.undo, effect.variables, effect.stands = None, None, True
+    if dropped and is_stored:
+        flow.dropped += dropped
+        if flow.history.is_at_end():
+            flow.check_replayed(None)
+
+
+def _is_unwound_later(flow: _Flow, effect: _Effect[Any]) -> bool:
+    """Returns whether older code has kept an undo, and has gone on to unwind() or to an ending."""
+    return flow.history.last_unwind in flow.history.unreplayed and not _is_added(flow, effect)
+
+
+def _is_added(flow: _Flow, effect: _Effect[Any]) -> bool:
+    """Returns whether a call has begun without its undo, and no run has finished that undo."""
+    return not (_has_announced_undo(flow, effect._name) or _EntryKind.UNDONE.entry(effect._name) in flow.history)
+
+
+def _guard_added_undo(flow: _Flow, due: list[_Effect[Any]]) -> None:
+    """Lets the added undos at the head of a list stand, if the first one shows that older code has passed them."""
+    def let_stand() -> None:
+        calls = [it for it in flow.names.used - earlier
+                 if _kind_of(it) in (_EntryKind.STEP, _EntryKind.CHILD) and not it.startswith("mesh.")]
+        is_known = any(history.has_trace(it) or _EntryKind.ANNOUNCED.entry(it) in history for it in calls)
+        oldest = history.position(next(iter(history.unreplayed), ""))
+        if not (flow.run.end or is_known or 0 <= oldest < history.position(history.last_unwind)):
+            for effect in itertools.takewhile(lambda it: _is_added(flow, it), due):
+                history.store(_EntryKind.STANDS.entry(effect._name))
+            raise flow.run.leave(_GIVEN_BACK)
+
+    history, earlier = flow.history, set(flow.names.used)
+    if flow.run.has(_Feature.STANDING_WORK):
+        flow.on_unreplayed = let_stand
 
 
 def _is_kept(flow: _Flow, effect: _Effect[Any]) -> bool:
@@ -64,22 +128,23 @@ def _due_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
 
 def _scope_of_undo(effect: _Effect[Any], around: _Scope) -> _Scope:
     """around: the scope of the ending, or of the unwind()"""
-    return _Scope(
-        undone=effect._name, call_id=effect.call_id, shields=1,
-        heard=around.heard,
-        variables=None)  # an undo shares those of the code around it, and gets none from its call
+    return _Scope(undone=effect._name, call_id=effect.call_id, shields=1, heard=around.heard,
+                  variables=effect.variables)
 
 
 async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner) -> None:
     """Call it as a part of the handler. An exception of an undo ends the run."""
     for effect in due:
         effect.is_undone = True  # another branch may unwind, too
-    around = flow.scope
+    history = flow.history
     with flow.host.holding_cancels():
-        for effect in due:
-            _current_scope.set(_scope_of_undo(effect, around))
+        for at, effect in enumerate(due):
+            if history.last_unwind and not history.is_replayed() and _is_added(flow, effect):
+                if history.last_unwind in history.unreplayed or history.last_undone in history.unreplayed:
+                    continue  # older code has gone on without it
+                _guard_added_undo(flow, due[at:])
             try:
-                await run_one(flow, effect)
+                await _inside_scope(_scope_of_undo(effect, flow.scope), run_one(flow, effect))
             except (_Left, GeneratorExit):
                 raise
             except BaseException as error:
@@ -90,7 +155,7 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner)
                                            " cause, and retry its failed child, if any, and this task",
                                            error) from error
             finally:
-                _current_scope.set(around)
+                flow.on_unreplayed = bool
 
 
 async def _call_undo(flow: _Flow, effect: _Effect[Any]) -> None:
@@ -98,7 +163,7 @@ async def _call_undo(flow: _Flow, effect: _Effect[Any]) -> None:
     key = flow.steps.key_of(effect) if isinstance(effect, _Step) else await flow.id_of_child(effect._name)
     has_result = history.has_result(effect._name)
     was = Undone(key, has_result, (await flow.result_of(effect)).get() if has_result else None)
-    returned = effect.undo and flow.scope.call(effect.undo, was)
+    returned = effect.undo and effect.undo(was)
     if flow.run.is_async:
         await _awaited_value_of(returned)
     elif inspect.isawaitable(returned):

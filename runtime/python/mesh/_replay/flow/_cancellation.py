@@ -83,6 +83,8 @@ class _Cancellation(abc.ABC):
             not isinstance(pending, _Signal) and any(0 <= position(it) < cancel for it in outcomes))
 
     def check_may_await(self, pending: Pending[Any]) -> None:
+        if _current_scope.get().is_shielded:
+            return
         if self.is_unwinding or (self.is_seen and self.is_sticking() and not self.may_await(pending)):
             self.check_may_start()
 

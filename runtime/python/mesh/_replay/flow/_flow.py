@@ -33,6 +33,7 @@ from ._tries import _current_try, _Step, _Try
 from ._turns import _Turns, _Wait
 
 _STOPPED: Json = {"waitFor": []}  # only takes the handler out of its calls; _ExactEndings goes on from there
+_GIVEN_BACK: Json = {"waitFor": []}  # the run sends its requests, and leaves the task to the next run
 
 
 class _Flow:
@@ -64,7 +65,8 @@ class _Flow:
         self.names = naming(self.history, rules, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = cancellation(self.history, self.steps)
-        self.turns = _Turns(self.steps, self.signals, self.cancels, self.cross_border, self._settle_for_cancel)
+        self.turns = _Turns(self.steps, self.signals, self.cancels, self.cross_border, self._settle_for_cancel,
+                            self.values.warn)
         self.mailbox = _Mailbox(self.turns, self.signals, self.cancels, self.cross_border)
         self.store_key_state: Callable[[], object] = bool  # at each border of an exact run
         self.use_plain_host()
@@ -79,6 +81,10 @@ class _Flow:
         self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self.versions: dict[str, bool] = {}  # the answers that the handler has got, by their marks
         self.child_ids: dict[str, str] = {}  # those that the handler has chosen, by the entries of the children
+        self.undoable: list[_Effect[Any]] = []  # the calls with an undo since the handler has last dropped all
+        self.dropped: list[_Effect[Any]] = []  # the calls whose entries STANDS the next border stores
+        self.on_unreplayed: Callable[[], object] = bool  # may end the run at the border, in place of a wrong version
+        self._put_off: _Settling | None = None
         self._thread = None if run.is_async else threading.current_thread()
         self._is_in_call = False
 
@@ -99,6 +105,7 @@ class _Flow:
         """Breaks the reference cycles of a run that has ended, which spares the garbage collector most of its work."""
         self.steps.all.clear()
         self.steps.effects.clear()
+        self.undoable.clear()
         self.store_key_state, self.run.on_stopping = bool, None
         self.cancels.known.clear()
         self.on_claim.clear()
@@ -144,6 +151,7 @@ class _Flow:
             raise self.run.refuse("the condition of until() makes a call of its task; let it only read variables")
         if self._is_in_call or not self.is_own_caller():
             raise self.refuse_caller()
+        self.mailbox.note_call()
         self.note_call()
         self.run.check_goes_on()
         if pending:
@@ -164,6 +172,7 @@ class _Flow:
                                   " use start(), child(), timer() or next_signal() in each run")
 
     def check_may_compensate(self) -> None:
+        self.mailbox.note_call()
         if self.unhandled and self.history.is_replayed():  # other code may succeed
             raise self.run.wrong_version(_text_of(self.unhandled))
 
@@ -213,7 +222,7 @@ class _Flow:
     # -- settling
 
     def _settling(self, is_for_return: bool = False) -> _Settling:
-        return _Settling(self.host, lambda: self.check_replayed(None), is_for_return)
+        return _Settling(self.host, lambda: self.check_replayed(None), is_for_return, self.mailbox.is_unshielded())
 
     async def settle(self, is_for_return: bool = False) -> None:
         if self.history.is_replayed():  # or else an earlier run has gone on from this settling
@@ -229,8 +238,17 @@ class _Flow:
             self.history.check_knows_wait_ahead(call)
         self.cross_border(call)
         if not (may_wait or self._settling().is_over()):
+            self._put_off = self._settling()
             raise self.run.leave(_STOPPED)
         await self.settle()
+
+    async def settle_and_hand_over(self) -> _Left:
+        """Settles for a call that could not wait, and gets the cancel in the next run. Returns what to raise."""
+        if self._put_off:
+            await self._put_off.finish()
+        while self.steps.running:
+            await self.host.await_work(None)
+        return await self.turns.hand_over()
 
     # -- the border between the replay and new work
 
@@ -273,6 +291,7 @@ class _Flow:
         if not self.history.is_replayed():
             if self.history.is_at_ending():
                 raise self.run.leave(_STOPPED)
+            self.on_unreplayed()
             what = "has ended" if call is None else f"asks for '{_EntryKind.START.subject(call)}'"
             raise self.run.wrong_version(self.history.left_out(what))
         self.names.store_note()
@@ -285,6 +304,11 @@ class _Flow:
         self.failures.store()
         self.steps.store_unseen_failures()
         self.signals.store_marks()
+        if self.dropped:
+            self.history.add_exact_mark()
+            for effect in sorted(self.dropped, key=lambda it: it.order):
+                self.history.store(_EntryKind.STANDS.entry(effect._name))
+            self.dropped.clear()
         self.steps.lost.start_timers()
 
     def store_stop(self, effect: _Effect[Any]) -> bool:

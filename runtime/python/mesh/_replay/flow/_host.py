@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 from typing import Any, Awaitable, Callable, ContextManager
 
 from ..._core._errors import _Left
@@ -49,12 +50,15 @@ class _Host:
 
     def _hear(self, hearing: _Hearing, wait: _Wait) -> None:
         turns, mailbox = self.turns, self.mailbox
+        for step in wait.sources[:1]:
+            if isinstance(step, _Step) and step.context is None:  # its tries must not see the listener's variables
+                step.context = contextvars.copy_context()
         mailbox.paused, turns.open = turns.open, []
         error = hearing.scope.call(_finish, mailbox.hear(hearing))
         _current_scope.set(wait.scope._replace(heard=hearing.scope.heard))  # the handler inherits this mark
         turns.open, mailbox.paused = mailbox.paused, []
         if error is not None:
-            raise mailbox.fail(error)
+            raise mailbox.fail(hearing, error)
         turns.steps.run.check_goes_on()
 
     async def perform(self, request: Awaitable[T]) -> T:

@@ -2,15 +2,25 @@
 
 from __future__ import annotations
 
+import math
 import time
+from typing import NamedTuple
 
 from ..._stored._entries import _EntryKind
 from ..history._history import _History
-from ._tries import _Step
+from ._tries import _Step, _Try
+
+
+class _Straggler(NamedTuple):
+    """A try whose work has outlasted its end."""
+
+    tried: _Try
+    ended_at: float  # by the run's clock
+    really_ended_at: float  # the clock of a kit stands still
 
 
 class _LostTries:
-    """Gives the try of a dead worker, and one that has timed out, some time to end before anything is undone."""
+    """Gives the try of a dead worker, and a _Straggler, some time to end before anything is undone."""
 
     PATIENCE = 30  # seconds
     GRACE = 0.25  # the seconds that a try gets to stop after its time-out, before its run ends
@@ -19,6 +29,13 @@ class _LostTries:
     def __init__(self, history: _History) -> None:
         self._history = history
         self._untimed: dict[_Step, None] = {}  # the steps with a lost try that has no timer yet
+        self._stragglers: dict[_Step, list[_Straggler]] = {}
+
+    def follow(self, failed: _Try) -> None:
+        """Learns of a try that has ended without a result. Thread-safe."""
+        if failed.has_timed_out or failed.jobs:
+            straggler = _Straggler(failed, self._history.run.clock(), time.monotonic())
+            self._stragglers.setdefault(failed.step, []).append(straggler)
 
     def meet(self, step: _Step) -> None:
         history = self._history
@@ -30,7 +47,7 @@ class _LostTries:
 
     def _is_known(self, step: _Step) -> bool:
         """The failure of one try says nothing about another, but a supplied failure does."""
-        return step.name in self._history or _EntryKind.SUPPLIED.entry(step.name) in self._history
+        return step.stands or step.name in self._history or _EntryKind.SUPPLIED.entry(step.name) in self._history
 
     def lacks_timer(self, step: _Step) -> bool:
         return step in self._untimed and not self._is_known(step)
@@ -48,23 +65,26 @@ class _LostTries:
         return [it for it in timers if it not in self._history]
 
     def works_here(self, step: _Step) -> bool:
-        """Returns whether a try that has timed out in this run is still worth a wait."""
-        return any(it.is_working and self._history.run.clock() < at + self.PATIENCE for it, at in step.timed_out)
+        """Returns whether a straggler is still worth a wait."""
+        return self._works_within(step, self.PATIENCE)
 
-    async def await_stops(self, steps: list[_Step]) -> None:
-        """Waits briefly for the tries that have just timed out, so that those which stop need no timer."""
-        run, tries = self._history.run, [it for step in steps if step.undo for it in step.timed_out]
-        for _ in range(self.POLLS):  # the clock of a kit stands still
-            if not any(it.is_working and run.clock() < at + self.GRACE for it, at in tries):
-                return
-            await run.aside(time.sleep, self.GRACE / self.POLLS)
+    def _works_within(self, step: _Step, seconds: float) -> bool:
+        return not step.stands and any(
+            it.tried.is_working and self._history.run.clock() < it.ended_at + seconds
+            and time.monotonic() < it.really_ended_at + seconds for it in self._stragglers.get(step, ()))
 
-    def leave_behind(self, steps: list[_Step]) -> None:
-        """Tells later runs of the timed-out tries that outlive this one."""
-        for step in steps:
-            if step.timed_out and step.undo and self.works_here(step):
-                self._untimed[step], step.timed_out = None, ()
+    async def await_stops(self) -> None:
+        """Waits briefly for the new stragglers, so that those which stop need no timer."""
+        while any(it.undo and self._works_within(it, self.GRACE) for it in self._stragglers.copy()):
+            await self._history.run.aside(time.sleep, self.GRACE / self.POLLS)
+
+    def leave_behind(self) -> None:
+        """Tells later runs of the stragglers that outlive this one."""
+        for step in self._stragglers.copy():
+            if step.undo and self.works_here(step):
+                self._untimed[step] = None
+                del self._stragglers[step]
                 self.start_timers()
 
     def may_act(self, step: _Step) -> bool:
-        return not self._is_known(step) and (step.lost > 0 or any(it.is_working for it, _ in step.timed_out))
+        return not self._is_known(step) and (step.lost > 0 or self._works_within(step, math.inf))

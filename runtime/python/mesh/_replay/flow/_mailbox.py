@@ -11,6 +11,8 @@ from ..._core._errors import _is_cancel
 from ..._core._values import Json
 from ..._core._waiting import _Outcome
 from ..._stored._entries import _EntryKind, _signal_in
+from ..._stored._entry_values import _Heard
+from ..._stored._old_releases import _Feature
 from ._cancellation import _Cancellation
 from ._pending import Pending
 from ._scopes import _current_scope, _Scope
@@ -29,6 +31,7 @@ class _Listener:
         self.call = call
         self.next = ask()
         self.context = contextvars.copy_context()
+        self.is_shielded = _current_scope.get().is_shielded
 
 
 class _Hearing(NamedTuple):
@@ -46,6 +49,7 @@ class _Mailbox:
                  cross_border: Callable[[str], None]) -> None:
         self.listeners: dict[str, _Listener] = {}  # by the names of their signals, oldest first
         self.running = ""  # the signal whose listener has not returned yet
+        self.skipped_cleanup = ""  # the name of the listener whose failure has cut a clean-up short
         self.paused: list[_Wait] = []  # the wait on whose stack a plain listener runs
         self.is_testing = False  # whether the condition of an until() runs
         self.turns = turns
@@ -57,6 +61,8 @@ class _Mailbox:
         self._unmet: collections.deque[str] | None = None  # the entries HEARD of earlier runs
         self._deafness = 0  # the reasons for which no wait has a place
         self._failure: BaseException | None = None
+        self._failed_name = ""
+        turns.steps.has_listeners = self.listeners.__len__
 
     def close(self) -> None:
         self.listeners.clear()
@@ -74,7 +80,7 @@ class _Mailbox:
 
     def check_unheard(self, wait: _Wait) -> None:
         for signal in wait.signals:
-            if signal._name in self.listeners:
+            if signal._name in self.listeners and not wait.scope.undone:
                 raise self._run.refuse(f"the handler both listens to the signal '{signal._name}' and waits for it;"
                                        " close the listener first, or wait with until()")
             if any(it._name == signal._name for other in self.paused if other is not wait for it in other.signals):
@@ -98,6 +104,15 @@ class _Mailbox:
         """Learns that the handler has ended."""
         self.listeners.clear()
         self._deafness += 1
+
+    def note_call(self) -> None:
+        """Learns of a call of the handler, which comes in vain after the failure of a listener."""
+        if self._run.end is _LISTENER_FAILED:
+            self.skipped_cleanup = self._failed_name
+
+    def is_unshielded(self) -> bool:
+        """Returns whether a listener runs outside uncancellable(), and pauses only waits that are inside."""
+        return bool(self.running) and self._heard(self.running).is_unshielded
 
     def take_failure(self) -> _Outcome | None:
         """Returns the exception of a listener as the handler's own, and lets the run go on to its ending."""
@@ -143,9 +158,11 @@ class _Mailbox:
         self.turns.begin_again()
         return None if error is not None and _is_cancel(error) and self._cancels.is_seen else error
 
-    def fail(self, error: BaseException) -> BaseException:
+    def fail(self, hearing: _Hearing, error: BaseException) -> BaseException:
         """Ends the handler for the exception of a listener, unless the run has ended. Returns what to raise."""
-        self._failure = error
+        self._failure, self._failed_name = error, hearing.signal._name
+        if not self._run.end and any(it.scope.is_shielded and not it.is_time_limit for it in self.turns.open):
+            self.skipped_cleanup = self._failed_name
         return self._run.left() if self._run.is_lost else self._run.leave(_LISTENER_FAILED)
 
     # -- the rules
@@ -164,10 +181,20 @@ class _Mailbox:
         """Returns the scope of the open wait with the fewest shields."""
         return min((it.scope for it in self.turns.open), key=lambda it: it.shields)
 
+    def _heard(self, signal: str) -> _Heard:
+        return _Heard.parse(self._history.text(_EntryKind.HEARD.entry(signal)))
+
+    def _sheds_shield(self, listener: _Listener) -> bool:
+        """Returns whether a new call of a listener is outside the uncancellable() of the waits that it pauses."""
+        position, signal = self._history.position, listener.next._entry()
+        is_after_cancel = self._cancels.is_seen or 0 <= position(_EntryKind.CANCEL.entry()) < position(signal)
+        return (self._weakest_scope().is_shielded and not (listener.is_shielded or is_after_cancel)
+                and self._run.has(_Feature.LISTENER_SCOPES))
+
     def _scope_of(self, listener: _Listener, signal: _Signal) -> _Scope:
         return _Scope(
             heard=signal._entry(),
-            shields=self._weakest_scope().shields,  # inherited from the waits that the listener pauses
+            shields=0 if self._heard(signal._entry()).is_unshielded else self._weakest_scope().shields,
             variables=listener.context if self._run.is_async else None)  # a plain one shares those of the handler
 
     def _stored(self) -> _Listener | None:
@@ -175,7 +202,7 @@ class _Mailbox:
         history = self._history
         if self._unmet is None:
             self._unmet = collections.deque(it for it in history.unreplayed if it.startswith(_EntryKind.HEARD.prefix))
-        if not self._unmet or history.text(entry := self._unmet[0]) != self.turns.place():
+        if not self._unmet or _Heard.parse(history.text(entry := self._unmet[0])).place != self.turns.place():
             return None
         if not self._cancels.is_seen and 0 <= history.position(_EntryKind.CANCELLED.entry()) < history.position(entry):
             return None
@@ -193,14 +220,14 @@ class _Mailbox:
             return None
         for wait in [turn[0]] if turn else turns.open:
             turns.meet(wait)
-        is_ahead = turn and history.wait_ahead and not turn[0].is_race
+        is_ahead = turn and history.wait_ahead and not (turn[0].is_race or turns.may_lack_waits())
         return listeners[earliest[1]] if history.is_replayed() and not is_ahead else None
 
     def _begin(self, listener: _Listener) -> _Hearing:
         signal, entry = listener.next, _EntryKind.HEARD.entry(listener.next._entry())
         if entry not in self._history:
             self._cross_border(entry)
-            self._history.store(entry, self.turns.place().encode())
+            self._history.store(entry, _Heard(self.turns.place(), self._sheds_shield(listener)).encode())
         self._history.meet_call(entry)
         self.turns.begin_again()
         signal._take_number()

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import contextvars
-from typing import Any, Callable, Iterator, NamedTuple
+import types
+from typing import Any, Callable, Coroutine, Generator, Iterator, NamedTuple
 
 from ..._codec._classes import _UNSET
 from ..._core._blocks import _block
@@ -39,6 +40,32 @@ class _Scope(NamedTuple):
 
 _MAIN_SCOPE = _Scope()
 _current_scope = contextvars.ContextVar("mesh_scope", default=_MAIN_SCOPE)
+_branch_variables: list[contextvars.ContextVar[Any]] = []
+
+
+def _branch_variable(name: str, default: T) -> contextvars.ContextVar[T]:
+    """Makes a variable that describes the running branch, and so stays when that branch enters another scope."""
+    _branch_variables.append(variable := contextvars.ContextVar(name, default=default))
+    return variable
+
+
+@types.coroutine
+def _inside_scope(scope: _Scope, code: Coroutine[Any, Any, None]) -> Generator[Any, None, None]:
+    """Awaits code among the variables of a scope. An asyncio task for it would change the order of the branches."""
+    scope.call(_current_scope.set, scope)
+    for variable in _branch_variables:
+        scope.call(variable.set, variable.get())
+    thrown: BaseException | None = None
+    while True:
+        try:
+            awaited = scope.call(code.send, None) if thrown is None else scope.call(code.throw, thrown)
+        except StopIteration:
+            return
+        try:
+            thrown = None
+            yield awaited
+        except BaseException as error:
+            thrown = error
 
 
 def _set_shields(depth: int) -> None:

@@ -25,6 +25,7 @@ from ..history._history import _Entry, _History
 from ..history._rules import _HandlerRules
 from ..history._stacks import _Stacks
 from ..host._run import _Run
+from ._graces import _Graces
 from ._lost import _LostTries
 from ._pending import Pending, _Effect
 from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
@@ -49,6 +50,8 @@ class _Steps:
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
         self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
         self.rules = rules
+        self.has_listeners: Callable[[], object] = bool
+        self._graces = _Graces(rules.undo_grace_millis)
         self._on_loop: dict[_Step, asyncio.Task[None]] = {}
         self._begun: set[_Step] = set()  # the running steps whose end is sure to come
         self._abandoned: set[_Step] = set()  # whose work on the loop is cancelled
@@ -61,7 +64,7 @@ class _Steps:
 
     def _wake_for_cancel(self) -> None:
         if step := self.blocking:
-            step.interrupt()
+            self._graces.stop(step)
         self._done.put(None)
         if on_end := self.on_end:
             on_end()
@@ -204,12 +207,14 @@ class _Steps:
         self._queued.pop(step, None)
         self.paused.pop(step, None)
 
-    def abandon(self, step: _Step) -> None:
+    def abandon(self, step: _Step, has_grace: bool = False) -> None:
         """Gives a step up, and cancels its work on the event loop."""
         self.give_up(step)
         if step.is_at_most_once and self.run.mode.is_exact:  # a cancel would leave its outcome unknown
             return
-        if step in self._on_loop and self.run.cancel_work(self._on_loop[step]):
+        if step in self._on_loop and has_grace and self._graces.covers(step):
+            self._graces.stop(step)
+        elif step in self._on_loop and self.run.cancel_work(self._on_loop[step]):
             self._abandoned.add(step)
 
     def cancel(self, step: _Step) -> None:
@@ -223,7 +228,10 @@ class _Steps:
     def interrupt(self) -> None:
         self.goes_ahead = False
         for step in self.running:
-            step.interrupt()
+            if step not in self._abandoned:
+                self._graces.stop(step)
+            else:
+                step.interrupt()
 
     def stop_unfinished(self, position: int, spares_shielded: bool = False) -> None:
         """Lets each step without an outcome fail with the cancel, after a settling."""
@@ -316,7 +324,7 @@ class _Steps:
         except BaseException as error:
             if self.run.mode.is_exact:
                 _read_http_bodies(error)
-            self._end(step, error)
+            self._end_failed(current, error)
 
     def _attempt_on_loop(self, current: _Try) -> None:
         """Starts async work on the caller's event loop. A time-out ends the try at once, and cancels the work."""
@@ -330,10 +338,10 @@ class _Steps:
                     await self.history.unsent.late.send_if_lost()
             except BaseException as error:  # a SystemExit would stop the loop
                 if not current.has_timed_out:
-                    self._end(step, error)
+                    self._end_failed(current, error)
 
         def time_out() -> None:
-            self._end(step, current.time_out())
+            self._end_failed(current, current.time_out())
             self.run.cancel_work(task)
 
         def end_unbegun() -> None:
@@ -372,9 +380,15 @@ class _Steps:
         """Returns the milliseconds of the try that ends now; 0 unless the run times its steps."""
         return int(1000 * (self.run.clock() - step.began_at)) if self.run.mode.is_exact else 0
 
+    def _end_failed(self, current: _Try, error: BaseException) -> None:
+        current.was_stopped = bool(current.jobs)
+        self.lost.follow(current)
+        self._end(current.step, error)
+
     def _end(self, step: _Step, outcome: bytes | BaseException) -> None:
         if not isinstance(outcome, bytes):
             step.took_millis = self._took(step)
+        self._graces.end(step)
         self._done.put((step, outcome))
         if on_end := self.on_end:
             on_end()
@@ -387,14 +401,24 @@ class _Steps:
             end = self._done.get(timeout=poll)
         except queue.Empty:
             end = None
-        if poll:
-            await self.history.refresh()  # events during a step come before that step's end
+        count = await self.read_before_ends(poll)
         if end:
             self._record(*end)
-        self.record_ends()
+        self.record_ends(count)
 
-    def record_ends(self) -> None:
-        while not self._done.empty():
+    async def read_before_ends(self, poll: float | None) -> int | None:
+        """Reads the events that come before the ends of steps. Returns for how many ends; None for all."""
+        count = None
+        if self.has_listeners() and not self.run.end:
+            while count != self._done.qsize():  # a read that has begun before an end may lack a signal
+                count = self._done.qsize()
+                await self.history.refresh()
+        elif poll:
+            await self.history.refresh()
+        return count
+
+    def record_ends(self, count: int | None = None) -> None:
+        for _ in range(self._done.qsize() if count is None else count):
             if end := self._done.get():
                 self._record(*end)
 
@@ -409,7 +433,9 @@ class _Steps:
         self._on_loop.pop(step, None)
         is_abandoned = step in self._abandoned
         self._abandoned.discard(step)
-        is_interrupted, step.is_interrupted, step.async_work = step.is_interrupted, False, None
+        self._graces.end(step)
+        is_interrupted = step.is_interrupted or step.has_grace
+        step.is_interrupted, step.has_grace, step.async_work = False, False, None
         if isinstance(outcome, _GivenUp) and step.is_at_most_once and self.run.mode.is_exact:
             outcome = Cancelled(f"step '{step.name}' was stopped before it began")
         history, used = self.history, step.retried - step.forgiven

@@ -17,6 +17,7 @@ from ..._codec._json_forms import _write_json
 from ..._codec._packing import _Place
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _is_beyond_json
+from ..._core._background import _shared
 from ..._core._errors import Cancelled, PermanentFailure, StepStopped, WrongVersion, _flat_name, _Left
 from ..._core._values import _MAX_LARGE_BYTES, _check_size, _checked, _dump
 from ..._core._waiting import _call_on
@@ -26,6 +27,7 @@ from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _LooseAnnotation
 from ..host._run import _Run
 from ._deadlines import _Deadline
+from ._executors import _add_job, _Jobs, _WatchedExecutors
 from ._pending import _Effect, _StepHandle, _Waits
 from ._variables import _StepVariables
 
@@ -51,6 +53,7 @@ class _Step(_Effect[Any], _StepHandle[Any]):
     """A call of step() or start(). The class has the defaults, because most steps keep them."""
 
     context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
+    blocks_handler = False  # whether this is the step() of a plain handler, whose main flow does nothing else meanwhile
     guards_variables = False  # whether _StepVariables applies, if it has no context
     has_async_handler = False
     around: Callable[[], _Around] | None = None  # makes the interceptors of one try
@@ -67,9 +70,9 @@ class _Step(_Effect[Any], _StepHandle[Any]):
     is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
     is_drained = False  # whether a failed attempt waits for it, although it is not wanted
     is_interrupted = False  # whether its present try was told to stop
+    has_grace = False  # whether that try will be told so, unless it ends in time
     is_stopped = False  # whether it has failed with the cancel after a settling
     async_work: asyncio.Task[Any] | None = None  # of its present try
-    timed_out: tuple[tuple[_Try, float], ...] = ()  # such tries, each with the time by the run's clock
     lost = 0  # the number of its timers LOST
     may_use_loop = False  # whether its async work needs no thread that waits for it
     is_async = False  # whether its work is an async function
@@ -129,13 +132,13 @@ class _Step(_Effect[Any], _StepHandle[Any]):
         except TypeError as error:  # without a type, the handler would get a dict for its object
             raise TypeError(f"{error}, and neither an annotation of the work nor returns= names its type") from None
 
-    def blocks_handler(self) -> bool:
-        """Returns whether this is the step() of a plain handler, which does nothing else meanwhile."""
-        return self.context is None
+    def is_spared(self) -> bool:
+        """Returns whether a settling lets the present try finish."""
+        return self.is_shielded or self.is_at_most_once or self.ignores_cancel
 
     def interrupt(self) -> None:
         """Tells the present try to stop, unless it must finish. Plain work has to ask for that. Thread-safe."""
-        if not (self.is_shielded or self.is_at_most_once or self.ignores_cancel):
+        if not self.is_spared():
             self.is_interrupted = True
             if work := self.async_work:
                 self._flow.run.cancel_soon(work)
@@ -197,7 +200,9 @@ class _Try:
         self.number = 1 + step.retried + step.dropped
         step.began_at = step._flow.run.clock()
         self.is_over = False
-        self.is_working = False  # also after its time-out
+        self.is_in_work = False  # also after its time-out
+        self.jobs: _Jobs = set()  # of its async work in executors
+        self.was_stopped = False  # whether it has failed while such jobs were open
         self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
         self.has_timed_out = False  # whether async work was cancelled for that reason
         self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
@@ -218,6 +223,10 @@ class _Try:
             return outcome.get()
         raise self.time_out()
 
+    @property
+    def is_working(self) -> bool:
+        return self.is_in_work or bool(self.jobs)
+
     def beat(self) -> None:
         if self._deadline and self._loop_deadline:
             self._deadline.beat()
@@ -231,7 +240,6 @@ class _Try:
         """Ends the try, and returns its failure."""
         with self.lock:
             self.is_over = self.has_timed_out = True
-        self.step.timed_out += ((self, self.step._flow.run.clock()),)
         return self._timeout_error()
 
     def _timeout_error(self) -> Exception:
@@ -253,7 +261,7 @@ class _Try:
 
     def _call(self) -> Any:
         step, before = self.step, _current_try.set(self)
-        self.is_working = True
+        self.is_in_work = True
         try:
             self._open_interceptors()
             returned = self._variables.watch(self._work) if self._variables else self._work()
@@ -273,7 +281,7 @@ class _Try:
         finally:
             _current_try.reset(before)
             with self.lock:
-                self.is_over, self.is_working = not self.rest, False
+                self.is_over, self.is_in_work = not self.rest, False
 
     def _work(self) -> Any:
         return self.step.loose.call(self.step.work) if self.step.loose else self.step.work()
@@ -288,13 +296,14 @@ class _Try:
         run = self.step._flow.run
         if run.is_over():
             raise _Left()
-        if self.step.is_interrupted:
+        if self.step.is_interrupted or self.step.has_grace:
             raise _GivenUp()
         if self.has_timed_out or (self._deadline and self._deadline.left() <= 0):
             raise self._timeout_error()
 
     async def call_on_loop(self) -> Any:
-        self.is_working = True
+        self.is_in_work = True
+        _watch_executors(self.step._flow.run)
         try:
             if not self.rest:
                 self._open_interceptors()
@@ -306,7 +315,7 @@ class _Try:
             raise
         finally:
             with self.lock:
-                self.is_over, self.is_working = True, False
+                self.is_over, self.is_in_work = True, False
 
     def _open_interceptors(self) -> None:
         """Raises unless the work may still begin, because an interceptor may block for long."""
@@ -344,6 +353,16 @@ class _Try:
 _current_try: contextvars.ContextVar[_Try | None] = contextvars.ContextVar("mesh_try", default=None)
 
 
+def _jobs_of_try() -> _Jobs | None:
+    current = _current_try.get()
+    return current.jobs if current and current.is_in_work and current.step._flow.run.mode.is_exact else None
+
+
+def _watch_executors(run: _Run) -> None:
+    if run.mode.is_exact:
+        _WatchedExecutors.install(run.loop or _shared.loop(), _jobs_of_try)
+
+
 def _value_of(returned: Any, run: _Run, is_cancellable: bool = True,
               on_start: Callable[[asyncio.Task[Any]], object] = bool) -> Any:
     """Returns what a handler or the work of a step has returned, or the value of that future or coroutine."""
@@ -352,6 +371,7 @@ def _value_of(returned: Any, run: _Run, is_cancellable: bool = True,
     if isinstance(returned, concurrent.futures.Future):
         return _value_of(returned.result(), run, is_cancellable, on_start)
     if inspect.isawaitable(returned):
+        _watch_executors(run)
         return _value_of(run.await_on_loop(returned, is_cancellable, on_start), run, is_cancellable, on_start)
     return returned
 
@@ -360,5 +380,7 @@ async def _awaited_value_of(returned: Any) -> Any:
     """Is _value_of() for a caller on the event loop."""
     while type(returned) not in _BUILT_IN_VALUES and (
             inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future)):
-        returned = await (returned if inspect.isawaitable(returned) else asyncio.wrap_future(returned))
+        if not inspect.isawaitable(returned):
+            returned = asyncio.wrap_future(_add_job(_jobs_of_try(), returned))
+        returned = await returned
     return returned

@@ -56,9 +56,11 @@ class _Turns:
     """
 
     MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
+    MANY_CALLS = 32  # from here on, an ending avoids a replay for each call
 
     def __init__(self, steps: _Steps, signals: _Signals, cancels: _Cancellation,
-                 cross_border: Callable[[str], None], settle: Callable[[str], Awaitable[None]]) -> None:
+                 cross_border: Callable[[str], None], settle: Callable[[str], Awaitable[None]],
+                 warn: Callable[[str], None]) -> None:
         self.open: list[_Wait] = []  # oldest first
         self.steps = steps
         self.outlast: Callable[[Json], Awaitable[None]] | None = None  # parks the run at an end that is a wait
@@ -68,6 +70,7 @@ class _Turns:
         self._cancels = cancels
         self._cross_border = cross_border
         self._settle = settle  # for a call that the cancel is due to
+        self._warn = warn
         self._unsettled: _Wait | None = None  # has the next turn, but needs a settling first
         self._has_settled = False  # since the last turn
         self._contested = 0  # the turns at which several waits were open
@@ -195,7 +198,7 @@ class _Turns:
             if not (turn in self._history or is_barred or self._keeps_its_place(wait, position)):
                 self._signals.marks[turn] = wait.call.encode()
             self._contested += 1
-            if len(self._history.wait_ahead) >= _MAX_AWAITED:  # a full note may lack this wait
+            if self.may_lack_waits():
                 self._history.wait_ahead.clear()
             has_crossed = False
         self.open.remove(wait)
@@ -212,6 +215,14 @@ class _Turns:
                     self._cancels.deliver(wait.call, wait.scope)
                 else:
                     self._cancels.before_winner(wait.call, wait.scope)
+
+    def may_lack_waits(self) -> bool:
+        """Returns whether the wait ahead is so long that it may have had no room for some of the open waits."""
+        room = _MAX_AWAITED - 1 if self._is_wide() else _MAX_AWAITED
+        return len(self.open) > 1 and len(self._history.wait_ahead) >= room
+
+    def _is_wide(self) -> bool:
+        return self._run.mode.is_exact and self._run.has(_Feature.WIDE_WAITS)
 
     def is_simple(self, wait: _Wait) -> bool:
         """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
@@ -282,7 +293,7 @@ class _Turns:
         due = await self.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
         if not steps.running:
             retries = [it.retry_timer() for it in (*own, *steps.paused)]
-            return await self.wait_for(events + retries + [it._entry() for it in listened])
+            return await self.wait_for(self._widened(events + retries + [it._entry() for it in listened]))
         if due or (oldest.call, self._contested) != self._noted:
             steps.goes_ahead = awaited == due and due[0].is_repeatable and self._may_go_ahead()
             if due and not (steps.goes_ahead or listened) and self._can_keep_window(oldest):
@@ -298,6 +309,17 @@ class _Turns:
             await host.await_work(poll if events or listened or steps.paused else None)
         self._run.check_goes_on()
         await self._history.read_cancel()
+
+    def _widened(self, events: list[str]) -> list[str]:
+        """Lets each of some events end a wait, even if the mesh does not take that many."""
+        events = list(dict.fromkeys(events))
+        if len(events) <= _MAX_AWAITED or not self._run.mode.is_exact:
+            return events
+        if self._is_wide():
+            return [*events[:_MAX_AWAITED - 1], _EntryKind.MORE.numbered("", len(self._history.read.all))]
+        self._warn(f"the handler waits for more than {_MAX_AWAITED} events at once, and only {_MAX_AWAITED} of them can"
+                   " wake it below feature level 5; finish the upgrade")
+        return sorted(events, key=lambda it: not _kind_of(it).is_timer)
 
     def _can_keep_window(self, wait: _Wait) -> bool:
         """Returns whether signals wait outside the history, and the only open wait is an all() of all steps."""
@@ -326,8 +348,8 @@ class _Turns:
         """Stores all that a run without working steps has, and gives its task back. Returns what to raise."""
         history, awaited = self._history, [it._entry() for wait in self.open for it in self.meet(wait)]
         self._cross_border(history.last_call)
-        await self.steps.lost.await_stops(self.steps.all)
-        self.steps.lost.leave_behind(self.steps.all)
+        await self.steps.lost.await_stops()
+        self.steps.lost.leave_behind()
         history.awaited = _bounded(awaited)
         history.note([])
         await history.flush()
@@ -359,8 +381,10 @@ class _Turns:
     async def wait_for(self, events: list[str]) -> None:
         """Ends the run, unless it is kept alive."""
         if self._run.mode.is_exact:
-            await self.steps.lost.await_stops(self.steps.all)
-            self.steps.lost.leave_behind(self.steps.all)
+            is_undoing = any(it.scope.undone for it in self.open)
+            self._run.undoes_many = is_undoing and len(self.steps.effects) >= self.MANY_CALLS
+            await self.steps.lost.await_stops()
+            self.steps.lost.leave_behind()
         history, end = self._history, {"waitFor": _bounded(events)}
         if history.unsent.uploads:  # their failure must take the place of the wait
             return await history.unsent.upload()

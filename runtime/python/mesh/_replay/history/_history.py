@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import functools
 import itertools
 import math
 from typing import NamedTuple
@@ -88,6 +89,19 @@ class _History:
         traces = (call, start(call), _EntryKind.FAILED.entry(call), _EntryKind.UNSEEN.numbered(call, 1),
                   start(_EntryKind.RETRY.numbered(call, 1)))
         return call in self.begun_steps or any(0 <= self.position(it) < self.first_fresh for it in traces)
+
+    @functools.cached_property
+    def last_unwind(self) -> str:
+        """The latest entry UNWIND of earlier runs; empty if there is none."""
+        return self._last_loaded(_EntryKind.UNWIND)
+
+    @functools.cached_property
+    def last_undone(self) -> str:
+        return self._last_loaded(_EntryKind.UNDONE)
+
+    def _last_loaded(self, kind: _EntryKind) -> str:
+        return next((name for name, it in reversed(self.entries.items())
+                     if name.startswith(kind.prefix) and it.position < self.first_fresh), "")
 
     def is_open_step(self, call: str) -> bool:
         """Returns whether a call has neither an outcome nor the start of a timer or a child."""
@@ -302,6 +316,8 @@ class _History:
         self.entries[request.entry] = _Entry(next(self.positions), value)
         if _is_of_call(request.entry):
             self.last_call, self.awaited = request.entry, []
+        elif _kind_of(request.entry) in (_EntryKind.UNDONE, _EntryKind.STANDS):
+            self.last_call = request.entry
 
     def note_of(self, working: list[str]) -> _Request:
         return _storing(_EntryKind.NOTE.entry(), _WaitNote(working, self.awaited).encode())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from ..._codec._kinds import Kind
-from ..._core._values import Seconds
+from ..._core._values import Seconds, _millis
 
 
 class _HandlerRules(NamedTuple):
@@ -25,6 +25,14 @@ class _HandlerRules(NamedTuple):
     @property
     def do_not_retry(self) -> tuple[type[Exception], ...]:
         return self.policy.do_not_retry if self.policy else ()
+
+    @property
+    def undo_grace_millis(self) -> int:
+        return _millis(self.policy.undo_grace or 0) if self.policy else 0
+
+    @property
+    def keep_alive(self) -> int:
+        return self.policy.keep_alive if self.policy else 0
 
     @property
     def step_retries(self) -> int:

@@ -84,6 +84,7 @@ class _Run:
         self.end: Json | None = None
         self.has_returned = False
         self.is_parked = False  # whether it has reported a wait, and has no later claim
+        self.undoes_many = False  # whether its latest wait is in an undo, and it has started many calls
         self.is_released = False  # whether the mesh has confirmed that the run no longer holds the task
         self.is_stopping = False  # whether the mesh has told of a cancel, which the history then shows
         self.on_stopping: Callable[[], None] | None = None
@@ -413,6 +414,13 @@ class _Run:
 
     def later(self, seconds: float, action: Callable[[], None]) -> None:
         _shared.later(seconds, action)  # without a thread, the handler's next call does the same
+
+    def set_alarm(self, seconds: float, action: Callable[[], None]) -> Callable[[], object]:
+        """Calls an action on a thread of its own, or raises RuntimeError. Returns the function that prevents it."""
+        timer = threading.Timer(seconds, action)
+        timer.name, timer.daemon = "mesh-alarm", True
+        timer.start()
+        return timer.cancel
 
     def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True,
                       on_start: Callable[[asyncio.Task[Any]], object] = bool) -> Any:

@@ -79,7 +79,7 @@ class _ExactHost(_Host):
                 source.is_wanted = False
                 if isinstance(source, _Step):
                     source.is_drained = source.is_at_most_once or not self._is_time_out
-                    self._flow.steps.abandon(source)
+                    self._flow.steps.abandon(source, has_grace=not self._is_time_out)
 
     async def perform(self, request: Awaitable[T]) -> T:
         """Stops all branches during the request. So they keep their order in a run that needs no such request."""
@@ -163,9 +163,7 @@ class _ExactHost(_Host):
             await history.flush()
         if not steps.has_ends():
             await self._bell.wait(poll)
-        if poll:
-            await history.refresh()  # events during a step come before that step's end
-        steps.record_ends()
+        steps.record_ends(await steps.read_before_ends(poll))
 
     # -- for the driver
 
@@ -237,7 +235,7 @@ class _ExactHost(_Host):
     def _start_listener(self, hearing: _Hearing) -> None:
         async def hear() -> None:
             if (error := await self.mailbox.hear(hearing)) is not None and not self.loop.is_ending:
-                self.mailbox.fail(error)
+                self.mailbox.fail(hearing, error)
 
         self.listener = cast(_LoopTask, self.loop.create_task(hear()))
 

@@ -8,11 +8,12 @@ import sys
 from typing import Any, Callable, Coroutine, Generator, Iterator
 
 from ..._core._blocks import _block
+from ..flow._scopes import _branch_variable
 from ..host._run import _Run
 from ._event_loop import _RULE_5, _HandlerLoop, _LoopTimer
 
 # The blocks of uncancellable() around the caller. A time-out that was set inside a block may cut that block.
-_blocks_around: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks_around", default=())
+_blocks_around: contextvars.ContextVar[tuple[object, ...]] = _branch_variable("mesh_blocks_around", ())
 
 
 class _WatchedCoroutine(Coroutine[Any, Any, Any]):
