@@ -28,6 +28,7 @@ const MARKS = new Map(Object.entries({
   version: name => ({ label: `version ${name}` }),
   cancel: (none, id, own) => id === own ? { label: 'told to stop' } : { label: 'cleans up after', task: id },
   unwind: (nth, why) => ({ label: nth ? 'the handler unwinds' : `unwinds after a ${why.split(' ')[0]}` }),
+  stands: name => ({ label: `stands: ${showCall(name)}`, shape: `stands ${shapeOf(name)}` }),
   undone: name => ({ label: `undone: ${showCall(name)}`, shape: `undone ${shapeOf(name)}` }),
   stop: name => ({ label: name.includes(':') ? `cancels child ${showCall(nameIn(name))}` : `stops step ${showCall(name)}` }),
   aside: signal => ({ label: `sets signal ${nameIn(signal)} aside`, shape: `aside ${shapeOf(nameIn(signal))}`, hasValue: true }),

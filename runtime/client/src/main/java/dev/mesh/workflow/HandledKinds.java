@@ -59,6 +59,7 @@ public final class HandledKinds {
         kind.timeout(),
         kind.concurrency(),
         kind.keepAlive(),
+        kind.undoGrace(),
         kind.retention(),
         kind.isOnlyState());
   }

@@ -39,6 +39,7 @@ public final class Kind<P, R> {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
   private static final int CONCURRENCY = 64;
   private static final int MAX_CONCURRENCY = 10_000;
+  private static final Duration MAX_UNDO_GRACE = Duration.ofHours(1);
 
   private enum Rigour {
     LENIENT,
@@ -54,6 +55,7 @@ public final class Kind<P, R> {
 
   private final int concurrency;
   private final int keepAlive;
+  private final Duration undoGrace;
   private final Optional<Duration> retention;
   private final Rigour rigour;
   private final boolean isOnlyState;
@@ -67,6 +69,7 @@ public final class Kind<P, R> {
       Task policy,
       int concurrency,
       int keepAlive,
+      Duration undoGrace,
       Optional<Duration> retention,
       Rigour rigour,
       boolean isOnlyState,
@@ -79,6 +82,7 @@ public final class Kind<P, R> {
     this.policy = policy;
     this.concurrency = concurrency;
     this.keepAlive = keepAlive;
+    this.undoGrace = undoGrace;
     this.retention = retention;
   }
 
@@ -100,7 +104,16 @@ public final class Kind<P, R> {
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE);
     return new Kind<>(
-        payload, result, policy, CONCURRENCY, 0, Optional.empty(), Rigour.LENIENT, false, Set.of());
+        payload,
+        result,
+        policy,
+        CONCURRENCY,
+        0,
+        Duration.ZERO,
+        Optional.empty(),
+        Rigour.LENIENT,
+        false,
+        Set.of());
   }
 
   /** Sets the retries of a task, and of each step that names none: 0 to 100. */
@@ -129,6 +142,7 @@ public final class Kind<P, R> {
         policy,
         concurrency,
         keepAlive,
+        undoGrace,
         retention,
         rigour,
         isOnlyState,
@@ -159,6 +173,7 @@ public final class Kind<P, R> {
         policy,
         count,
         keepAlive,
+        undoGrace,
         retention,
         rigour,
         isOnlyState,
@@ -182,6 +197,30 @@ public final class Kind<P, R> {
         policy,
         concurrency,
         runs,
+        undoGrace,
+        retention,
+        rigour,
+        isOnlyState,
+        permanent);
+  }
+
+  /**
+   * Sets how long a running step with an undo may go on after a cancel or at an ending, so that its
+   * undo does not overtake its request: 0, the default, to 1 hour. The step is then interrupted,
+   * and its task gets a warning. Only for an {@link #exact} kind.
+   */
+  public Kind<P, R> undoGrace(Duration time) {
+    if (time.isNegative() || time.compareTo(MAX_UNDO_GRACE) > 0) {
+      throw new InvalidTaskException(
+          "the undoGrace %s of kind '%s' is not in 0 to 1 hour".formatted(time, name()));
+    }
+    return new Kind<>(
+        payloadType,
+        resultType,
+        policy,
+        concurrency,
+        keepAlive,
+        time,
         retention,
         rigour,
         isOnlyState,
@@ -205,6 +244,7 @@ public final class Kind<P, R> {
         policy,
         concurrency,
         keepAlive,
+        undoGrace,
         Optional.of(time),
         rigour,
         isOnlyState,
@@ -244,6 +284,7 @@ public final class Kind<P, R> {
         policy,
         concurrency,
         keepAlive,
+        undoGrace,
         retention,
         rigour,
         true,
@@ -257,6 +298,7 @@ public final class Kind<P, R> {
         policy,
         concurrency,
         keepAlive,
+        undoGrace,
         retention,
         next,
         isOnlyState,
@@ -270,6 +312,7 @@ public final class Kind<P, R> {
         next,
         concurrency,
         keepAlive,
+        undoGrace,
         retention,
         rigour,
         isOnlyState,
@@ -324,6 +367,10 @@ public final class Kind<P, R> {
 
   public int keepAlive() {
     return keepAlive;
+  }
+
+  public Duration undoGrace() {
+    return undoGrace;
   }
 
   public boolean isStrict() {

@@ -1,6 +1,7 @@
 package dev.mesh.workflow;
 
 import dev.mesh.json.ResultWriter;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.usercode.Returned;
@@ -36,6 +37,11 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
   public KindHandler {
     Objects.requireNonNull(kind);
     Objects.requireNonNull(handler);
+    if (!kind.undoGrace().isZero() && !kind.isExact()) {
+      throw new InvalidTaskException(
+          "kind '%s' has an undoGrace, but only an exact kind has undos; declare it with exact()"
+              .formatted(kind));
+    }
   }
 
   @Override

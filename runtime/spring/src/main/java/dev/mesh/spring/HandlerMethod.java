@@ -146,6 +146,7 @@ record HandlerMethod(
     kind = policy.keepAlive() == 0 ? kind : kind.keepAlive(policy.keepAlive());
     kind = policy.timeout().isEmpty() ? kind : kind.timeout(duration.apply(policy.timeout()));
     kind = policy.retention().isEmpty() ? kind : kind.retention(duration.apply(policy.retention()));
+    kind = policy.undoGrace().isEmpty() ? kind : kind.undoGrace(duration.apply(policy.undoGrace()));
     kind = policy.doNotRetry().length == 0 ? kind : kind.doNotRetry(policy.doNotRetry());
     kind = policy.strict() ? kind.strict() : kind;
     kind = policy.exact() ? kind.exact() : kind;

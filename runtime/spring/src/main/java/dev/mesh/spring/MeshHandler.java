@@ -65,6 +65,9 @@ public @interface MeshHandler {
   /** How many waiting runs each instance keeps alive, so that they go on without a replay. */
   int keepAlive() default 0;
 
+  /** How long a running step with an undo may go on at an ending, like {@code 30s}. */
+  String undoGrace() default "";
+
   /** How long the mesh keeps an ended task, like {@code 7d}. */
   String retention() default "";
 

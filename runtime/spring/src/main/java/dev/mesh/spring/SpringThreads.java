@@ -53,14 +53,10 @@ final class SpringThreads implements ThreadGuard {
   }
 
   @Override
-  public ThreadGuard carrying() {
-    Thread source = Thread.currentThread();
+  public ThreadGuard snapshot() {
     List<Runnable> values =
         VARIABLES.stream().filter(Variable::isCarried).map(Variable::save).toList();
     return () -> {
-      if (source.equals(Thread.currentThread())) {
-        return Optional::empty;
-      }
       List<Runnable> restores = VARIABLES.stream().map(Variable::save).toList();
       values.forEach(Runnable::run);
       return () -> {

@@ -76,7 +76,7 @@ public record Cut(History history, int position, List<String> again, List<String
   public Cut ofExactHistory() {
     List<String> calls =
         again.stream()
-            .filter(it -> !it.equals(EntryNames.EXACT))
+            .filter(it -> !it.equals(EntryNames.EXACT) && !EntryKind.STANDS.matches(it))
             .filter(it -> !EntryKind.UNDONE.matches(it) && !EntryKind.UNWIND.matches(it))
             .toList();
     return new Cut(history.without(EntryKind.BEGUN), position, calls, orphans);

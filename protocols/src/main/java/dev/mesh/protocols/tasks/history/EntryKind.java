@@ -429,6 +429,11 @@ public enum EntryKind {
     return this == RETRY || this == LOST;
   }
 
+  /** Returns whether such an entry begins undos, or ends one. */
+  public boolean isOfUndos() {
+    return this == UNWIND || this == UNWIND_CALL || this == UNDONE;
+  }
+
   public boolean isChild() {
     return this == RUN || this == CHILD;
   }

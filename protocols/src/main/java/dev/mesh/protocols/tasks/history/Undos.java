@@ -20,6 +20,7 @@ public final class Undos {
   public static List<String> pending(History history) {
     return announced(history, Announcement::hasUndo)
         .filter(it -> !history.has(EntryKind.UNDONE.entry(it)))
+        .filter(it -> !history.has(EntryKind.STANDS.entry(it)))
         .filter(it -> !hasUndoneItself(history, it))
         .toList();
   }

@@ -48,6 +48,7 @@ record ExactCut(TaskRecord task, Cut cut) {
     boolean hasCompleted =
         task.end().filter(it -> it.status() == TaskRecord.Status.COMPLETED).isPresent();
     return Undos.pending(cut.history()).stream()
+        .filter(it -> !whole.has(EntryKind.STANDS.entry(it)))
         .filter(it -> unwindsLater && (!hasCompleted || whole.has(EntryKind.UNDONE.entry(it))))
         .findFirst()
         .map(

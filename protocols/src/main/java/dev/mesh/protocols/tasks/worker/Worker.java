@@ -258,11 +258,16 @@ public final class Worker {
    * @return the runs to stop
    */
   public List<AwardId> giveBackIfStopping(AwardId run) {
+    return stopping ? giveBackRunning(run) : List.of();
+  }
+
+  private List<AwardId> giveBackRunning(AwardId run) {
     List<AwardId> stop = new ArrayList<>();
-    Optional<HeldTask> item = find(run).filter(it -> stopping && it.result.isEmpty());
+    Optional<HeldTask> item = find(run).filter(it -> it.result.isEmpty());
     if (item.isPresent()) {
       drop(item.get(), stop);
-      refuse(item.get().award, item.get().ledger, "the peer stops");
+      refuse(
+          item.get().award, item.get().ledger, stopping ? "the peer stops" : "it needs a new run");
     }
     return stop;
   }
@@ -321,7 +326,7 @@ public final class Worker {
   public void ended(Result result, long nanos, long now) {
     AwardId run = new AwardId(result.id(), result.token());
     if (result.outcome() == Outcome.STEP) {
-      giveBackIfStopping(run); // an exact run has ended between two steps
+      giveBackRunning(run); // an exact run has ended between two steps
     }
     held.remove(run);
     boolean hasStarted = running.remove(run);

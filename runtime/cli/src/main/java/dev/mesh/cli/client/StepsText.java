@@ -23,6 +23,7 @@ final class StepsText {
   private final List<String> steps = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
   private final List<String> undone = new ArrayList<>();
+  private final List<String> standing = new ArrayList<>();
   private final List<String> untaken = new ArrayList<>();
 
   /** The pauses before the retries, by step. A pause has an entry for its start and for its end. */
@@ -38,6 +39,7 @@ final class StepsText {
         "no result",
         unfinished.stream().map(it -> CallName.show(it) + " (may have had its effect)").toList());
     text.addLine("undone", folded(text.undone));
+    text.addLine("stands", folded(text.standing));
     text.addLine("retries", text.retries());
     text.addLine("events", folded(text.events));
     text.addLine("untaken", text.untaken);
@@ -62,6 +64,8 @@ final class StepsText {
       addLine("ending", List.of(entry.preview().asUtf8().lines().findFirst().orElse("")));
     } else if (kind == EntryKind.UNDONE) {
       undone.add(kind.subjectOf(name));
+    } else if (kind == EntryKind.STANDS) {
+      standing.add(kind.subjectOf(name));
     } else if (kind == EntryKind.TERMINATED) {
       events.add(name);
       addLine(

@@ -86,6 +86,11 @@ abstract class ForwardingHost implements RunHost {
   }
 
   @Override
+  public void after(Duration time, Runnable action) {
+    host().after(time, action);
+  }
+
+  @Override
   public Instant now() {
     return host().now();
   }

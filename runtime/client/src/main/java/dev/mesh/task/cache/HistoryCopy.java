@@ -3,6 +3,7 @@ package dev.mesh.task.cache;
 import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.task.replay.flow.StartedCalls;
 import dev.mesh.task.replay.host.HistoryPage;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.List;
 final class HistoryCopy {
   private final List<HistoryEntry> entries = new ArrayList<>(0);
   private long bytes;
+  private boolean hasUndos;
 
   /** The token of the run that has told the ledger of this copy. */
   long token;
@@ -24,6 +26,10 @@ final class HistoryCopy {
 
   long bytes() {
     return bytes;
+  }
+
+  boolean mayHaveManyUndos() {
+    return hasUndos && entries.size() > 2 * StartedCalls.MANY;
   }
 
   boolean isMeantBy(CachedPart part) {
@@ -44,6 +50,7 @@ final class HistoryCopy {
     for (HistoryEntry entry : page.entries()) {
       entries.add(compact(entry));
       bytes += History.bytesOf(entry);
+      hasUndos = hasUndos || entry.kind().isOfUndos();
     }
   }
 

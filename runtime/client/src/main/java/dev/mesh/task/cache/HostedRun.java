@@ -40,6 +40,9 @@ final class HostedRun extends ForwardingHost implements Parking {
   /** How long a new run waits for the {@code finally} blocks of an evicted one. */
   private static final long LEAVE_MILLIS = 1_000;
 
+  /** The runs of a kind that are kept for their undos alone. */
+  private static final int MAX_KEPT_FOR_UNDOS = 16;
+
   final HistoryCopy history;
 
   /** When the run has parked, or the worker has last asked about its task. */
@@ -63,6 +66,7 @@ final class HostedRun extends ForwardingHost implements Parking {
 
   // Only for the run's own thread.
   private int maxKept;
+  private boolean isKeptForUndos;
   private Runnable leaveTurn = () -> {};
 
   HostedRun(RunCache cache, Turn first, TaskHandler handler, HistoryCopy history, boolean isCut) {
@@ -84,6 +88,10 @@ final class HostedRun extends ForwardingHost implements Parking {
     maxKept = mayCache && handler instanceof KindHandler<?, ?> it ? it.kind().keepAlive() : 0;
     if (replay.isPresent() && turn.checks.keepsRuns() && handler instanceof KindHandler<?, ?>) {
       maxKept = Integer.MAX_VALUE;
+    }
+    if (maxKept == 0 && mayCache && history.mayHaveManyUndos()) {
+      maxKept = MAX_KEPT_FOR_UNDOS;
+      isKeptForUndos = true;
     }
     if (maxKept > 0) {
       try {
@@ -137,8 +145,8 @@ final class HostedRun extends ForwardingHost implements Parking {
   // ---- parking
 
   @Override
-  public boolean isOffered() {
-    return maxKept > 0;
+  public boolean isOffered(boolean isInManyUndos) {
+    return maxKept > 0 && (isInManyUndos || !isKeptForUndos);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.replay.flow.StartedCalls;
 import dev.mesh.task.replay.host.Parking;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunOutput;
@@ -21,7 +22,9 @@ final class ParkedWait {
 
   /** Stays in a wait until the task is awarded again. Returns false if the run must end. */
   boolean park(Bytes wait) throws InterruptedException {
-    if (!parking.isOffered() || parts.steps.hasThreads()) {
+    boolean isInManyUndos =
+        parts.scopes.isInUndo() && parts.started.all().size() >= StartedCalls.MANY;
+    if (!parking.isOffered(isInManyUndos) || parts.steps.hasThreads()) {
       return false;
     } else if (parts.unsent.hasChunksOutsideSteps() || !parts.threads.isOnHandlerThread()) {
       // The test kit also offers to keep the runs of other kinds.

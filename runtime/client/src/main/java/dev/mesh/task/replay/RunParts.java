@@ -24,6 +24,7 @@ import dev.mesh.task.replay.calls.ReturnedWork;
 import dev.mesh.task.replay.calls.RunValues;
 import dev.mesh.task.replay.calls.StepCalls;
 import dev.mesh.task.replay.calls.StoredDefaults;
+import dev.mesh.task.replay.calls.UndoCalls;
 import dev.mesh.task.replay.calls.WaitCalls;
 import dev.mesh.task.replay.ending.EndingParts;
 import dev.mesh.task.replay.ending.Endings;
@@ -80,7 +81,8 @@ import java.util.function.Supplier;
  *
  * <ul>
  *   <li>which entries each call has: {@link StepCalls}, {@link WaitCalls}, {@link ChildCalls},
- *       {@link OutputCalls}; the state of a key: {@link KeyState}, {@link KeyBatch};
+ *       {@link OutputCalls}, {@link UndoCalls}; the state of a key: {@link KeyState}, {@link
+ *       KeyBatch};
  *   <li>the name of each call: {@link CallNames}, with {@link ExactNaming} or {@link Namesakes};
  *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
  *       {@link RunWarnings};
@@ -128,12 +130,14 @@ final class RunParts {
   final CallChecks checks;
   final KeyState keyState;
   final StepCalls stepCalls;
+  final UndoCalls undoCalls;
   final WaitCalls waitCalls;
   final MailboxCalls mailboxCalls;
   final ChildCalls childCalls;
   final OutputCalls outputCalls;
   final RunReport report;
   final Scopes scopes;
+  final StartedCalls started;
   final RunThreads threads;
 
   final ReturnedWork returned;
@@ -184,10 +188,10 @@ final class RunParts {
             values,
             log,
             threads,
-            new StepTries(end, task.facts().seed()),
+            new StepTries(end, host, warnings, task.facts().seed()),
             present);
     notices = new Notices(history, steps, present);
-    StartedCalls started = new StartedCalls(history);
+    started = new StartedCalls(history);
     intercepted =
         new InterceptedRun(() -> this.task, id, scopes, host.interceptors(), steps.sources);
     cancels = new Cancellation(history, steps, end, () -> ends().cancels(), scopes);
@@ -205,13 +209,14 @@ final class RunParts {
             notices,
             types,
             naming,
+            warnings,
             new ParkedWait(this, parking)::park);
     Outcomes outcomes = new Outcomes(history, cancels);
-    Settling settling = new Settling(history, steps, started, waits, end, warnings);
+    Settling settling = new Settling(history, steps, started, waits, end, warnings, scopes);
     Border border = new Border(history, steps, end, failures, cancels, waits, notices, outcomes);
     gate = new CallGate(end, history, steps, failures, host);
     Listeners listeners =
-        new Listeners(history, gate, border, outcomes, cancels, waits, end, scopes);
+        new Listeners(history, gate, border, outcomes, cancels, waits, end, scopes, host, warnings);
     loop =
         new WaitLoop(history, listeners, outcomes, cancels, border, waits, notices, end, present);
     flow =
@@ -237,6 +242,7 @@ final class RunParts {
             end,
             gate,
             threads,
+            steps,
             observer,
             warnings,
             () -> rules.followsRelease04(host),
@@ -251,6 +257,7 @@ final class RunParts {
             intercepted::wrapStep,
             returned,
             observer);
+    undoCalls = new UndoCalls(calls, history, border);
     waitCalls = new WaitCalls(calls, history);
     mailboxCalls = new MailboxCalls(calls, waitCalls, history, listeners, loop);
     childCalls =
@@ -290,7 +297,9 @@ final class RunParts {
             threads,
             failures,
             keyState,
-            report);
+            report,
+            listeners,
+            host);
   }
 
   /** Switches to the rules of a typed kind, before the handler's first call. */

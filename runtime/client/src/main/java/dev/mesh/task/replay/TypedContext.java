@@ -56,6 +56,16 @@ public abstract sealed class TypedContext extends HandlerContext permits Handler
   }
 
   @Override
+  public void dropUndos() {
+    parts.undoCalls.dropAll();
+  }
+
+  @Override
+  public void dropUndos(Pending<?> call) {
+    parts.undoCalls.drop(call);
+  }
+
+  @Override
   public void heartbeat() {
     parts.steps.tries.checkInside("heartbeat");
     parts.steps.sources.ofThisStep().beat();

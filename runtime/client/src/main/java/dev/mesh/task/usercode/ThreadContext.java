@@ -12,9 +12,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** The context of a handler's thread that its steps see, on whichever thread they run. */
+/** The context of a handler's thread that its steps and undos see, on whichever thread they run. */
 public final class ThreadContext {
-  private final List<UnaryOperator<Callable<byte[]>>> hooks = new CopyOnWriteArrayList<>();
+  /** Gives work a part of the context that the calling thread has now. */
+  private interface Hook {
+    Callable<byte[]> wrap(Callable<byte[]> work, Consumer<String> warnings);
+  }
+
+  private final List<Hook> hooks = new CopyOnWriteArrayList<>();
   private final List<ThreadLocal<?>> variables = new CopyOnWriteArrayList<>();
 
   private final List<Binding<?>> bindings = new CopyOnWriteArrayList<>();
@@ -48,13 +53,13 @@ public final class ThreadContext {
   }
 
   public void add(UnaryOperator<Callable<byte[]>> hook) {
-    hooks.add(hook);
+    hooks.add((work, warn) -> hook.apply(work));
   }
 
   public <T> void add(ThreadLocal<T> variable) {
     if (!variables.contains(variable)) {
       variables.add(variable);
-      add(work -> within(new Binding<>(variable, variable.get()), work));
+      hooks.add((work, warn) -> within(new Binding<>(variable, variable.get()), work, warn));
     }
   }
 
@@ -63,7 +68,7 @@ public final class ThreadContext {
     Binding<T> binding = new Binding<>(variable, value);
     bindings.add(binding);
     restoresOfThisThread().push(binding.set());
-    add(work -> within(new Binding<>(variable, variable.get()), work));
+    hooks.add((work, warn) -> within(new Binding<>(variable, variable.get()), work, warn));
   }
 
   /** Notes the context that the interceptors have given the handler's thread. */
@@ -108,7 +113,8 @@ public final class ThreadContext {
     }
   }
 
-  private Callable<byte[]> within(Binding<?> binding, Callable<byte[]> work) {
+  private static Callable<byte[]> within(
+      Binding<?> binding, Callable<byte[]> work, Consumer<String> warnings) {
     return () -> {
       Runnable restore = binding.set();
       try {
@@ -127,10 +133,7 @@ public final class ThreadContext {
 
   /** Returns the work of a step with the context that this thread has now. */
   public Callable<byte[]> wrap(String step, ThreadGuard framework, Callable<byte[]> work) {
-    Callable<byte[]> wrapped = work;
-    for (UnaryOperator<Callable<byte[]>> hook : hooks) {
-      wrapped = hook.apply(wrapped);
-    }
+    Callable<byte[]> wrapped = hooked(work, warnings);
     Map<String, String> ofStep =
         Map.of(
             LogFields.TASK,
@@ -140,6 +143,19 @@ public final class ThreadContext {
             LogFields.STEP,
             step);
     return withFields(LogFields.presentWith(ofStep), guarded(framework.carrying(), wrapped));
+  }
+
+  /** Works like {@link #wrap} for an undo, which may set variables for its own steps. */
+  public Callable<byte[]> wrapUndo(ThreadGuard framework, Callable<byte[]> undo) {
+    return withFields(logFields(), guarded(framework.snapshot(), hooked(undo, warning -> {})));
+  }
+
+  private Callable<byte[]> hooked(Callable<byte[]> work, Consumer<String> warn) {
+    Callable<byte[]> wrapped = work;
+    for (Hook hook : hooks) {
+      wrapped = hook.wrap(wrapped, warn);
+    }
+    return wrapped;
   }
 
   private static Callable<byte[]> guarded(ThreadGuard guard, Callable<byte[]> work) {

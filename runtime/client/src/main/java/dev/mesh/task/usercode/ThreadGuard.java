@@ -16,10 +16,15 @@ public interface ThreadGuard {
 
   Scope enter();
 
-  /**
-   * Returns a guard that gives another thread the state that this thread has now, such as a user.
-   */
-  default ThreadGuard carrying() {
+  /** Returns a guard that gives any thread the state that this thread has now, such as a user. */
+  default ThreadGuard snapshot() {
     return NONE;
+  }
+
+  /** Works like {@link #snapshot}, and leaves this thread as it is. */
+  default ThreadGuard carrying() {
+    Thread source = Thread.currentThread();
+    ThreadGuard state = snapshot();
+    return () -> (source.equals(Thread.currentThread()) ? NONE : state).enter();
   }
 }

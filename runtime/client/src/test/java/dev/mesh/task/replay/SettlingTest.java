@@ -100,6 +100,60 @@ class SettlingTest extends ThreadedRunFixture {
     assertEquals(List.of(), effects);
   }
 
+  private boolean hasWarned(RunOutput end) {
+    return entriesOf(end.requests()).contains("note:warnings")
+        || reports.stream().anyMatch(it -> it.contains("note:warnings"));
+  }
+
+  @Test
+  void aStepWithAnUndoFinishesInItsGrace() throws Exception {
+    Future<RunOutput> end =
+        start(
+            Duration.ofHours(1),
+            (it, steps) -> steps.step(slow("pay").undo(refund(steps))) + steps.step(slow("ship")));
+    begun.acquire();
+    cancel();
+    answers.release();
+
+    assertFalse(hasWarned(end.get()));
+    assertEquals(List.of("pay", "refund pay"), effects);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStepIsInterruptedWithAWarningAfterItsGrace(boolean isParallel) throws Exception {
+    Future<RunOutput> end =
+        start(
+            Duration.ofMillis(1),
+            (it, steps) -> {
+              if (isParallel) {
+                steps.start(slow("ship"));
+              }
+              return steps.step(slow("pay").undo(refund(steps)));
+            });
+    begun.acquire(isParallel ? 2 : 1);
+    cancel();
+
+    assertTrue(hasWarned(end.get()));
+    assertEquals(List.of("refund nothing"), effects);
+  }
+
+  @Test
+  void theHandlersOwnCancelGivesNoGrace() throws Exception {
+    Future<RunOutput> end =
+        start(
+            Duration.ofHours(1),
+            (it, steps) -> {
+              var pay = steps.start(slow("pay").undo(refund(steps)));
+              steps.step("watch", () -> begun.acquire());
+              pay.cancel();
+              return "";
+            });
+
+    assertFalse(hasWarned(end.get()));
+    assertEquals(List.of("refund nothing"), effects);
+  }
+
   /** Returns a step that outlasts its time-out until it gets an answer. */
   private Step<String> deaf() {
     Semaphore working = new Semaphore(0);

@@ -123,7 +123,11 @@ abstract class ThreadedRunFixture {
   }
 
   Future<RunOutput> start(Handler<Void, String> handler) {
-    return threads.submit(() -> run.run(new KindHandler<>(ORDER, handler)));
+    return start(Duration.ZERO, handler);
+  }
+
+  Future<RunOutput> start(Duration undoGrace, Handler<Void, String> handler) {
+    return threads.submit(() -> run.run(new KindHandler<>(ORDER.undoGrace(undoGrace), handler)));
   }
 
   void cancel() {

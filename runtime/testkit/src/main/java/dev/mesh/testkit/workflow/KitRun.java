@@ -31,9 +31,11 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Hosts one run of a handler. Parallel steps run one after the other, on the handler's thread. */
 final class KitRun implements RunHost {
@@ -48,6 +50,7 @@ final class KitRun implements RunHost {
 
   private final Deque<Runnable> lingering = new ArrayDeque<>();
 
+  private final Map<Runnable, Instant> alarms = new ConcurrentHashMap<>();
   private Optional<Throwable> failure = Optional.empty();
   private boolean isCutShort;
   private boolean isHandingOver;
@@ -95,7 +98,7 @@ final class KitRun implements RunHost {
     if (isCutShort && history().isExact()) {
       noteThatNoStepWorks();
     }
-    if (run.isStopped() && (isHandingOver || held().isEmpty())) {
+    if (run.isStopped() ? isHandingOver || held().isEmpty() : end.outcome() == Outcome.STEP) {
       ledger.call(number -> new WorkerCall.GiveBack(number, task.id(), task.token()));
     }
     check.throwIfDifferent();
@@ -170,6 +173,9 @@ final class KitRun implements RunHost {
       run.stop();
     } else {
       noticeCancel();
+      alarms.entrySet().stream()
+          .filter(it -> !it.getValue().isAfter(now()))
+          .forEach(it -> it.getKey().run());
     }
   }
 
@@ -260,6 +266,13 @@ final class KitRun implements RunHost {
   @Override
   public void later(long millis, Runnable action) {
     lingering.add(action);
+  }
+
+  /** A step that really blocks skips no time, so the real clock counts, too. */
+  @Override
+  public void after(Duration time, Runnable action) {
+    alarms.put(action, now().plus(time));
+    RunHost.super.after(time, action);
   }
 
   @Override

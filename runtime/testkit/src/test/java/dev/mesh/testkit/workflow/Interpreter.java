@@ -189,6 +189,8 @@ final class Interpreter {
       case CANCEL -> started.get(op.name()).pending().cancel();
       case SEND -> started.get(op.name()).pending().signal("go", op.id());
       case UNWIND -> steps.unwind();
+      case DROP_UNDOS -> steps.dropUndos();
+      case DROP_UNDO -> steps.dropUndos(started.get(op.name()).pending());
       case WAS -> world.undoes(was.key(), was.result().map(Interpreter::textOf).orElse("none"));
       case CHILD_ID -> call(op.id(), op, List.of(), () -> api.childId(started.get(op.name()).op()));
       case RESULT_OF -> get(op.id(), new Item(op, steps.resultOf(op.name()).as(String.class)));

@@ -67,6 +67,8 @@ record Op(
     CANCEL,
     SEND,
     UNWIND,
+    DROP_UNDOS,
+    DROP_UNDO,
     WAS,
     CHILD_ID,
     RESULT_OF,

@@ -8,10 +8,6 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Step;
-import dev.mesh.workflow.Handler;
-import dev.mesh.workflow.Kind;
-import dev.mesh.workflow.Signal;
-import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,37 +22,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Sagas of exact kinds, each on a plain kit and on one that replays before every step. */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
-class UndosTest extends KitFixture {
-  private static final Kind<Void, String> PLAIN =
-      Kind.of("order", Void.class, String.class).retries(1);
-  private static final Kind<Void, String> EXACT = PLAIN.exact();
-  private static final Kind<Void, String> FLIGHT =
-      Kind.of("flight", Void.class, String.class).exact();
-  private static final Signal<String> GO = Signal.of("go", String.class);
-
+class UndosTest extends SagaFixture {
   UndosTest(boolean replays) {
-    kit = replays ? WorkflowKit.replayingEveryStep() : WorkflowKit.create();
-  }
-
-  private TaskHandle<String> start(Kind<Void, String> kind, Handler<Void, String> handler) {
-    kit.workflows().handle(kind, handler);
-    TaskHandle<String> task = kit.workflows().start(kind.task(null).id("t"));
-    kit.runFor(Duration.ZERO);
-    return task;
-  }
-
-  private Step<String> booking(Steps steps, String name, int failures) {
-    return failing(name, failures)
-        .undo(
-            was ->
-                steps.step(
-                    "un" + name, () -> effects.add("un" + was.result().orElse("seen " + name))));
-  }
-
-  private TaskStatus cancel() {
-    kit.cancel("t");
-    kit.runFor(HOUR);
-    return kit.view("t").status();
+    super(replays);
   }
 
   @Test

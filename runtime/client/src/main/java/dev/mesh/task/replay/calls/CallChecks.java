@@ -78,6 +78,19 @@ public final class CallChecks {
     }
   }
 
+  /** Refuses a call whose entries {@code stands:} peers of 0.6 cannot store. */
+  void requireStandingWork(String what) {
+    if (isExact() && !Behaviour.STANDING_WORK.isAt(host.level())) {
+      throw end.refuseAndLeave(
+          "the handler %s, for which all peers need release 0.7; finish the upgrade, and retry this task"
+              .formatted(what));
+    }
+  }
+
+  boolean isExact() {
+    return rules.get().isExact();
+  }
+
   boolean allowsUndos() {
     return rules.get().hasExactKind();
   }

@@ -3,6 +3,7 @@ package dev.mesh.task.replay.calls;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.CallObserver;
 import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.usercode.LostWork;
@@ -23,6 +24,7 @@ public final class ReturnedWork {
   private final RunEnd end;
   private final CallGate gate;
   private final RunThreads threads;
+  private final StepRunner steps;
   private final Supplier<CallObserver> observer;
   private final RunWarnings warnings;
   private final BooleanSupplier awaitsOnlyStages;
@@ -32,6 +34,7 @@ public final class ReturnedWork {
       RunEnd end,
       CallGate gate,
       RunThreads threads,
+      StepRunner steps,
       Supplier<CallObserver> observer,
       RunWarnings warnings,
       BooleanSupplier awaitsOnlyStages,
@@ -39,6 +42,7 @@ public final class ReturnedWork {
     this.settles = settles;
     this.end = end;
     this.gate = gate;
+    this.steps = steps;
     this.threads = threads;
     this.observer = observer;
     this.warnings = warnings;
@@ -117,6 +121,9 @@ public final class ReturnedWork {
               public void abandon(Future<?> work) {
                 if (settles.getAsBoolean()) {
                   threads.stayUntil(work::isDone);
+                  if (!work.isDone()) {
+                    steps.tries.interruptedStep().ifPresent(steps.lost::addOverdue);
+                  }
                 } else {
                   threads.lingerUntil(work::isDone);
                 }

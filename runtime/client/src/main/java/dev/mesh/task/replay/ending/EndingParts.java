@@ -6,6 +6,7 @@ import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.Cancellation;
 import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.flow.Listeners;
 import dev.mesh.task.replay.flow.Outcomes;
 import dev.mesh.task.replay.flow.RunThreads;
 import dev.mesh.task.replay.flow.Scope;
@@ -16,6 +17,7 @@ import dev.mesh.task.replay.flow.Undos;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StoredFailures;
+import dev.mesh.task.replay.host.RunHost;
 
 /** The parts of a run that its {@link Endings} work with. */
 public record EndingParts(
@@ -35,7 +37,9 @@ public record EndingParts(
     RunThreads threads,
     StoredFailures failures,
     KeyState keyState,
-    RunReport report) {
+    RunReport report,
+    Listeners listeners,
+    RunHost host) {
   /**
    * Runs undos after the handler has left, so that a framework clears what they leave on the
    * thread.

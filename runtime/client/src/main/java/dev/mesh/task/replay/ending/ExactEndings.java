@@ -98,6 +98,7 @@ public final class ExactEndings implements Endings {
     } else if (isRetried(thrown)) {
       return parts.report().ofFailure(thrown);
     }
+    parts.listeners().warnOfSkippedCleanup();
     parts.gate().run(parts.flow()::awaitShielded);
     if (!parts.history().hasExactMark()) {
       return parts.report().ofFailure(thrown);
@@ -171,6 +172,9 @@ public final class ExactEndings implements Endings {
       parts.history().replayCall(entry);
     } else if (undos.hasAny(reason.equals(Reason.RETURN))
         || parts.started().hasOpenAttachedChild()) {
+      if (reason.equals(Reason.RETURN)) {
+        undos.spareLaterWinners();
+      }
       parts.border().enter(() -> "has ended");
       parts.history().store(entry, Bytes.utf8(reason.text()));
       if (!parts.steps().working().isEmpty()) {

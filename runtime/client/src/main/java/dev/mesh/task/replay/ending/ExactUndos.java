@@ -1,7 +1,11 @@
 package dev.mesh.task.replay.ending;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.Undos;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StartedCall;
@@ -53,13 +57,71 @@ final class ExactUndos {
             });
     List<Undos.Registered> due = parts.undos().take(isReturn);
     due.sort(Comparator.comparingInt(it -> -positionOf(it.call())));
-    for (Undos.Registered undo : due) {
-      if (hasBegun(undo.call())) {
-        parts.undos().run(undo, () -> markUndone(undo.call()));
+    due.removeIf(it -> !hasBegun(it.call()));
+    for (int i = 0; i < due.size(); i++) {
+      if (!isAdded(due.get(i))) {
+        run(due.get(i));
+      } else if (history.hasMetLastOfUndos()) {
+        tryAdded(due.subList(i, due.size()));
       }
     }
     parts.gate().quietRun(() -> settle(true)); // the losers inside the undos
   }
+
+  private void run(Undos.Registered undo) {
+    parts.undos().run(undo, () -> markUndone(undo.call()));
+  }
+
+  /** Keeps a replay from taking these children for losers, as it must in a history of 0.6. */
+  void spareLaterWinners() {
+    List<String> winners =
+        parts.started().all().stream().filter(it -> it.hasWonLater).map(it -> it.name).toList();
+    parts.border().marks.addStanding(parts.undos().drop(winners));
+  }
+
+  // ---- undos that a deploy has added
+
+  private boolean isAdded(Undos.Registered undo) {
+    return history.announcementOf(undo.call().name).filter(Announcement::hasUndo).isEmpty()
+        && !history.has(EntryKind.UNDONE.entry(undo.call().name));
+  }
+
+  /**
+   * Runs the first undo. Only its calls can tell whether an earlier run has begun it, or has gone
+   * on without it. In the second case, the task gets a new run that does the same.
+   */
+  private void tryAdded(List<Undos.Registered> rest) {
+    int before = parts.started().all().size();
+    try {
+      run(rest.get(0));
+    } catch (Error left) {
+      if (!wasPassedOver(before)) {
+        throw left;
+      }
+      parts.end().withdrawDecision();
+      parts
+          .gate()
+          .quietRun(
+              () -> {
+                for (Undos.Registered it : rest.stream().takeWhile(this::isAdded).toList()) {
+                  history.store(EntryKind.STANDS.entry(it.call().name), Bytes.EMPTY);
+                }
+                history.flush();
+              });
+      throw parts.end().leave(Outcome.STEP, Bytes.EMPTY);
+    }
+  }
+
+  private boolean wasPassedOver(int firstOwnCall) {
+    return parts.end().decision().filter(it -> it.outcome() == Outcome.WRONG_VERSION).isPresent()
+        && Behaviour.STANDING_WORK.isAt(parts.host().level())
+        && history.hasUnreplayedOnlyAfterUndos()
+        && parts.started().all().stream()
+            .skip(firstOwnCall)
+            .noneMatch(it -> !CallNames.isDrawn(it.name) && history.hasTraceOf(it.name));
+  }
+
+  // ---- what the history says of a call
 
   private boolean hasBegun(StartedCall call) {
     return call instanceof StepWork ? positionOf(call) >= 0 : parts.started().hasCompleted(call);

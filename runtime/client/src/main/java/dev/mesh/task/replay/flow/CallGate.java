@@ -36,6 +36,7 @@ public final class CallGate {
 
   private volatile boolean mayLeaveOpenSteps;
   private volatile boolean isClosed;
+  private volatile boolean hasTurnedAway;
 
   public CallGate(
       RunEnd end, RunHistory history, StepRunner steps, StoredFailures failures, RunHost host) {
@@ -72,6 +73,9 @@ public final class CallGate {
       throw end.refuse(OVERLAP);
     }
     try {
+      if (end.isDecided()) {
+        hasTurnedAway = true;
+      }
       end.checkGoesOn();
       history.load();
       if (mayLeaveOpenSteps) {
@@ -138,6 +142,11 @@ public final class CallGate {
   public boolean close() {
     isClosed = true;
     return caller.compareAndSet(null, Thread.currentThread());
+  }
+
+  /** Returns whether the handler has made a call after its end was decided. */
+  boolean hasTurnedAway() {
+    return hasTurnedAway;
   }
 
   public boolean isClosed() {

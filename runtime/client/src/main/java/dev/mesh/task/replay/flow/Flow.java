@@ -1,6 +1,7 @@
 package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.task.replay.history.Awaitable;
@@ -283,6 +284,8 @@ public final class Flow {
         steps.want(winner);
       } else if (i != first) {
         started.markLoser(awaitables.get(i));
+      } else if (rules.get().isExact() && Behaviour.STANDING_WORK.isAt(host.level())) {
+        started.markWinner(awaitables.get(i));
       }
     }
     cancels.got(awaitables.get(first));
@@ -361,7 +364,7 @@ public final class Flow {
    */
   public void getStarted(int from, Predicate<StartedCall> counts) throws Exception {
     for (StartedCall call : started.all().subList(from, started.all().size())) {
-      if (call.isWanted && !call.isSeen && counts.test(call)) {
+      if (started.isToGet(call) && counts.test(call)) {
         get(call.outcome());
       }
     }

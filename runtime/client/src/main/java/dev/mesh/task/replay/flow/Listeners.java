@@ -1,13 +1,16 @@
 package dev.mesh.task.replay.flow;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.StoredFailures;
+import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.workflow.Listener;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -29,14 +32,19 @@ public final class Listeners {
   /** Leaves half of a wait's entries to the call itself. */
   private static final int MAX_OPEN = History.Wait.MAX_ENTRIES / 2;
 
+  /** Follows the place in {@code heard:X} if the listener lacks the shield of that wait. */
+  private static final String UNSHIELDED = " unshielded";
+
   /** The next signal of a listener, and the code that gets its stored value. */
   public record Next(Awaitable.Signal signal, Listener<Bytes> code) {}
 
   private static final class Open {
     final Supplier<Next> source;
+    final boolean isShielded;
     Next next;
 
-    Open(Supplier<Next> source) {
+    Open(Supplier<Next> source, boolean isShielded) {
+      this.isShielded = isShielded;
       this.source = source;
       this.next = source.get();
     }
@@ -50,6 +58,8 @@ public final class Listeners {
   private final Cancellation cancels;
   private final Waits waits;
   private final RunEnd end;
+  private final RunHost host;
+  private final RunWarnings warnings;
 
   /** The listeners by the names of their signals, in the order of their calls. */
   private final Map<String, Open> open = new LinkedHashMap<>();
@@ -63,6 +73,9 @@ public final class Listeners {
   /** The wait during which a listener runs now. */
   private Optional<OpenWait> paused = Optional.empty();
 
+  /** The name of the listener that has failed the handler. */
+  private Optional<String> failed = Optional.empty();
+
   public Listeners(
       RunHistory history,
       CallGate gate,
@@ -71,7 +84,11 @@ public final class Listeners {
       Cancellation cancels,
       Waits waits,
       RunEnd end,
-      Scopes scopes) {
+      Scopes scopes,
+      RunHost host,
+      RunWarnings warnings) {
+    this.host = host;
+    this.warnings = warnings;
     this.scopes = scopes;
     this.history = history;
     this.gate = gate;
@@ -100,9 +117,12 @@ public final class Listeners {
               .sorted(Comparator.comparingInt(history::positionOf))
               .collect(Collectors.toCollection(ArrayDeque::new));
     }
-    Open listener = new Open(source);
+    Open listener = new Open(source, cancels.isShielded());
     open.put(name, listener);
-    return () -> gate.quietRun(() -> open.remove(name, listener));
+    return () -> {
+      end.checkGoesOn(); // to close a listener is no clean-up that the gate could turn away
+      gate.quietRun(() -> open.remove(name, listener));
+    };
   }
 
   private boolean hasReader(String name) {
@@ -122,7 +142,7 @@ public final class Listeners {
   /** Refuses a wait for a signal that a listener or the paused wait gets. */
   void checkNoneListensTo(List<Awaitable> awaited) {
     Optional<String> name =
-        open.isEmpty() && paused.isEmpty()
+        (open.isEmpty() && paused.isEmpty()) || scopes.isInUndo()
             ? Optional.empty()
             : namesIn(awaited).filter(this::hasReader).findFirst();
     if (name.isPresent()) {
@@ -164,14 +184,15 @@ public final class Listeners {
                 .find(EntryKind.CANCELLED)
                 .filter(it -> it.position() < heard.position())
                 .isPresent();
+    boolean isUnshielded = heard.value().asUtf8().equals(wait.call() + UNSHIELDED);
     if (isBehindCancel
-        || !heard.value().asUtf8().equals(wait.call())
+        || !(isUnshielded || heard.value().asUtf8().equals(wait.call()))
         || listener == null
         || !listener.next.signal().entry().equals(signal)) {
       return false;
     }
     history.replayCall(unmet.removeFirst());
-    call(listener, wait);
+    call(listener, wait, isUnshielded);
     return true;
   }
 
@@ -189,10 +210,32 @@ public final class Listeners {
       if (!border.marks.setAsideIfUnfit(oldest.next.signal())) {
         String signal = oldest.next.signal().entry();
         border.enter(() -> "hears '%s'".formatted(signal));
-        history.store(EntryKind.HEARD.entry(signal), Bytes.utf8(wait.call()));
-        call(oldest, wait);
+        boolean isUnshielded = leavesShield(oldest);
+        history.store(
+            EntryKind.HEARD.entry(signal),
+            Bytes.utf8(wait.call() + (isUnshielded ? UNSHIELDED : "")));
+        call(oldest, wait, isUnshielded);
         return true;
       }
+    }
+  }
+
+  /** The shield of a wait covers only a listener that was opened in one, or serves a clean-up. */
+  private boolean leavesShield(Open listener) {
+    return cancels.isShielded()
+        && !listener.isShielded
+        && !cancels.isSeen()
+        && (!cancels.hasCancel()
+            || positionOf(listener) < history.positionOf(EntryKind.CANCEL.entry()))
+        && Behaviour.LISTENER_SCOPES.isAt(host.level());
+  }
+
+  /** Warns if the main flow has tried to make a call after the failure of a listener. */
+  public void warnOfSkippedCleanup() {
+    if (failed.isPresent() && gate.hasTurnedAway()) {
+      warnings.add(
+          "a listener of '%s' has failed, so the handler's clean-up has not run; catch the failure inside the listener, or give the work an undo"
+              .formatted(failed.get()));
     }
   }
 
@@ -200,7 +243,7 @@ public final class Listeners {
     return outcomes.positionOf(listener.next.signal()).orElse(Integer.MAX_VALUE);
   }
 
-  private void call(Open listener, OpenWait wait) {
+  private void call(Open listener, OpenWait wait, boolean isUnshielded) {
     Next heard = listener.next;
     heard.signal().take();
     listener.next = listener.source.get();
@@ -208,10 +251,11 @@ public final class Listeners {
     paused = Optional.of(wait);
     gate.lend();
     try {
-      scopes.runIn(scopes.current().forListener(), () -> heard.code().hear(value));
+      scopes.runIn(scopes.current().forListener(isUnshielded), () -> heard.code().hear(value));
     } catch (Throwable failure) {
       end.checkGoesOn();
       if (!cancels.isThrownBy(failure)) {
+        failed = Optional.of(heard.signal().name());
         throw end.fail(StoredFailures.unwrap(failure));
       }
     } finally {

@@ -5,11 +5,11 @@ import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.host.RunHost;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +39,7 @@ public final class LostTries {
   private final Queue<StepWork> withoutTimer = new ConcurrentLinkedQueue<>();
 
   /** The steps with a try that has worked here for too long. */
-  private final Set<StepWork> overdue = new HashSet<>();
+  private final Set<StepWork> overdue = ConcurrentHashMap.newKeySet();
 
   LostTries(RunHistory history, RunHost host) {
     this.host = host;
@@ -61,14 +61,24 @@ public final class LostTries {
     withoutTimer.add(step);
   }
 
+  /** Notes an interrupted try whose returned work has had its time, and goes on. */
+  public void addOverdue(StepWork step) {
+    overdue.add(step);
+  }
+
   void addTimedOut(StepWork step, CountDownLatch ended) {
     timedOut.removeIf(it -> it.ended().getCount() == 0);
     timedOut.add(new TimedOut(step, ended, System.nanoTime()));
   }
 
-  /** The failure of one try says nothing about another, but a supplied failure does. */
+  /**
+   * The failure of one try says nothing about another, but the word of the handler or of an
+   * operator does.
+   */
   private boolean isKnown(StepWork step) {
-    return history.has(step.name) || history.has(EntryKind.SUPPLIED.entry(step.name));
+    return step.isStanding
+        || history.has(step.name)
+        || history.has(EntryKind.SUPPLIED.entry(step.name));
   }
 
   boolean needsTimer(Predicate<StepWork> counts) {
@@ -110,7 +120,7 @@ public final class LostTries {
   /** Waits for the timed-out tries that still work in this run. */
   void awaitTimedOut(Predicate<StepWork> counts) throws InterruptedException {
     for (TimedOut it : List.copyOf(timedOut)) {
-      if (counts.test(it.step())) {
+      if (counts.test(it.step()) && !it.step().isStanding) {
         if (!it.endsWithin(PATIENCE)) {
           overdue.add(it.step());
         }

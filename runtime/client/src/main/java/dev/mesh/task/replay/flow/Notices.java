@@ -31,7 +31,7 @@ public final class Notices {
   public synchronized void cancel() {
     if (!isCancelled) {
       isCancelled = true;
-      exposed.ifPresent(steps.tries::interrupt);
+      exposed.ifPresent(steps.tries::halt);
       steps.wake();
     }
   }
@@ -69,6 +69,6 @@ public final class Notices {
 
   private synchronized void expose(Optional<StepWork> step) {
     exposed = step;
-    step.filter(any -> isCancelled).ifPresent(steps.tries::interrupt);
+    step.filter(any -> isCancelled).ifPresent(steps.tries::halt);
   }
 }

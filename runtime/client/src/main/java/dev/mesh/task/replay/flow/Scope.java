@@ -41,8 +41,8 @@ public final class Scope {
     this.carried = carried;
   }
 
-  Scope forListener() {
-    return new Scope(Role.LISTENER, CallId.NONE, isShielded(), carried);
+  Scope forListener(boolean isUnshielded) {
+    return new Scope(Role.LISTENER, CallId.NONE, isShielded() && !isUnshielded, carried);
   }
 
   Scope forUndo(CallId ofCall) {

@@ -29,9 +29,18 @@ public final class Scopes {
     }
   }
 
+  public boolean isInUndo() {
+    return current.role == Scope.Role.UNDO;
+  }
+
+  /** Returns whether a listener runs while the main flow waits inside {@code uncancellable}. */
+  boolean isBesideShield() {
+    return current.role == Scope.Role.LISTENER && main.isShielded();
+  }
+
   /** Refuses a call inside an undo. The words follow "the handler". */
   public void checkOutsideUndo(String what) {
-    if (current.role == Scope.Role.UNDO) {
+    if (isInUndo()) {
       throw end.refuseAndLeave(
           "the handler %s inside an undo; let an undo only take back its own call".formatted(what));
     }

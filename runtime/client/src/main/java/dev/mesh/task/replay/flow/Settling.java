@@ -1,5 +1,6 @@
 package dev.mesh.task.replay.flow;
 
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
  * Used by one thread at a time.
  */
 public final class Settling {
+  private final Scopes scopes;
   private final RunHistory history;
   private final StepRunner steps;
   private final StartedCalls started;
@@ -33,7 +35,9 @@ public final class Settling {
       StartedCalls started,
       Waits waits,
       RunEnd end,
-      RunWarnings warnings) {
+      RunWarnings warnings,
+      Scopes scopes) {
+    this.scopes = scopes;
     this.history = history;
     this.steps = steps;
     this.started = started;
@@ -46,14 +50,15 @@ public final class Settling {
    * Stops the steps outside {@code uncancellable}, and returns when nothing works any more. Like
    * any wait, this may end the run.
    *
-   * @param isLossAwaited says of which steps the lost tries count
+   * @param hasLosses says of which steps the lost tries count
    * @param border stores what the handler has seen
    */
-  public void settle(Predicate<StepWork> isLossAwaited, StepRunner.Interlude border)
+  public void settle(Predicate<StepWork> hasLosses, StepRunner.Interlude border)
       throws InterruptedException {
+    Predicate<StepWork> isLossAwaited = hasLosses.and(this::counts);
     for (int round = 0; ; round++) {
       haltSteps();
-      if (!steps.isWorking()) {
+      if (steps.all().stream().noneMatch(it -> it.state == StepWork.State.RUNNING && counts(it))) {
         steps.lost.awaitTimedOut(isLossAwaited);
       }
       if (steps.lost.needsTimer(isLossAwaited)) {
@@ -67,7 +72,7 @@ public final class Settling {
       } else if (startsStep || !steps.isWorking()) {
         border.run();
       }
-      waits.advanceSettling(open, open.stream().flatMap(Settling::eventOf).toList(), round);
+      waits.advanceSettling(open, eventsOf(open), round);
       end.checkGoesOn();
     }
     history.waitAhead.passSettling(started.all());
@@ -76,6 +81,14 @@ public final class Settling {
         steps.lost.warningFor(step).ifPresent(warnings::add);
       }
     }
+  }
+
+  /**
+   * A paused main flow may have to signal its shielded calls, so a listener leaves them to the
+   * ending.
+   */
+  private boolean counts(StartedCall call) {
+    return !(call.isShielded && scopes.isBesideShield());
   }
 
   public void haltSteps() {
@@ -90,17 +103,29 @@ public final class Settling {
     List<Awaitable> open = new ArrayList<>();
     for (StartedCall call : started.all()) {
       if (call instanceof StepWork step) {
-        if (step.state != StepWork.State.IDLE) {
+        if (step.state != StepWork.State.IDLE && counts(step)) {
           open.add(step);
         }
         if (isLossAwaited.test(step)) {
           steps.lost.openTimers(step).map(Awaitable.Event::new).forEach(open::add);
         }
-      } else if (started.isOpenChild(call)) {
+      } else if (started.isOpenChild(call) && counts(call)) {
         open.add(call.outcome());
       }
     }
     return open;
+  }
+
+  /** Names only the last of many children, because each wake-up costs a replay. */
+  private static List<String> eventsOf(List<Awaitable> open) {
+    List<String> events = open.stream().flatMap(Settling::eventOf).toList();
+    List<String> children = events.stream().filter(it -> EntryKind.of(it).isChild()).toList();
+    return children.size() < StartedCalls.MANY
+        ? events
+        : events.stream()
+            .filter(
+                it -> !EntryKind.of(it).isChild() || it.equals(children.get(children.size() - 1)))
+            .toList();
   }
 
   private static Stream<String> eventOf(Awaitable open) {
@@ -118,7 +143,10 @@ public final class Settling {
    */
   public void checkKnown(List<Awaitable> awaited) {
     for (StartedCall call : started.all()) {
-      if (!call.isSeen && started.isUnknown(call.outcome()) && !awaited.contains(call.outcome())) {
+      if (!call.isSeen
+          && counts(call)
+          && started.isUnknown(call.outcome())
+          && !awaited.contains(call.outcome())) {
         throw end.fail(
             new Stuck(
                 new OutcomeUnknown(
@@ -131,7 +159,7 @@ public final class Settling {
   /** Makes all calls so far losers, and lets none of their steps work again. */
   public void close() {
     for (StartedCall call : started.all()) {
-      call.isWanted = false;
+      call.lose();
       if (call instanceof StepWork step && !history.isSettled(step.name)) {
         steps.giveUp(step);
         step.failure =

@@ -17,6 +17,9 @@ import java.util.Optional;
  * thread at a time.
  */
 public final class StartedCalls {
+  /** From this number of calls on, an ending avoids a replay for each of them. */
+  public static final int MANY = 32;
+
   private final RunHistory history;
   private final List<StartedCall> all = new ArrayList<>();
   private final Map<String, StartedCall> byName = new HashMap<>();
@@ -39,7 +42,24 @@ public final class StartedCalls {
   }
 
   public void markLoser(Awaitable outcome) {
-    find(outcome).ifPresent(it -> it.isWanted = false);
+    find(outcome).ifPresent(StartedCall::lose);
+  }
+
+  void markWinner(Awaitable child) {
+    find(child)
+        .ifPresent(
+            it -> it.hasWonLater = !it.isWanted && !history.has(EntryKind.STOP.entry(it.name)));
+  }
+
+  /**
+   * Returns whether an ending must get the outcome. Release 0.6 has gone on without that of a later
+   * winner, so a replay gets only its stored failure.
+   */
+  boolean isToGet(StartedCall call) {
+    return !call.isSeen
+        && (call.isWanted
+            || (call.hasWonLater
+                && (history.isReplayed() || history.has(EntryKind.FAILED.entry(call.name)))));
   }
 
   /** Returns whether the call is a child whose end the run does not know. */

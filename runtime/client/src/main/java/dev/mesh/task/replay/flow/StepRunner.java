@@ -200,7 +200,7 @@ public final class StepRunner {
   void halt(StepWork step) {
     dequeue(step);
     if (step.state == State.RUNNING && step.isInterruptible()) {
-      tries.interrupt(step);
+      tries.halt(step);
     }
   }
 
@@ -269,6 +269,7 @@ public final class StepRunner {
         next.remove();
         step.state = State.RUNNING;
         step.isInterrupted = false;
+        step.isInGrace = false;
         running.add(step);
         due.add(step);
       }
@@ -364,8 +365,8 @@ public final class StepRunner {
       }
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
-      boolean counts = !step.isInterrupted || failure instanceof UnusableResult;
-      if (!counts && RunThreads.hasClosedSocket(failure)) {
+      boolean counts = !(step.isInterrupted || step.isInGrace) || failure instanceof UnusableResult;
+      if (step.isInterrupted && RunThreads.hasClosedSocket(failure)) {
         lost.add(step); // the server goes on with the call
       }
       return new Done(step, Optional.empty(), Optional.of(failure).filter(any -> counts));

@@ -3,7 +3,9 @@ package dev.mesh.task.replay.flow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.usercode.Interrupter;
 import java.util.HexFormat;
 import java.util.Map;
@@ -11,6 +13,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Tells the work of a step its idempotency key and the number of its try, and interrupts that work
@@ -18,14 +21,20 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class StepTries {
 
-  private record Try(StepWork step, int number, Interrupter thread) {}
+  /** A working try. Its end clears {@code afterGrace}, so that no timer holds on to the run. */
+  private record Try(
+      StepWork step, int number, Interrupter thread, AtomicReference<Runnable> afterGrace) {}
 
   private final RunEnd end;
+  private final RunHost host;
+  private final RunWarnings warnings;
   private final Map<Thread, Try> working = new ConcurrentHashMap<>();
 
   private final Optional<String> seed;
 
-  public StepTries(RunEnd end, Optional<String> seed) {
+  public StepTries(RunEnd end, RunHost host, RunWarnings warnings, Optional<String> seed) {
+    this.host = host;
+    this.warnings = warnings;
     this.seed = seed;
     this.end = end;
   }
@@ -34,7 +43,7 @@ public final class StepTries {
   Callable<byte[]> next(StepWork step) {
     int number = step.tryNumber();
     return () -> {
-      enter(new Try(step, number, Interrupter.ofThisThread()));
+      enter(new Try(step, number, Interrupter.ofThisThread(), new AtomicReference<>()));
       try {
         return step.body.call();
       } finally {
@@ -51,9 +60,34 @@ public final class StepTries {
   }
 
   private synchronized void leave(StepWork step) {
-    working.remove(Thread.currentThread());
+    working.remove(Thread.currentThread()).afterGrace().set(() -> {});
     if (step.isInterrupted && !end.isStopped()) {
       Thread.interrupted(); // a result must still be stored
+    }
+  }
+
+  /** Works like {@link #interrupt}, after the grace of a working try. */
+  synchronized void halt(StepWork step) {
+    Optional<Try> present =
+        working.values().stream()
+            .filter(it -> it.step().equals(step) && it.number() == step.tryNumber())
+            .findAny();
+    if (present.isEmpty() || step.grace.isZero() || step.isStanding) {
+      interrupt(step);
+    } else if (!step.isInGrace) {
+      step.isInGrace = true;
+      AtomicReference<Runnable> afterGrace = present.get().afterGrace();
+      afterGrace.set(() -> endGrace(step));
+      host.after(step.grace, () -> afterGrace.get().run());
+    }
+  }
+
+  private void endGrace(StepWork step) {
+    if (step.isInGrace && !step.isInterrupted && !end.isStopped()) {
+      warnings.add(
+          "step '%s' was interrupted after its grace of %d ms, and may still have its effect after its undo; raise undoGrace, or let the other system refuse the keys that were undone"
+              .formatted(step.name, step.grace.toMillis()));
+      interrupt(step);
     }
   }
 
@@ -69,8 +103,13 @@ public final class StepTries {
 
   /** Returns whether this thread does the work of a step that was told to stop. */
   public boolean isInterrupted() {
-    Try present = working.get(Thread.currentThread());
-    return present != null && present.step().isInterrupted;
+    return interruptedStep().isPresent();
+  }
+
+  public Optional<StepWork> interruptedStep() {
+    return Optional.ofNullable(working.get(Thread.currentThread()))
+        .map(Try::step)
+        .filter(it -> it.isInterrupted);
   }
 
   public void checkInside(String call) {

@@ -6,10 +6,14 @@ import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StartedCall;
 import dev.mesh.task.replay.history.StoredFailures;
+import dev.mesh.task.usercode.ThreadContext;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -29,7 +33,7 @@ public final class Undos {
   private final RunEnd end;
 
   /** The undos that have not run, in the order of their calls. */
-  private final List<Registered> open = new ArrayList<>();
+  private final Map<String, Registered> open = new LinkedHashMap<>();
 
   public Undos(
       RunHistory history,
@@ -52,7 +56,34 @@ public final class Undos {
       checkNoneIsAnnounced(call.name);
     }
     started.add(call);
-    undo.ifPresent(it -> open.add(new Registered(call, scopes.current().forUndo(id), it)));
+    if (undo.isPresent()) {
+      call.isStanding = history.has(EntryKind.STANDS.entry(call.name));
+      if (!call.isStanding) {
+        open.put(
+            call.name, new Registered(call, scopes.current().forUndo(id), inContext(undo.get())));
+      }
+    }
+  }
+
+  private CallGate.Action inContext(CallGate.Action undo) {
+    ThreadContext carried = scopes.current().carried;
+    Callable<byte[]> code =
+        () -> {
+          undo.run();
+          return new byte[0];
+        };
+    return carried.asHandler(() -> carried.wrapUndo(RunThreads.guard, code))::call;
+  }
+
+  public List<String> openCalls() {
+    return List.copyOf(open.keySet());
+  }
+
+  /** Drops the undos of these calls, and returns the calls that have had one. */
+  public List<String> drop(List<String> calls) {
+    List<String> dropped = calls.stream().filter(open::containsKey).toList();
+    dropped.forEach(it -> open.remove(it).call().isStanding = true);
+    return dropped;
   }
 
   public void checkNoneIsAnnounced(String call) {
@@ -81,7 +112,7 @@ public final class Undos {
   }
 
   private Stream<Registered> candidates(boolean isReturn) {
-    return open.stream().filter(it -> !isReturn || !hasGivenResult(it.call()));
+    return open.values().stream().filter(it -> !isReturn || !hasGivenResult(it.call()));
   }
 
   private boolean hasGivenResult(StartedCall call) {

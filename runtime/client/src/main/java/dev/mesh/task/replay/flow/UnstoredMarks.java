@@ -8,14 +8,16 @@ import dev.mesh.task.replay.history.RunHistory;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The entries that say which signals a run has taken or set aside. Each is stored when the handler
- * goes on. Used by one thread at a time.
+ * The entries that say which signals a run has taken or set aside, and which calls stand. Each is
+ * stored when the handler goes on. Used by one thread at a time.
  */
 public final class UnstoredMarks {
 
@@ -24,6 +26,7 @@ public final class UnstoredMarks {
 
   private final RunHistory history;
   private final Map<String, Bytes> unstored = new LinkedHashMap<>();
+  private final List<String> standing = new ArrayList<>();
 
   UnstoredMarks(RunHistory history) {
     this.history = history;
@@ -88,10 +91,18 @@ public final class UnstoredMarks {
     return unstored.keySet().stream().anyMatch(EntryKind.TAKEN::matches);
   }
 
+  public void addStanding(List<String> calls) {
+    standing.addAll(calls);
+  }
+
   void store() throws InterruptedException {
     for (Map.Entry<String, Bytes> mark : unstored.entrySet()) {
       history.store(mark.getKey(), mark.getValue());
     }
     unstored.clear();
+    for (String call : standing) {
+      history.store(EntryKind.STANDS.entry(call), Bytes.EMPTY);
+    }
+    standing.clear();
   }
 }

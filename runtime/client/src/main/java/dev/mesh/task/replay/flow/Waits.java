@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.replay.history.Awaitable;
 import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.RunHost;
@@ -38,6 +39,7 @@ public final class Waits {
   }
 
   private final RunInput task;
+  private final RunWarnings warnings;
   private final Keeper keeper;
   private final RunHost host;
   private final RunHistory history;
@@ -65,7 +67,9 @@ public final class Waits {
       Notices notices,
       ReadTypes types,
       Supplier<CallNaming> naming,
+      RunWarnings warnings,
       Keeper keeper) {
+    this.warnings = warnings;
     this.keeper = keeper;
     this.naming = naming;
     this.task = task;
@@ -164,8 +168,11 @@ public final class Waits {
    *
    * @param events the entries of the ledger that it waits for
    */
-  void advanceSettling(List<Awaitable> awaited, List<String> events, int round)
+  void advanceSettling(List<Awaitable> open, List<String> events, int round)
       throws InterruptedException {
+    List<Awaitable> awaited =
+        open.subList(0, Math.min(open.size(), Wait.MAX_ENTRIES)); // for the note
+
     List<StepWork> due = takeDue(it -> it.isShielded, awaited);
     if (!steps.isWorking()) {
       suspend(events);
@@ -294,13 +301,25 @@ public final class Waits {
         .toList();
   }
 
+  private Wait waitFor(List<String> events) {
+    if (events.size() <= Wait.MAX_ENTRIES || Behaviour.WIDE_WAITS.isAt(host.level())) {
+      return Wait.forAny(events, history.readCount());
+    }
+    if (events.stream().skip(Wait.MAX_ENTRIES).anyMatch(EntryKind.SIGNAL::matches)) {
+      warnings.add(
+          "the handler waits for more than %d things at once, so its listeners may run late; finish the upgrade to release 0.7"
+              .formatted(Wait.MAX_ENTRIES));
+    }
+    return Wait.forAny(events.subList(0, Wait.MAX_ENTRIES));
+  }
+
   private void suspend(List<String> events) throws InterruptedException {
     host.obstacleToWait()
         .ifPresent(
             why -> {
               throw end.refuse(why);
             });
-    Bytes wait = Wait.forAny(events.stream().limit(Wait.MAX_ENTRIES).toList()).toBytes();
+    Bytes wait = waitFor(events).toBytes();
     if (!keeper.park(wait)) {
       throw end.leave(Outcome.SUSPENDED, wait);
     }

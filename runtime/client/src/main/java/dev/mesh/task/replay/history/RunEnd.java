@@ -116,6 +116,11 @@ public final class RunEnd {
     return left();
   }
 
+  /** Lets the library make calls again, on its way to another end. */
+  public synchronized void withdrawDecision() {
+    decision = Optional.empty();
+  }
+
   public Error wrongVersion(String why) {
     return leave(Outcome.WRONG_VERSION, Bytes.utf8(RunTexts.shortenError(why)));
   }

@@ -67,6 +67,9 @@ public final class RunHistory {
   /** The latest entry that this run has added for a call. */
   private String lastCall = "";
 
+  /** The latest entry of an earlier run that begins undos, or ends one. */
+  private String lastOfUndos = "";
+
   private Optional<Bytes> published = Optional.empty();
   private Optional<Bytes> keyState = Optional.empty();
 
@@ -135,6 +138,7 @@ public final class RunHistory {
           && !step.isRetiredVersion()
           && !Release02Histories.isMadeUp(this, name)) {
         unreplayed.add(name);
+        lastOfUndos = EntryKind.of(name).isOfUndos() ? name : lastOfUndos;
       } else if (isOfEarlierRuns && EntryKind.NOTE.matches(name)) {
         WaitNote note = WaitNote.fromBytes(step.result());
         openSteps.addAll(note.working());
@@ -153,6 +157,10 @@ public final class RunHistory {
   private Entry next(Bytes value) {
     valueBytes += (long) value.length() + LargeValue.lengthBehind(value);
     return new Entry(positions++, value);
+  }
+
+  public int readCount() {
+    return read;
   }
 
   /** Returns about what the run takes in the heap. */
@@ -360,6 +368,14 @@ public final class RunHistory {
     return !unreplayed.isEmpty() && positionOf(unreplayed.iterator().next()) < position;
   }
 
+  public boolean hasMetLastOfUndos() {
+    return !unreplayed.contains(lastOfUndos);
+  }
+
+  public boolean hasUnreplayedOnlyAfterUndos() {
+    return !isReplayed() && !hasUnreplayedBefore(positionOf(lastOfUndos));
+  }
+
   /** Returns the oldest entry or open step that the handler has not come across. */
   public Optional<String> firstUnreplayed() {
     return Stream.concat(unreplayed.stream(), openSteps.stream()).findFirst();
@@ -429,6 +445,8 @@ public final class RunHistory {
     if (EntryKind.isCall(entry)) {
       lastCall = entry;
       awaited = List.of();
+    } else if (EntryKind.UNDONE.matches(entry) || EntryKind.STANDS.matches(entry)) {
+      lastCall = entry; // it rests on the calls before it, which can then not be withdrawn
     }
   }
 

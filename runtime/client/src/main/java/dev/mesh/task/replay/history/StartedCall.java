@@ -30,9 +30,20 @@ public abstract sealed class StartedCall permits StepWork, StartedCall.Child {
   /** Whether the handler has got the outcome. */
   public boolean isSeen;
 
+  /** Whether the call is a child that has lost a race, and has won its latest one. */
+  public boolean hasWonLater;
+
+  /** Whether the undo of the call is dropped. */
+  public volatile boolean isStanding;
+
   StartedCall(String name) {
     this.name = name;
   }
 
   public abstract Awaitable outcome();
+
+  public void lose() {
+    isWanted = false;
+    hasWonLater = false;
+  }
 }

@@ -31,6 +31,10 @@ public final class StepWork extends StartedCall implements Awaitable {
   public final boolean isAtMostOnce;
   public final boolean isRepeatable;
   public final boolean hasUndo;
+
+  /** How long a try may go on when its run settles. */
+  public final Duration grace;
+
   private final Predicate<Throwable> isNotRetried;
 
   public boolean hasFinalFailure;
@@ -40,6 +44,9 @@ public final class StepWork extends StartedCall implements Awaitable {
 
   /** Whether the present try was told to stop, so that its failure does not count. */
   public volatile boolean isInterrupted;
+
+  /** Whether the present try works in its grace. Its failure does not count either. */
+  public volatile boolean isInGrace;
 
   /** The idempotency key from the step's announcement. */
   public volatile Optional<String> announcedKey = Optional.empty();
@@ -77,6 +84,7 @@ public final class StepWork extends StartedCall implements Awaitable {
     this.isNotRetried = it -> rules.isPermanent(it) || policy.doesNotRetry(it);
     this.heartbeatTimeout = policy.heartbeatTimeout();
     this.hasUndo = policy.undo().isPresent();
+    this.grace = hasUndo ? rules.policy().orElseThrow().kind().undoGrace() : Duration.ZERO;
     this.body = body;
     this.retries = policy.retries();
     this.backoff = new Backoff(policy.firstPause(), policy.longestPause());

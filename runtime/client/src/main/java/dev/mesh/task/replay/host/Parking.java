@@ -7,7 +7,7 @@ public interface Parking {
   Parking NONE =
       new Parking() {
         @Override
-        public boolean isOffered() {
+        public boolean isOffered(boolean isInManyUndos) {
           return false;
         }
 
@@ -17,7 +17,10 @@ public interface Parking {
         }
       };
 
-  boolean isOffered();
+  /**
+   * Returns whether the run can be kept. One with many undos may be, even if its kind keeps none.
+   */
+  boolean isOffered(boolean isInManyUndos);
 
   /**
    * Reports a wait, and returns when the task is awarded again. The history of that award has only

@@ -80,6 +80,14 @@ public interface RunHost extends ValueTransfers.Store {
     Delays.run(millis, action);
   }
 
+  /**
+   * Works like {@link #later} for a time of the user's, which a test kit may skip. The action may
+   * run several times.
+   */
+  default void after(Duration time, Runnable action) {
+    Delays.run(time.toMillis(), action);
+  }
+
   /** Returns the time for {@link dev.mesh.task.DurableSteps#now}. */
   default Instant now() {
     return Instant.now();

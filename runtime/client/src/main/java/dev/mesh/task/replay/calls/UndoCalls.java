@@ -1,0 +1,50 @@
+package dev.mesh.task.replay.calls;
+
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.replay.flow.Border;
+import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.steps.Pending;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The calls by which a handler says that work stands. */
+public record UndoCalls(Calls calls, RunHistory history, Border border) {
+  private static final String CALL = "calls dropUndos()";
+
+  public void dropAll() {
+    dropEach(calls.undos()::openCalls);
+  }
+
+  public void drop(Pending<?> pending) {
+    Awaitable call = calls.handles().own(pending).awaitable;
+    if (!(call instanceof StepWork) && !EntryKind.of(call.entry()).isChild()) {
+      throw calls
+          .end()
+          .refuseAndLeave(
+              "the handler drops the undo of '%s', which is no child or step; use the handle from the start of a child or step"
+                  .formatted(call.entry()));
+    }
+    dropEach(() -> List.of(call.entry()));
+  }
+
+  private void dropEach(Supplier<List<String>> names) {
+    calls.checkMayGiveUndo(CALL);
+    calls.checks().requireStandingWork(CALL);
+    calls
+        .gate()
+        .quietRun(
+            () -> {
+              // Stored undos lie ahead, so only the history says what stands before them.
+              List<String> dropped =
+                  history.hasMetLastOfUndos() ? calls.undos().drop(names.get()) : List.of();
+              if (calls.checks().isExact() && !dropped.isEmpty()) {
+                border.marks.addStanding(dropped);
+                if (history.isReplayed() && !history.hasWaitAhead()) {
+                  border.enter(() -> CALL);
+                }
+              }
+            });
+  }
+}

@@ -1,0 +1,138 @@
+package dev.mesh.testkit.workflow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.task.Interceptor;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.workflow.Listener;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.TaskHandle;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What an undo and a listener inherit from the main flow. */
+@ParameterizedClass
+@ValueSource(booleans = {false, true})
+class ScopesTest extends SagaFixture {
+  private static final Signal<String> ADD = Signal.of("add", String.class);
+  private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+  ScopesTest(boolean replays) {
+    super(replays);
+  }
+
+  @Test
+  void eachUndoHasTheVariablesOfItsCall() {
+    kit.intercept(
+        new Interceptor() {
+          @Override
+          public void run(Run run, Next next) throws Exception {
+            TENANT.set("north");
+            try {
+              next.run();
+            } finally {
+              TENANT.remove();
+            }
+          }
+        });
+    start(
+        EXACT,
+        (it, steps) -> {
+          steps.carry(TENANT);
+          for (int i = 0; i < 2; i++) {
+            steps
+                .withId(i)
+                .step(
+                    failing("pay", 0)
+                        .undo(
+                            was -> {
+                              steps.step("refund", () -> effects.add(TENANT.get()));
+                              TENANT.set("east");
+                            }));
+            TENANT.set("south");
+          }
+          return steps.signal(GO);
+        });
+
+    assertEquals(TaskStatus.CANCELLED, cancel());
+    assertEffects("pay", "pay", "south", "north");
+    assertEquals(List.of(), kit.view("t").warnings());
+  }
+
+  @Test
+  void aCancelReachesAListenerWhileTheMainFlowDrivesAShieldedChild() {
+    kit.workflows()
+        .handle(FLIGHT, (it, steps) -> steps.step(booking(steps, "seat", 0)) + steps.signal(GO));
+    start(
+            EXACT,
+            (it, steps) -> {
+              steps.listen(ADD, item -> steps.start("item", FLIGHT.task(null)).get());
+              steps.uncancellable(
+                  () -> {
+                    Pending<String> own = steps.start("own", FLIGHT.task(null));
+                    steps.sleep(HOUR.dividedBy(2));
+                    own.signal(GO.name(), "on");
+                    own.get();
+                  });
+              return steps.signal(GO);
+            })
+        .signal(ADD, "lamp");
+    kit.runFor(Duration.ZERO);
+
+    assertEquals(TaskStatus.CANCELLED, cancel());
+    assertEquals(TaskStatus.COMPLETED, kit.view("t:own").status());
+    assertEffects("seat", "seat", "unseat");
+  }
+
+  @Test
+  void anUndoTakesOneSignalOfAListener() {
+    TaskHandle<String> task =
+        start(
+            EXACT,
+            (it, steps) -> {
+              steps.listen(ADD, item -> effect(steps, "heard-" + item));
+              steps.step(
+                  failing("ship", 0).undo(was -> effect(steps, "took-" + steps.signal(ADD))));
+              steps.unwind();
+              return steps.signal(GO);
+            });
+    task.signal(ADD, "one");
+    task.signal(ADD, "two");
+    task.signal(GO, "done");
+
+    assertEquals("done", task.result());
+    assertEffects("ship", "took-one", "heard-two");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailedListenerWarnsOnlyOfASkippedCleanup(boolean cleansUp) {
+    start(
+            EXACT,
+            (it, steps) -> {
+              Listener.Handle listener =
+                  steps.listen(
+                      ADD,
+                      item -> {
+                        throw new PermanentFailure("declined");
+                      });
+              try (listener) {
+                return steps.signal(GO);
+              } finally {
+                if (cleansUp) {
+                  steps.uncancellable(() -> effect(steps, "free"));
+                }
+              }
+            })
+        .signal(ADD, "monday");
+
+    assertContains("declined", error("t"));
+    assertEquals(cleansUp, kit.view("t").warnings().toString().contains("listener of 'add'"));
+  }
+}
