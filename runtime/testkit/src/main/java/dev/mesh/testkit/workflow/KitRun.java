@@ -98,11 +98,12 @@ final class KitRun implements RunHost {
     if (isCutShort && history().isExact()) {
       noteThatNoStepWorks();
     }
-    if (run.isStopped() ? isHandingOver || held().isEmpty() : end.outcome() == Outcome.STEP) {
+    if (run.isStopped() && (isHandingOver || held().isEmpty())) {
       ledger.call(number -> new WorkerCall.GiveBack(number, task.id(), task.token()));
     }
     check.throwIfDifferent();
-    return !isCutShort || held().isEmpty();
+    boolean needsNewRun = isCutShort || (end.outcome() == Outcome.STEP && !run.isStopped());
+    return !needsNewRun || held().isEmpty();
   }
 
   /** Keeps the next run from taking the steps of this one for lost tries. */
