@@ -65,11 +65,13 @@ class _Feature(enum.Enum):
     # From level 5 on.
     STANDING_WORK = enum.auto()  # refuses drop_undos(), and takes an undo that comes too late for a wrong version
     LISTENER_SCOPES = enum.auto()  # lets a listener inherit the shield of the waits that it pauses
+    SETTLED_CHILDREN = enum.auto()  # lets a run begin before the mesh knows that its kind is exact
     WIDE_WAITS = enum.auto()  # waits for the first 100 events, with a warning
 
 
 _OF_LEVEL_5 = frozenset(_Feature)
-_OF_LEVEL_4 = _OF_LEVEL_5 - {_Feature.STANDING_WORK, _Feature.LISTENER_SCOPES, _Feature.WIDE_WAITS}
+_OF_LEVEL_4 = _OF_LEVEL_5 - {_Feature.STANDING_WORK, _Feature.LISTENER_SCOPES, _Feature.SETTLED_CHILDREN,
+                             _Feature.WIDE_WAITS}
 _OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS,
                              _Feature.EMPTY_RESULTS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,

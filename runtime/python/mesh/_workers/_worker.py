@@ -54,6 +54,10 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_leave_workers_to_parent)
 
 
+def _exact_call(kind: str) -> _Call:
+    return _Call("PUT", f"/v1/work/kinds/{kind}/exact", {}, timeout=5)
+
+
 class Worker:
     """Claims tasks, and runs up to `concurrency` handlers at a time, besides those of kinds with their own.
 
@@ -171,6 +175,8 @@ class Worker:
         if any(it.is_async for it in self._handlers.values()):
             self._loop_line = _Line(loop_client := self.client._sibling(AsyncClient), _Reports(loop_client))
         self._keeper.start()
+        if exact := [kind for kind, it in self._handlers.items() if it.serves_exact_kind]:
+            _start_thread("mesh-kinds", lambda: self._declare_exact(exact))
         self._slots = [_Slots(self.client, count, self._lease, self._stopping, handlers, self._new_run, self._work_on,
                               self._cache, self._kept) for count, handlers in self._shares()]
         instance = os.urandom(4).hex()
@@ -247,15 +253,23 @@ class Worker:
         self._keeper.hold(run)
         return run
 
+    def _declare_exact(self, kinds: list[str]) -> None:
+        """Lets the mesh queue the signals that come before a kind's first run. An older mesh refuses that."""
+        for kind in kinds:
+            with contextlib.suppress(MeshError):
+                self.client._repeat(_exact_call(kind).briefly(), patience=0)
+                self._declared.add((kind, "option exact"))
+
     async def _declare_kind(self, run: _Run, policy: Kind[Any, Any] | None) -> None:
-        """Tells the mesh the retention of a typed kind, that a kind with a key_ttl is exact, and MESH_COMPAT."""
+        """Tells the mesh the retention of a typed kind, that a kind is exact, and MESH_COMPAT."""
         kind = run.claimed["kind"]
         if policy and (kind, "retention") not in self._declared and run.has(_Feature.POLICIES):
             body = {} if policy.retention is None else {"retention": _duration_text(policy.retention)}
             await run.aside(self._declare, kind, "retention", _Call("POST", f"/v1/work/kinds/{kind}", body))
         if (policy and policy.exact and (kind, "option exact") not in self._declared and run.has(_Feature.EXACT_RUNS)
-                and any("serialTtl" in it for it in (run.claimed, *run.claimed.get("batch", ())))):
-            await run.aside(self._declare, kind, "option exact", _Call("PUT", f"/v1/work/kinds/{kind}/exact", {}))
+                and (run.has(_Feature.SETTLED_CHILDREN)
+                     or any("serialTtl" in it for it in (run.claimed, *run.claimed.get("batch", ()))))):
+            await run.aside(self._declare, kind, "option exact", _exact_call(kind))
         if self._compat is _Compat.UNSET or (kind, "MESH_COMPAT") in self._declared:
             return
         if run.has(_Feature.COMPAT_KINDS):

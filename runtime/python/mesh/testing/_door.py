@@ -27,8 +27,8 @@ _STATUSES = ("queued", "awarded", "running", "completed", "failed", "cancelled",
 class _Door:
     """Each route gets the query, the body, and the names in its path. The query also has the headers of a signal."""
 
-    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact_kind: Callable[[str], bool]) -> None:
-        mailbox = _Mailbox(ledger, scheduler, is_exact_kind)
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler) -> None:
+        mailbox = _Mailbox(ledger, scheduler)
         self._ledger = ledger
         self._scheduler = scheduler
         self._values: dict[str, bytes] = {}
@@ -89,7 +89,7 @@ class _Door:
             view["warnings"] = warnings
         if status != "completed" and (stack := task.history.get(_EntryKind.STACK.entry())):
             view["stack"] = stack.decode()
-        if task.stops_as and not task.end:
+        if (task.stops_as or task.put_off_stop) and not task.end:
             view["stopping"] = True
         if task.is_stuck():
             view["stuck"] = True

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import math
+from typing import Callable
 
 from .._core._values import Json, _bytes_of
 from .._stored._entries import _EntryKind, _kind_of
-from .._stored._entry_values import _Announcement
 from ._ledger import _conflict, _Ledger
 from ._letters import _Letter
 from ._record import _Record
@@ -14,8 +14,33 @@ from ._record import _Record
 _CANCEL, _UNWIND = _EntryKind.CANCEL.entry(), _EntryKind.UNWIND.entry()
 
 
+def _skipped_undos(task: _Record) -> list[str]:
+    calls = [_EntryKind.ANNOUNCED.subject(it) for it in reversed(task.history) if _kind_of(it) is _EntryKind.ANNOUNCED]
+    return [it for it in calls if task.has_undo_for(it)
+            and not task.history.keys() & {_EntryKind.UNDONE.entry(it), _EntryKind.STANDS.entry(it)}]
+
+
+def _spared_children(task: _Record) -> list[_Record]:
+    """Returns the detached children that are open and have a skipped undo, or that belong to the running undo."""
+    def last(*kinds: _EntryKind) -> int:
+        return max((at for name, at in positions.items() if _kind_of(name) in kinds), default=-1)
+
+    skipped, positions = _skipped_undos(task), {name: at for at, name in enumerate(task.history)}
+    is_undoing = skipped and positions[_EntryKind.ANNOUNCED.entry(skipped[-1])] < last(_EntryKind.UNWIND)
+    undo_began_at = last(_EntryKind.UNWIND, _EntryKind.UNDONE) if is_undoing else math.inf
+    return [it for it in task.children if not it.is_attached and (
+        (it.entry in skipped and (not it.end or it.is_stuck()))
+        or positions.get(_EntryKind.START.entry(it.entry), -1) > undo_began_at)]
+
+
 class _EndingLedger(_Ledger):
     """A ledger in which an exact task stays open until its work has stopped and is undone."""
+
+    MAX_NAMED_CHILDREN = 10
+
+    def __init__(self, acts_as_0_4: bool, is_exact_kind: Callable[[str], bool]) -> None:
+        super().__init__(acts_as_0_4)
+        self.is_exact_kind = is_exact_kind
 
     def find_addressed(self, task_id: str) -> _Record:
         """Like find(), but ID:cleanup stands for a cancelled exact task."""
@@ -31,19 +56,23 @@ class _EndingLedger(_Ledger):
             super().carry_out(task, [{"name": name} if kind is _EntryKind.SEND else request])
             if kind is _EntryKind.NEXT_KEY_STATE and task.key and task.has_exact_mark():
                 self.keys.states[task.key] = value
-            elif is_new and (kind is _EntryKind.UNWIND or (kind is _EntryKind.CHILD and task.stops_as)):
+            elif is_new and (kind is _EntryKind.UNWIND or (
+                    kind is _EntryKind.CHILD and task.stops_as and not request.get("detached"))):
                 self._cancel_children(task)
             elif is_new and _EntryKind.STOP.wraps(name, _EntryKind.CHILD):
                 self._cancel_child(self._child_of(task, kind.subject(name)))
             elif is_new and kind is _EntryKind.SEND:
                 self._send(task, name, value)
+        if task.put_off_stop and task.has_exact_mark():
+            status, task.put_off_stop = task.put_off_stop, ""
+            self._store_cancel(task, status)
 
     def _child_of(self, parent: _Record, entry: str) -> _Record:
         return next(it for it in reversed(parent.children) if it.entry == entry)
 
     def _send(self, parent: _Record, entry: str, value: bytes) -> None:
         call, signal, _ = _EntryKind.SEND.subject(entry).rsplit(":", 2)
-        if (child := self._child_of(parent, call)).end:
+        if (child := self._child_of(parent, call)).end and not child.is_stuck():
             parent.warn(f"the signal '{signal}' has not reached task '{child.id}', which has ended as {child.status()}")
         else:
             child.add_signal(_Letter(signal, entry, value, parent.headers, self.now))
@@ -59,6 +88,11 @@ class _EndingLedger(_Ledger):
         if task.has_new_cancel and not task.end:
             task.awaited, task.not_before = [], self.now
 
+    def fail(self, task: _Record, error: str, is_permanent: bool = False, may_retry: bool = True) -> None:
+        if task.put_off_stop:
+            return self._end_stopped(task, task.put_off_stop)
+        super().fail(task, error, is_permanent, may_retry)
+
     def _end_stopped(self, task: _Record, status: str) -> None:
         self.release_key(task)
         self._end(task, status)
@@ -66,6 +100,10 @@ class _EndingLedger(_Ledger):
     # -- cancels
 
     def stop(self, task: _Record, status: str) -> list[_Record]:
+        if task.token and not task.has_begun and self.is_exact_kind(task.kind) and (
+                task.parent and task.parent.has_undo_for(task.entry)):
+            task.put_off_stop, task.deadline = task.put_off_stop or status, math.inf
+            return [task]
         if not task.has_exact_mark():
             return super().stop(task, status)
         task.deadline = math.inf
@@ -98,31 +136,36 @@ class _EndingLedger(_Ledger):
 
     # -- the ways out
 
+    def may_go_on(self, task: _Record) -> bool:
+        """Returns whether a task has failed, and may be retried."""
+        has_passed_key = task.has_exact_mark() and task.key and task not in self.keys.queues[task.key]
+        return task.awaits_retry() and not (has_passed_key or task.obstacle_to_retry())
+
     def retry(self, task: _Record) -> None:
-        parent = task.parent if task.is_attached else None
         if task.is_stuck():
             return self._reopen(task)
-        if task.end == "failed" and _UNWIND in task.history:
-            raise _conflict(f"task '{task.id}' has undone its work; submit a new task")
-        if task.end == "failed" and parent and parent.has_exact_mark() and (
-                parent.has_ended_for_good()
-                or parent.history.keys() & {_UNWIND, _EntryKind.FAILED.entry(task.entry)}):
-            raise _conflict(f"the parent of task '{task.id}' has gone on without it; submit a new task")
+        if obstacle := task.obstacle_to_retry():
+            raise _conflict(f"{obstacle}; submit a new task")
         super().retry(task)
 
     def terminate(self, task: _Record) -> list[str]:
         """Returns the calls whose undos are skipped."""
         if task.end and not task.is_stuck():
             raise _conflict(f"task '{task.id}' has ended as {task.end}; terminate an open or a stuck task")
+        for child in self._terminate_tree(task)[:self.MAX_NAMED_CHILDREN]:
+            task.warn(f"the termination does not stop the child '{child.id}', which may do or undo work that is listed"
+                      " as not undone; look at its outcome before you undo that work by hand")
+        return _skipped_undos(task)
+
+    def _terminate_tree(self, task: _Record) -> list[_Record]:
+        """Returns the spared children that bear on skipped undos."""
+        spared = _spared_children(task)
         self._tell_parent(task, _EntryKind.UNKNOWN.entry(task.entry), b"")
         self._end_stopped(task, "cancelled")
         for child in task.children:
             if child.is_attached and (not child.end or child.is_stuck()):
-                self.terminate(child)
-        calls = [_EntryKind.ANNOUNCED.subject(name) for name, it in reversed(task.history.items())
-                 if _kind_of(name) is _EntryKind.ANNOUNCED and _Announcement.parse(it.decode()).has_undo]
-        return [it for it in calls
-                if not task.history.keys() & {_EntryKind.UNDONE.entry(it), _EntryKind.STANDS.entry(it)}]
+                spared += self._terminate_tree(child)
+        return spared
 
     def supply(self, task: _Record, call: str, result: bytes, failure: str) -> None:
         if call in task.history or not task.is_stuck():

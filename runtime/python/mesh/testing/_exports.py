@@ -18,6 +18,7 @@ from .._core._values import Json, _bytes_of
 from .._http._large import _reference_in
 from .._replay._handlers import _Handler
 from .._replay.calls._base_task import _BaseTask
+from .._replay.flow._flow import _GIVEN_BACK
 from .._replay.history._stacks import _exceptions_in
 from .._stored._entries import _EXACT_STEP, _EntryKind, _kind_of, _signal_in
 from .._stored._entry_values import _WaitNote
@@ -115,6 +116,8 @@ class _ExportedRun(_DryRun):
         self.acts_as_0_4 = worker._compat.is_0_4
         self._awaited: Sequence[str] = ()  # by the handler's latest wait
         self._stack = ""  # of this run's failure
+        self._standing: list[Json] = []  # its requests STANDS
+        self._run_again: Callable[[Json], _ExportedRun] = lambda it: _ExportedRun(worker, it, values)
         self._unread = _UnreadValues()
         self._has_new_version = False  # whether the run has taken the new way where the task has no mark
         self._task: _BaseTask | None = None  # once the run has come to the handler
@@ -123,12 +126,16 @@ class _ExportedRun(_DryRun):
         """Returns None if the task would go on with this handler."""
         end = self._execute(handler, has_begun)
         self._take_note(end)
+        if self.end is _GIVEN_BACK:  # the next run shows whether the task goes on without its added undos
+            claimed = {**self.claimed, "steps": [*self._standing, *self.claimed["steps"]]}
+            return self._run_again(claimed).check(handler, has_begun, signals)
         if misfit := self._new_misfit():
             return misfit
         if "error" in end:
             return self._check_failure(end)
         awaited = {_signal_in(it) for it in end.get("waitFor", ()) if _kind_of(it) is _EntryKind.SIGNAL}
-        if lost := next((it for it in signals if it not in awaited), None):
+        is_wide = any(_kind_of(it) is _EntryKind.MORE for it in end.get("waitFor", ()))
+        if lost := next((it for it in signals if not (is_wide or it in awaited)), None):
             return _Finding(True, f"it waits for the signal '{lost}', which the handler no longer awaits at that point;"
                                   " keep that wait for older tasks (task.version tells them apart)")
         if handler._payload is not Any:
@@ -231,3 +238,5 @@ class _ExportedRun(_DryRun):
                 self._awaited = _WaitNote.parse(request.get("value", "")).awaited
             elif request["name"] == _EntryKind.STACK.entry():
                 self._stack = request["value"]
+            elif _kind_of(request["name"]) is _EntryKind.STANDS:
+                self._standing.append(request)

@@ -66,9 +66,9 @@ class WorkflowKit:
         self._has_checked = False
         self._exempt: set[tuple[str, str]] = set()
         self._recordings: dict[str, _Recording] = {}  # of the latest run of each task
-        self._ledger = _EndingLedger(_Compat.of_environment().is_0_4)
+        self._ledger = _EndingLedger(_Compat.of_environment().is_0_4, self._is_exact_kind)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
-        door = _Door(self._ledger, self._scheduler, self._is_exact_kind)
+        door = _Door(self._ledger, self._scheduler)
         self.client: Client = _KitClient(door)
         self.async_client: AsyncClient = _AsyncKitClient(door)
         self.worker: Worker = _KitWorker(self.client, lease_process=False)

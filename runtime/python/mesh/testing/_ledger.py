@@ -14,6 +14,7 @@ from .._core._values import Json, _bytes_of, _dump
 from .._http._large import _LONGEST_REFERENCE
 from .._http._routes import _id_with_key
 from .._replay.calls._votes import _VOTE_KIND
+from .._replay.flow._signals import _Signals
 from .._stored._entries import _EntryKind, _kind_of, _step_of_chunk
 from .._stored._entry_values import _FailureNote, _StartedChild
 from ._keys import _key_held_for, _Keys
@@ -27,6 +28,16 @@ _MAX_HISTORY_BYTES = 4 << 20
 
 def _conflict(why: str) -> MeshError:
     return MeshError(why, 409, "conflict")
+
+
+def _excess_of(task: _Record, counts_marks: bool) -> str:
+    """Describes the size of the handler's entries if it is beyond a bound. counts_marks: those of signals"""
+    # The mesh stores the result of a step as a large value if the history has no room for it.
+    sizes = [len(name) + (min(len(it), _LONGEST_REFERENCE) if kind is _EntryKind.STEP else len(it))
+             for name, it in task.history.items()
+             if (kind := _kind_of(name)).is_by_handler and (counts_marks or kind not in _Signals.MARKS)]
+    is_full = len(sizes) > _MAX_ENTRIES or sum(sizes) > _MAX_HISTORY_BYTES
+    return f"{len(sizes)} entries and {sum(sizes)} bytes" if is_full else ""
 
 
 class _Ledger:
@@ -202,12 +213,8 @@ class _Ledger:
 
     def end_run(self, task: _Record, end: Json) -> None:
         token, task.token = task.token, 0
-        # The mesh stores the result of a step as a large value if the history has no room for it.
-        sizes = [len(name) + (min(len(it), _LONGEST_REFERENCE) if _kind_of(name) is _EntryKind.STEP else len(it))
-                 for name, it in task.history.items() if _kind_of(name).is_by_handler]
-        if len(sizes) > _MAX_ENTRIES or sum(sizes) > _MAX_HISTORY_BYTES:
-            self.fail(task, f"its history is full, with {len(sizes)} entries and {sum(sizes)} bytes;"
-                            " continue as new in time", is_permanent=True)
+        if excess := _excess_of(task, counts_marks=not task.has_exact_mark()):
+            self.fail(task, f"its history is full, with {excess}; continue as new in time", is_permanent=True)
         elif "waitFor" in end:
             task.wait_for(end["waitFor"])
             self._end_deadlock(task)

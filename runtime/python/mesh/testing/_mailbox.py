@@ -4,29 +4,27 @@ from __future__ import annotations
 
 import json
 import uuid
-from typing import Callable, Mapping
+from typing import Mapping
 
 from .._core._errors import MeshError
 from .._core._values import Json, _bytes_of, _field
 from .._http._headers import _SIGNAL_HEADERS
 from .._http._transport import _Answer
-from .._stored._entries import _signal_entry
+from .._stored._entries import _EntryKind, _signal_entry
 from ._endings import _EndingLedger
-from ._ledger import _conflict
+from ._ledger import _conflict, _excess_of
 from ._letters import _Letter, _Rejection, _Sender
 from ._record import _check_name, _duration, _Record, _require, _unmodelled
 from ._scheduler import _Scheduler
 
 _MAX_LISTED = 20
+_SAMPLED = 100  # the first signals of a name, which show whether the handler answers them
 
 
 class _Mailbox:
-    """is_exact_kind: tells whether the handler of a kind is exact"""
-
-    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact_kind: Callable[[str], bool]) -> None:
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler) -> None:
         self._ledger = ledger
         self._scheduler = scheduler
-        self._is_exact_kind = is_exact_kind
 
     def signal(self, query: Json, value: bytes, task_id: str, name: str) -> _Answer:
         letter = self._letter(query, name, value, {})
@@ -42,12 +40,13 @@ class _Mailbox:
         task, sender, name = self._ledger.find_addressed(task_id), letter.sender, letter.name
         if task.cleanup and sender not in task.signals and (not task.cleanup.end or sender in task.cleanup.signals):
             task = task.cleanup
-        if letter.has_own_id or task.has_exact_mark() or (not task.has_begun and self._is_exact_kind(task.kind)):
+        if letter.has_own_id or task.has_exact_mark() or (not task.has_begun and self._ledger.is_exact_kind(task.kind)):
             known = task.signals[sender].value if sender in task.signals else None
         else:
             known = task.history.get(_signal_entry(name, 1))
         if known is None:
             if not task.end:
+                _check_room(task, name)
                 task.add_signal(letter)
             elif "wait" not in query:
                 raise _conflict(f"task '{task_id}' has ended as {task.status()}; it takes no more signals")
@@ -104,7 +103,7 @@ class _Mailbox:
         if reply is not None:
             return _Answer(200, {"id": task_id, **_field("reply", reply)}, None)
         why = f"task '{task_id}' has not replied to '{name}', and has "
-        if task.awaits_retry():
+        if self._ledger.may_go_on(task):
             raise MeshError(f"{why}failed; after a retry, repeat the request with the same id '{sender[1]}'", 424,
                             "no-reply-yet")
         if task.end:
@@ -112,6 +111,16 @@ class _Mailbox:
         if sender not in task.senders.values():
             return _Answer(410, {"error": "gone", "message": why + "started afresh"}, None)
         return _Answer(202, {"id": task_id, "status": "queued"}, None)
+
+
+def _check_room(task: _Record, name: str) -> None:
+    """Turns a request away from a full history, so that the task keeps room for its signals and its end."""
+    answers = (it.entry(_signal_entry(name, 1 + number))
+               for number in range(_SAMPLED) for it in (_EntryKind.REPLY, _EntryKind.REJECTED))
+    goes_on = task.has_exact_mark() and not (task.stops_as or _EntryKind.UNWIND.entry() in task.history)
+    if goes_on and any(it in task.history for it in answers) and (excess := _excess_of(task, counts_marks=True)):
+        raise MeshError(f"task '{task.id}' has no room for the request '{name}', with {excess}; let it continue as new",
+                        400, "invalid")
 
 
 def _unread_in(task: _Record) -> dict[str, _Sender]:

@@ -23,6 +23,7 @@ from .._stored._entries import (
     _starts_pause,
 )
 from .._stored._entry_values import (
+    _Announcement,
     _encode_sent,
     _encode_warnings,
     _parse_checkpoints,
@@ -194,6 +195,7 @@ class _Record:
         self.votes: dict[str, bool] = {}
         self.has_replaced_others = False  # as the winner of a debounce
         self.stops_as = ""  # the status with which an exact task ends after its cancel
+        self.put_off_stop = ""  # the same status, while the run of a child without entries may still complete
         self.has_new_cancel = False  # whether that cancel has come after the latest claim
         self.is_settled = False  # whether its last run has left nothing to stop or to undo
 
@@ -205,6 +207,19 @@ class _Record:
 
     def awaits_retry(self) -> bool:
         return self.end in ("failed", "stuck")
+
+    def obstacle_to_retry(self) -> str:
+        """Returns why the ending of a failed task or of its parent allows no retry; empty if it does."""
+        parent, ending = self.parent if self.is_attached else None, _EntryKind.UNWIND.entry()
+        if self.end == "failed" and ending in self.history:
+            return f"task '{self.id}' has undone its work"
+        if self.end == "failed" and parent and parent.has_exact_mark() and (
+                parent.has_ended_for_good() or parent.history.keys() & {ending, _EntryKind.FAILED.entry(self.entry)}):
+            return f"the parent of task '{self.id}' has gone on without it"
+        return ""
+
+    def has_undo_for(self, call: str) -> bool:
+        return _Announcement.parse(self.history.get(_EntryKind.ANNOUNCED.entry(call), b"").decode()).has_undo
 
     def has_ended_for_good(self) -> bool:
         return bool(self.end) and not self.awaits_retry()

@@ -79,7 +79,7 @@ def _describe_end(end: Json) -> str:
     if "error" in end:
         return f"failed ({end['error']})"
     if "waitFor" in end:
-        return f"waited for {sorted(end['waitFor'])}"
+        return f"waited for {sorted(it for it in end['waitFor'] if _kind_of(it) is not _EntryKind.MORE)}"
     if "continueAsNew" in end:
         return "continued with " + _bytes_of(end["continueAsNew"], "payload").decode(errors="backslashreplace")
     return "returned " + (_bytes_of(end, "result").decode(errors="backslashreplace") or "nothing")

@@ -17,6 +17,7 @@ from ..flow._flow import _GIVEN_BACK, _Flow
 from ..flow._pending import Pending, _Effect
 from ..flow._scopes import _inside_scope, _Scope, _shielded
 from ..flow._tries import _awaited_value_of, _Step
+from ..flow._undo_advice import _undo_advice
 
 
 class Undone(Generic[T]):
@@ -143,6 +144,7 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner)
                 if history.last_unwind in history.unreplayed or history.last_undone in history.unreplayed:
                     continue  # older code has gone on without it
                 _guard_added_undo(flow, due[at:])
+            first = len(flow.steps.effects)
             try:
                 await _inside_scope(_scope_of_undo(effect, flow.scope), run_one(flow, effect))
             except (_Left, GeneratorExit):
@@ -151,9 +153,9 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner)
                 flow.run.check_goes_on()
                 if isinstance(error, WrongVersion):
                     raise flow.run.wrong_version(_text_of(error)) from error
-                raise flow.steps.get_stuck(f"the undo of '{effect._name}' has failed with {_describe(error)}; mend the"
-                                           " cause, and retry its failed child, if any, and this task",
-                                           error) from error
+                advice = _undo_advice(flow, flow.steps.effects[first:], error)
+                raise flow.steps.get_stuck(f"the undo of '{effect._name}' has failed with {_describe(error):.1000} (in"
+                                           f" the undo of {effect._name}; {advice})", error) from error
             finally:
                 flow.on_unreplayed = bool
 

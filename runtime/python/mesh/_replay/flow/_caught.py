@@ -38,13 +38,17 @@ class _CaughtFailures:
             self.stored[name] = failure.error
         self._caught.clear()
 
+    def got(self) -> dict[str, Exception]:
+        """Returns all failures that the handler has got, by their calls."""
+        return {**self.stored, **{name: it.error for name, it in self._caught.items()}}
+
     def is_of_child(self, error: BaseException) -> bool:
         """Returns whether an exception is the failure of a child that the handler has not gone on from."""
         return any(it.error is error and _kind_of(name) is _EntryKind.CHILD for name, it in self._caught.items())
 
     def has_unknown_outcome(self, error: BaseException) -> bool:
         """Leaves out an outcome that an operator has supplied, and the exception of a child whose end is known."""
-        history, got = self._history, {**self.stored, **{name: it.error for name, it in self._caught.items()}}
+        history, got = self._history, self.got()
         known = {id(it) for name, failure in got.items() for it in _with_causes(failure)
                  if _EntryKind.SUPPLIED.entry(name) in history
                  or (_kind_of(name) is _EntryKind.CHILD and _EntryKind.UNKNOWN.entry(name) not in history)}
