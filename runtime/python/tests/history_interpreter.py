@@ -335,6 +335,12 @@ class Interpreter:
     async def do_unwind(self, op: Json) -> None:
         await self.value(self.task.unwind)
 
+    async def do_drop_undos(self, op: Json) -> None:
+        self.task.drop_undos()
+
+    async def do_drop_undo(self, op: Json) -> None:
+        self.task.drop_undos(self.started[op["name"]])
+
     async def do_was(self, op: Json) -> None:
         self.trace.append(f"was {self.was.key} {text_of(self.was.result or 'none')}")
 
