@@ -15,7 +15,7 @@ test("the kinds of entries are those of the specification", () => {
   const names = cells.flatMap((cell) => Array.from(cell.matchAll(/`(.*?)`/g), (it) => it[1]!));
   // Capitals stand for a subject, and the subject of a stop or a sent signal may be a child.
   const specified = names.map((it) => it.replace(/((?<=:)child:)?[A-Z].*/, ""));
-  const unlisted = [entries.ALL, entries.UNTIL, entries.CONTINUE_AS_NEW, entries.PARKED, entries.TERMINATED];
+  const unlisted = [entries.ALL, entries.UNTIL, entries.CONTINUE_AS_NEW, entries.MORE, entries.PARKED, entries.TERMINATED];
   assert.deepEqual(kinds.filter((it) => !unlisted.includes(it)).map((it) => it.prefix).sort(), [...new Set(specified)].sort());
 });
 
@@ -47,6 +47,7 @@ test("each value with several parts has the form of the specification", () => {
     "start:a start:b b child:c": { lapsed: undefined, working: ["a", "b"], awaited: ["b", "child:c"] },
     "first:s:1 timer:s:1 signal:s": { lapsed: "first:s:1", working: [], awaited: ["timer:s:1", "signal:s"] },
   });
+  checkForms(values.writeHeard, values.readHeard, { unshielded: { place: "unshielded", isUnshielded: false }, "pay 2 unshielded": { place: "pay 2", isUnshielded: true } });
   checkForms(values.writeCachedReport, values.readCachedReport, { "7": { length: 7, isKept: false }, "7 kept": { length: 7, isKept: true } });
   checkForms(values.writeCachedClaim, values.readCachedClaim, { "3 7 0 2": { token: 3, length: 7, positions: [0, 2] } });
   checkForms((it: string) => values.writeLastFailure(3, it), values.readLastFailure, { '3 {"message":"a b"}': '{"message":"a b"}' });

@@ -11,7 +11,7 @@ import type { OtherTasks } from "../src/replay/host/other-tasks.js";
 import type { WireEntry } from "../src/replay/host/pages.js";
 import type { End, Run, StepRequest } from "../src/replay/host/run.js";
 import { Cancelled, kind, MeshError, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, signal, StepStopped, TimedOut } from "../src/workflow/index.js";
-import type { ChildHandle, ExactContext, ExactRequest, Pending, RunningStep, Schema, Signal } from "../src/workflow/index.js";
+import type { ChildHandle, ExactRequest, Pending, RunningStep, SagaContext, Schema, Signal } from "../src/workflow/index.js";
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);
@@ -94,12 +94,12 @@ class Interpreter {
   readonly seen: string[] = [];
   private latest = "";
   private winner = "";
-  private was = "";
+  private was = (): string => "";
   private readonly started = new Map<string, Pending<unknown>>();
   private readonly requests = new Map<string, ExactRequest<unknown, unknown>>();
   private readonly listeners = new Map<string, { close(): void }>();
 
-  constructor(private readonly task: ExactContext, private readonly given: Given, private readonly trace: string[]) {}
+  constructor(private readonly task: SagaContext, private readonly given: Given, private readonly trace: string[]) {}
 
   async block(ops: Op[] = []): Promise<void> {
     for (const op of ops) await (this.actions[op.op] ?? this.get)(op);
@@ -161,7 +161,9 @@ class Interpreter {
     CANCEL: (op) => this.guarded(() => this.child(op).cancel()),
     SEND: (op) => this.guarded(() => this.child(op).signal("go", op.id)),
     UNWIND: () => this.task.unwind(),
-    WAS: () => this.trace.push(this.was),
+    DROP_UNDOS: () => this.task.dropUndos(),
+    DROP_UNDO: (op) => this.task.dropUndos(this.started.get(op.name)!),
+    WAS: () => this.trace.push(this.was()),
     CHILD_ID: (op) => this.see(() => this.child(op).id()),
     RESULT_OF: (op) => this.see(() => this.task.resultOf(op.name)),
     WINNER: () => this.see(() => this.task.winner(program, this.winner)),
@@ -223,7 +225,7 @@ class Interpreter {
   }
 
   private undo(op: Op, was: { key: string; result?: unknown }): Promise<void> {
-    this.was = `was ${was.key} ${textOf(was.result ?? "none")}`;
+    this.was = () => `was ${was.key} ${textOf(was.result ?? "none")}`;
     return this.block(op.other);
   }
 

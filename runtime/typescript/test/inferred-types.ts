@@ -1,6 +1,6 @@
 /** Only compiled, never run: an inferred `task` is an ExactContext only if the type of its kind says that it is exact. */
 
-import { type ExactContext, kind, type Worker } from "../src/index.js";
+import { type ExactContext, type ExactHandler, kind, type SagaContext, type Worker } from "../src/index.js";
 import type { WorkflowKit } from "../src/testing/index.js";
 
 export function register(worker: Worker, kit: WorkflowKit, isExact: boolean): void {
@@ -20,4 +20,11 @@ export function register(worker: Worker, kit: WorkflowKit, isExact: boolean): vo
   worker.handle(kind<string, unknown>("exact", { exact: true }), (name, task) => task.untag(name));
   kit.worker.handle(kind("exact", { exact: true }), (_, task) => task.unwind());
   worker.handle(plain, (name, task: ExactContext) => task.cancelTask("a", name));
+}
+
+/** A test's own ExactContext needs no `dropUndos`. */
+export function callWithOwnTask(worker: Worker, handler: ExactHandler, own: Omit<SagaContext, "dropUndos">): unknown {
+  worker.handle(kind("exact", { exact: true }), handler);
+  worker.handle(kind("exact", { exact: true }), (_, task) => task.dropUndos());
+  return handler(1, own);
 }

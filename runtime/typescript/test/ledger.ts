@@ -2,7 +2,7 @@ import { execute } from "../src/replay/execution.js";
 import type { WireEntry } from "../src/replay/host/pages.js";
 import type { Execution, Report, StepRequest } from "../src/replay/host/run.js";
 import type { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
-import type { ExactHandler, Kind, TaskHeaders } from "../src/workflow/index.js";
+import type { Kind, SagaHandler, TaskHeaders } from "../src/workflow/index.js";
 import { type Interceptor, Interceptors } from "../src/workflow/interceptors.js";
 
 /** The history of one task, in which a test decides when each event happens. */
@@ -71,7 +71,7 @@ export class Ledger {
     return { steps: [head, ...notes.map(([, it]) => it), ...steps], moreSteps };
   }
 
-  start(kind: Kind, handler: ExactHandler, payload = ""): Execution {
+  start(kind: Kind, handler: SagaHandler, payload = ""): Execution {
     const token = ++this.token;
     const overWire = async <T>(request: () => T): Promise<T> => {
       await this.onWire();
@@ -102,7 +102,7 @@ export class Ledger {
   }
 
   /** Runs a handler once, and stores its report. */
-  async run(kind: Kind, handler: ExactHandler, payload = ""): Promise<Report | undefined> {
+  async run(kind: Kind, handler: SagaHandler, payload = ""): Promise<Report | undefined> {
     const execution = this.start(kind, handler, payload);
     const report = await execution.report;
     this.apply(report?.steps ?? []);

@@ -1,6 +1,6 @@
 /** The calls and the end of a run, and how those of a replay differ. */
 
-import { NEXT_KEY_STATE } from "../replay/host/entries.js";
+import { MORE, NEXT_KEY_STATE } from "../replay/host/entries.js";
 import type { End, Report } from "../replay/host/run.js";
 import { type Input, isChangeable, isShared } from "./inputs.js";
 
@@ -64,7 +64,7 @@ function inWords({ end }: Trace): string {
 
 export function describeEnd({ error, waitFor, continueAsNew: next, result, resultBase64 }: End): string {
   if (error !== undefined) return `failed (${error})`;
-  if (waitFor) return `waited for '${waitFor.toSorted().join("' or '")}'`;
+  if (waitFor) return `waited for '${waitFor.filter((it) => !MORE.has(it)).sort().join("' or '")}'`;
   return next ? `continued with ${next.payloadBase64 ?? next.payload}` : `returned ${resultBase64 || result || "nothing"}`;
 }
 

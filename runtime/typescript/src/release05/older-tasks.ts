@@ -1,5 +1,5 @@
 import { haltForSequel } from "../replay/calls/course.js";
-import { isOfLoser, runUndos } from "../replay/calls/undos.js";
+import { isOfLoser, runUndo } from "../replay/calls/undos.js";
 import { errorText } from "../replay/endings/run-report.js";
 import type { HandlerCode, Unwinding } from "../replay/flow/endings.js";
 import { isStep, type Source, type Undo } from "../replay/history/sources.js";
@@ -63,8 +63,8 @@ export class OlderTasks extends Cleanups implements Unwinding {
   }
 
   /** Goes by the order of the calls. No step is announced, so each one may have had its effect. */
-  undo(undos: readonly Undo[]): Promise<void> {
-    return runUndos(this.door, undos.filter(({ source }) => isStep(source) || this.flow.history.has(source.entry)));
+  async undo(undos: readonly Undo[]): Promise<void> {
+    for (const it of undos.filter(({ source }) => isStep(source) || this.flow.history.has(source.entry)).reverse()) await runUndo(this.door, it);
   }
 
   drop(calls: readonly Source[]): void {

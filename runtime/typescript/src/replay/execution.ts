@@ -178,6 +178,7 @@ class HandlerRun implements Keepable, HandlerCode {
     if (host.end?.error !== undefined && endings.awaitAborted) await endings.awaitAborted();
     if (host.end) this.report.addLastRequests(host.end, host.end === own);
     const rest = await history.requests.close(host.end);
+    if (host.parting) await host.run.store(host.parting).catch(ignore); // after a failure, the next run does the same
     this.leaveHandler();
     return host.loss ? undefined : reportOf(host.end, this.keeping.withCache(host.end, rest));
   }

@@ -1,5 +1,5 @@
 import { policyOf } from "../workflow/policies.js";
-import type { Flow } from "./flow/flow.js";
+import { type Flow, MANY_CALLS } from "./flow/flow.js";
 import type { History } from "./history/history.js";
 import { storing } from "./history/unsent-requests.js";
 import { CACHED, CANCEL, POLICY } from "./host/entries.js";
@@ -11,6 +11,8 @@ import { Stint, type Working } from "./stint.js";
 
 /** A run that ends sooner needs no report of its kind's time-out. */
 const POLICY_LINGER_MILLIS = 50;
+/** So many runs of a kind are kept inside their undos, whatever its `keepAlive` is. */
+const KEPT_FOR_UNDOS = 16;
 
 /** The handler's run, as `Keeping` needs it. */
 export interface Keepable extends Working {
@@ -54,6 +56,12 @@ export class Keeping {
     return this.current;
   }
 
+  /** A replay for each of many undos would take quadratic time. */
+  private get maxKept(): number {
+    const { calls, history, host, kind, undoing } = this.flow;
+    return Math.max(host.run.keepAlive ?? kind.keepAlive ?? 0, undoing && calls >= MANY_CALLS && history.hasExactMark ? KEPT_FOR_UNDOS : 0);
+  }
+
   announcePolicy(): void {
     const { history, host, kind } = this.flow;
     const canTimeOut = kind.timeout !== undefined || host.run.claimed.needsPolicy === true;
@@ -78,7 +86,7 @@ export class Keeping {
   async wait(end: End): Promise<void> {
     const { chunks, history, host, kind, observer, values } = this.flow;
     host.leave(end);
-    if (!(host.run.keepAlive ?? kind.keepAlive) || !waitingOf(host)) throw LEFT;
+    if (this.maxKept === 0 || !waitingOf(host)) throw LEFT;
     if (chunks.hasEmittedOutside && kind.keepAlive) {
       const warn = host.mode.guesses ? values.warnings.add : values.warnings.log;
       warn(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
@@ -133,7 +141,7 @@ export class Keeping {
         },
       };
       this.current.endParked(report, steps.tries.isIdle ? undefined : steps.tries.idle(), () => leave(false));
-      waiting.park(id, { name: kind.name, keepAlive: host.run.keepAlive ?? kind.keepAlive }, parked);
+      waiting.park(id, { name: kind.name, keepAlive: this.maxKept }, parked);
       const unwind = (): boolean => {
         leave(false);
         return host.isEvicted && this.run.unwind();

@@ -10,12 +10,13 @@ import { bytesOf, type Data, dataOf, field, textOf } from "../values/data.js";
 import { parseJson } from "../values/json.js";
 import { stringifyJson } from "../values/writer.js";
 import type { TaskHeaders } from "../workflow/headers.js";
-import { repair } from "./endings.js";
+import { repair, whyNoRetry } from "./endings.js";
 import type { Ledger } from "./ledger.js";
 import { unreadView } from "./mailbox.js";
 import { replace, unusedSignals } from "./next-tasks.js";
 import { type Fields, TaskRecord } from "./record.js";
 import { check, checkModelled, checkName, NotModelled, Refusal, Rejection } from "./refusals.js";
+import { checkRoom } from "./room.js";
 import type { Scheduler } from "./scheduler.js";
 
 const STATUSES = ["queued", "awarded", "running", "completed", "failed", "cancelled", "expired"];
@@ -147,6 +148,7 @@ export class Door implements Transport {
     const task = named.cleanup && !named.signals.has(sender) && (!named.cleanup.end || named.cleanup.signals.has(sender)) ? named.cleanup : named;
     const known = task.signals.get(sender)?.value;
     if (known === undefined) {
+      if (!task.end) checkRoom(task, name);
       if (!task.end) task.addSignal({ name, id: String(query.get("id")), value: body, headers: asked.signalHeaders, at: this.ledger.now });
       else if (!query.has("wait")) throw new Refusal(`task '${id}' has ended as ${task.shownEnd}; it takes no more signals`);
     } else if (Buffer.compare(bytesOf(known), bytesOf(body)) !== 0) {
@@ -172,7 +174,8 @@ export class Door implements Transport {
     if (reply instanceof Rejection) throw reply;
     if (reply !== undefined) return { id, ...field("reply", reply) };
     const why = `task '${id}' has not replied to '${name}', and has`;
-    if (task.awaitsOperator) {
+    const hasPassedKeyOn = task.hasExactMark && !!task.key && !this.ledger.queueOf(task.key).includes(task);
+    if (task.awaitsOperator && !whyNoRetry(task) && !hasPassedKeyOn) {
       throw new Refusal(`${why} failed; after a retry, repeat the request with the same id '${query.get("id")}'`, 424, "no-reply-yet");
     }
     if (task.end) throw new Refusal(`${why} ended as ${end}`, 409, "no-reply", { status: end });
@@ -225,7 +228,7 @@ function view(task: TaskRecord, withState = true): object {
   return {
     ...task.summary(),
     status: statusOf(task),
-    stopping: task.isStopping || undefined,
+    stopping: task.isStopping || (task.isStopPutOff && !task.end) || undefined,
     stuck: task.isStuck || undefined,
     state: withState && task.text(STATE.entry) ? parseJson(task.text(STATE.entry)) : undefined,
     warnings: task.warnings.length > 0 ? task.warnings : undefined,

@@ -2,13 +2,15 @@
 
 import type { Repair, RepairPlan } from "../client/repairs.js";
 import {
-  ANNOUNCED, CANCEL, CHILD, FAILED, NEXT_KEY_STATE, partOf, RETRY, SEND, STANDS, START, STEP, STOP, SUPPLIED, TERMINATED, UNDONE, UNKNOWN, UNSEEN, UNWIND,
+  ANNOUNCED, CANCEL, CHILD, FAILED, isAnyOf, NEXT_KEY_STATE, NOTE, partOf, RETRY, SEND, STANDS, START, STEP, STOP, SUPPLIED, TERMINATED, UNDONE, UNKNOWN, UNSEEN, UNWIND,
 } from "../replay/host/entries.js";
 import { readAnnouncement } from "../replay/host/entry-values.js";
 import { type Data, dataOf } from "../values/data.js";
 import { redeliver } from "./mailbox.js";
 import type { TaskRecord } from "./record.js";
 import { check, NotModelled, Refusal } from "./refusals.js";
+
+const MAX_NAMED_CHILDREN = 10;
 
 /** The parts of a ledger that these rules use. */
 interface Tasks {
@@ -46,13 +48,18 @@ export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value:
   return "";
 }
 
-export function checkRetry(task: TaskRecord): void {
+/** Returns whether a child with an undo works, although its history shows nothing of that. */
+export function mayActUnseen({ entry, hasBegun, parent, token }: TaskRecord): boolean {
+  return token > 0 && !hasBegun && readAnnouncement(parent?.text(ANNOUNCED.of(entry)) ?? "").hasUndo;
+}
+
+/** Returns the reason why a failed task cannot go on, if there is one. */
+export function whyNoRetry(task: TaskRecord): string | undefined {
   const { id, parent, entry } = task;
-  if (task.isUnwound) throw new Refusal(`task '${id}' has undone its work, so it cannot go on; submit a new task`);
-  if (task.isStuck || !task.isAttached || !parent?.hasExactMark) return;
-  if (parent.history.has(FAILED.of(entry)) || parent.history.has(UNWIND.entry) || parent.history.has(CANCEL.entry) || parent.isClosed) {
-    throw new Refusal(`task '${parent.id}' has gone on from the failure of its child '${id}'; submit a new task`);
-  }
+  if (task.isUnwound) return `task '${id}' has undone its work, so it cannot go on; submit a new task`;
+  if (task.isStuck || !task.isAttached || !parent?.hasExactMark) return undefined;
+  const hasGoneOn = parent.history.has(FAILED.of(entry)) || parent.history.has(UNWIND.entry) || parent.history.has(CANCEL.entry) || parent.isClosed;
+  return hasGoneOn ? `task '${parent.id}' has gone on from the failure of its child '${id}'; submit a new task` : undefined;
 }
 
 export function repair(ledger: Tasks, task: TaskRecord, asked: Repair & { readonly preview?: boolean }): RepairPlan {
@@ -64,19 +71,36 @@ export function repair(ledger: Tasks, task: TaskRecord, asked: Repair & { readon
   }
   if (asked.action !== "terminate" && asked.action !== "supply") throw new NotModelled(`the repair '${asked.action}'`);
   if (task.end && !task.isStuck) throw new Refusal(`task '${task.id}' has ended as ${task.shownEnd}; name an open or a stuck task`);
-  if (asked.action === "terminate") return { ...plan, skips: terminate(ledger, task, "") };
+  if (asked.action === "terminate") return { ...plan, ...terminate(ledger, task) };
   supply(ledger, task, asked);
   return plan;
 }
 
-/** Returns the calls whose undos never run. */
-function terminate(ledger: Tasks, task: TaskRecord, prefix: string): string[] {
-  const announced = [...task.history.keys()].filter((it) => ANNOUNCED.has(it) && readAnnouncement(task.text(it)).hasUndo);
-  const skipped = announced.map((it) => ANNOUNCED.subject(it)).filter((it) => ![UNDONE, STANDS].some((kind) => task.history.has(kind.of(it))) && (!CHILD.has(it) || task.history.has(it)));
-  task.append(TERMINATED.entry, skipped.join(" "));
-  ledger.endStopped(task, "cancelled");
-  const below = task.children.filter((it) => it.isAttached && (!it.end || it.isStuck)).flatMap((it) => terminate(ledger, it, `${it.id}/`));
-  return [...skipped.map((it) => prefix + it), ...below];
+function terminate(ledger: Tasks, root: TaskRecord): Pick<RepairPlan, "skips" | "warnings"> {
+  const [skips, survivors]: [string[], TaskRecord[]] = [[], []];
+  const end = (task: TaskRecord): void => {
+    const announced = [...task.history.keys()].filter((it) => ANNOUNCED.has(it) && readAnnouncement(task.text(it)).hasUndo);
+    const open = announced.map((it) => ANNOUNCED.subject(it)).filter((it) => !task.history.has(UNDONE.of(it)) && !task.history.has(STANDS.of(it)));
+    const skipped = open.filter((it) => !CHILD.has(it) || task.history.has(it));
+    skips.push(...skipped.map((it) => (task === root ? it : `${task.id}/${it}`)));
+    survivors.push(...survivorsOf(task, open, skipped));
+    task.append(TERMINATED.entry, skipped.join(" "));
+    ledger.endStopped(task, "cancelled");
+    for (const it of task.children) if (it.isAttached && (!it.end || it.isStuck)) end(it);
+  };
+  end(root);
+  const warnings = survivors.slice(0, MAX_NAMED_CHILDREN).map(({ id }) =>
+    `the termination does not stop the child '${id}', which may do or undo work that is listed as not undone; look at its outcome before you undo that work by hand`);
+  for (const it of warnings) root.warn(it);
+  return { skips, ...(warnings.length > 0 && { warnings }) };
+}
+
+/** Returns the children that outlive a termination, and that have an open undo or belong to the running one. */
+function survivorsOf({ children, history }: TaskRecord, open: readonly string[], skipped: readonly string[]): TaskRecord[] {
+  const names = [...history.keys()];
+  const unwound = new Set(names.slice(0, names.findLastIndex((it) => UNWIND.has(it)) + 1));
+  const ofUndo = skipped.some((it) => unwound.has(ANNOUNCED.of(it))) ? names.slice(names.findLastIndex((it) => isAnyOf(it, UNWIND, UNDONE))) : [];
+  return children.filter((it) => !it.isAttached && (ofUndo.includes(START.of(it.entry)) || (open.includes(it.entry) && (!it.end || it.isStuck))));
 }
 
 function supply(ledger: Tasks, task: TaskRecord, asked: Repair): void {
@@ -86,7 +110,8 @@ function supply(ledger: Tasks, task: TaskRecord, asked: Repair): void {
   const entry = history.has(UNKNOWN.of(CHILD.of(given))) ? CHILD.of(given) : given;
   const traces = [ANNOUNCED.of(entry), UNSEEN.numbered(entry, 1), START.of(RETRY.numbered(entry, 1))];
   const hasBegun = !STEP.has(entry) ? history.has(UNKNOWN.of(entry)) : traces.some((it) => history.has(it)) || task.note.awaited.includes(entry);
-  if (!hasBegun || history.has(entry) || history.has(SUPPLIED.of(entry))) {
+  const isBare = given === "" && task.text(NOTE.entry) === ""; // acts as a retry, on which a test of release 0.6 may rely
+  if (!(hasBegun || isBare) || history.has(entry) || history.has(SUPPLIED.of(entry))) {
     throw new Refusal(`task '${task.id}' lacks no outcome of '${given}'; name a begun step without a result, or a terminated child`);
   }
   check(("result" in asked || "resultBase64" in asked) !== Boolean(failure), "the failure", failure, "either a result or the message of a failure");

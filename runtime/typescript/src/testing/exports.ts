@@ -6,8 +6,7 @@ import { createInterface } from "node:readline";
 import { dryRun } from "../checks/dry-replay.js";
 import { execute } from "../replay/execution.js";
 import { stackOf } from "../replay/history/stacks.js";
-import { ASIDE, EXACT, HEARD, isAnyOf, isSignalOf, NOTE, RETRIED, SIGNAL, STACK, STEP, TAKEN, VERSION } from "../replay/host/entries.js";
-import { readWaitNote } from "../replay/host/entry-values.js";
+import { ASIDE, EXACT, HEARD, isAnyOf, isSignalOf, MORE, RETRIED, SIGNAL, STACK, STANDS, STEP, TAKEN, VERSION } from "../replay/host/entries.js";
 import type { Claimed, End, Run } from "../replay/host/run.js";
 import { type Data, dataOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
@@ -126,23 +125,24 @@ async function check(
     ...dryRun(claim, async (name) => values.get(name) ?? Promise.reject(new Error("the export lacks this value")), halt),
     ...settings,
     noteSchema: (entry, schema) => unread.schemas.set(entry, schema),
+    noteAwaited: (entries) => (noted = entries),
     noteRead: (entry) => unread.read.add(entry),
     noteAside: (entry, reason) => (misfit ??= { stops: true, why: `the handler would set '${entry}' aside: ${reason}` }),
     noteFailureAtEnd: () => (hasFailedAtEnd = true),
     store: async (steps) => {
-      for (const { name, value = "" } of steps) {
-        stored.add(name);
-        if (name === NOTE.entry) noted = readWaitNote(value).awaited;
-      }
+      for (const { name } of steps) stored.add(name);
     },
     warn: (message) => console.warn(`mesh: task '${claim.id}': ${message}`),
   };
   // The handler of a task that has not begun may work without steps, so only its payload is read.
   const execution = execute(run, kind, begun ? handler : halt);
   const end = await execution.report;
+  // A run that passes an added undo over leaves the rest to the next one.
+  const standing = end ? [] : [...stored].filter((it) => STANDS.has(it)).map((name) => ({ name }));
+  if (standing.length > 0) return check({ claim: { ...claim, steps: [...(claim.steps ?? []), ...standing] }, begun, signals }, values, { kind, handler }, settings);
   if (misfit) return misfit;
   for (const { name } of end?.steps ?? []) stored.add(name);
-  const awaited = end ? (end.waitFor ?? []) : noted;
+  const awaited = !end || end.waitFor?.some((it) => MORE.has(it)) ? [...noted, ...(end?.waitFor ?? [])] : (end.waitFor ?? []);
   const lost = signals.find((name) => !awaited.some((it) => isSignalOf(it, name)));
   if (end?.error !== undefined) {
     const mayBeOld = hasFailedAtEnd && !end.wrongVersion && lost === undefined;

@@ -61,7 +61,7 @@ export class WorkflowKit {
   /** Takes handlers, and needs no start. */
   readonly worker: Worker;
   readonly #isAs04 = chosenCompat() === "0.4";
-  readonly #ledger: Ledger = new Ledger((task) => this.#isAs04 && !this.worker.handlers.get(task.kind)?.kind.exact);
+  readonly #ledger: Ledger = new Ledger((task) => this.worker.handlers.get(task.kind)?.kind, this.#isAs04);
   readonly #scheduler: Scheduler;
   readonly #checks: Checks;
   readonly #hasOwnInterceptors: boolean;

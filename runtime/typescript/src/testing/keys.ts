@@ -31,7 +31,7 @@ export function keyHeldFor(task: TaskRecord | undefined): string | undefined {
 /** A detached child may well run after its parent, if a timer or a signal can end the wait. */
 export function awaitedChildren({ tasks }: Tasks, parent: TaskRecord): TaskRecord[] {
   const awaited = parent.isWaiting() ? parent.awaited : [];
-  const needsChild = awaited.every((it) => CHILD.has(it));
+  const needsChild = parent.knownEvents === undefined && awaited.every((it) => CHILD.has(it));
   return awaited
     .flatMap((it) => (CHILD.has(it) && tasks.get(readChildStart(parent.text(START.of(it))).id)) || [])
     .filter((it) => needsChild || it.isAttached);

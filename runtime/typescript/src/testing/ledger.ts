@@ -2,27 +2,26 @@
 
 import { createHash } from "node:crypto";
 import {
-  ASIDE, CANCEL, CANCELLED, CAUSE, CHECKPOINTS, CHUNK, ENDED, type EntryKind, FAILED, isAnyOf, isCounted, KEY_STATE, LAST_ATTEMPT, LAST_FAILURE, LATE,
+  ASIDE, CANCEL, CANCELLED, CAUSE, CHECKPOINTS, CHUNK, ENDED, type EntryKind, FAILED, isAnyOf, KEY_STATE, LAST_ATTEMPT, LAST_FAILURE, LATE,
   NEXT_KEY_STATE, partOf, REJECTED, REPLY, RETRIED, RETRY, SETTLED, START, STATE, STATE_COUNTS, STEP, TAG, TERMINATED, TIMER, UNCANCELLABLE, UNDO,
   UNKNOWN, UNTAG, UNWIND, WINNER, WORKING,
 } from "../replay/host/entries.js";
 import { readChildStart, readLastFailure, writeChildStart } from "../replay/host/entry-values.js";
 import type { End, StepRequest } from "../replay/host/run.js";
-import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
+import { type Data, dataOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
-import { applyEntry, cancelExact, checkRetry } from "./endings.js";
+import type { Kind } from "../workflow/kinds.js";
+import { applyEntry, cancelExact, mayActUnseen, whyNoRetry } from "./endings.js";
 import { awaitedChildren, findDeadlock, idWithKey, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { storeAnswer } from "./mailbox.js";
 import { passSignalsOn } from "./next-tasks.js";
 import { type Ended, type Fields, MONTH_MILLIS, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
+import { whyFull } from "./room.js";
 
 const VOTE_KIND = "mesh.vote";
 const KEY_WAIT_OF_04_MILLIS = 60_000;
 const CLEANUP_WAIT_MILLIS = 600_000;
-const MAX_ENTRIES = 25_000;
-const MAX_HISTORY_BYTES = 4 << 20;
-const REFERENCE_BYTES = 90;
 const MAX_ERROR_LENGTH = 2000;
 
 /** All tasks and keys, and the clock. It runs no handler. */
@@ -40,8 +39,13 @@ export class Ledger {
   readonly #followers = new Set<TaskRecord>();
   #numbers = 0;
 
-  /** @param isAs04 tells whether a task has the rules of release 0.4 for streams, signals and keys */
-  constructor(readonly isAs04: (task: TaskRecord) => boolean = () => false) {}
+  /** @param kindOf returns the declaration of a task's handler */
+  constructor(readonly kindOf: (task: TaskRecord) => Kind | undefined = () => undefined, private readonly hasCompat04 = false) {}
+
+  /** Returns whether a task has the rules of release 0.4 for streams, signals and keys. */
+  isAs04(task: TaskRecord): boolean {
+    return this.hasCompat04 && !this.kindOf(task)?.exact;
+  }
 
   find(id: string): TaskRecord {
     const task = this.tasks.get(id);
@@ -221,6 +225,7 @@ export class Ledger {
         task.stream.complete(task.token, name);
       }
     }
+    if (task.isStopPutOff && task.hasExactMark) cancelExact(this, task, task.stopsAs, false);
     task.endTimers(this.now);
   }
 
@@ -230,10 +235,8 @@ export class Ledger {
   }
 
   endRun(task: TaskRecord, end: End): void {
-    const own = [...task.history].filter(([name]) => isCounted(name));
-    const bytes = own.reduce((sum, [name, value]) => sum + name.length + leastSizeOf(name, value), 0);
-    if (own.length > MAX_ENTRIES || bytes > MAX_HISTORY_BYTES) {
-      const error = `its history is full, with ${own.length} entries and ${bytes} bytes; continue as new in time`;
+    const error = whyFull(task);
+    if (error) {
       this.fail(task, { error, permanent: true });
     } else if (end.waitFor) {
       task.waitFor(end.waitFor);
@@ -278,6 +281,7 @@ export class Ledger {
   fail(task: TaskRecord, end: End): void {
     const { retries, first, longest } = task.policy();
     [task.token, task.error] = [0, end.error?.slice(0, MAX_ERROR_LENGTH)];
+    if (task.isStopPutOff && !task.hasExactMark) return this.endStopped(task, task.stopsAs);
     if (task.hasUnseenCancel && !task.history.has(UNWIND.entry) && !task.history.has(CANCELLED.entry)) return;
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
@@ -312,7 +316,8 @@ export class Ledger {
 
   retry(task: TaskRecord): void {
     if (!task.awaitsOperator) return;
-    checkRetry(task);
+    const why = whyNoRetry(task);
+    if (why) throw new Refusal(why);
     if (task.key && task.isAttached && !task.isStuck) throw new NotModelled("the retry of a child with a key");
     if (task.key && !this.queueOf(task.key).includes(task)) {
       throw new Refusal(`task '${task.id}' has passed its key on; submit a new task`);
@@ -362,6 +367,10 @@ export class Ledger {
   stop(task: TaskRecord, status: "cancelled" | "expired"): TaskRecord[] {
     if (task.hasExactMark) {
       cancelExact(this, task, status, true);
+      return [task];
+    }
+    if (this.kindOf(task)?.exact && mayActUnseen(task)) {
+      if (!task.isStopPutOff) [task.isStopPutOff, task.stopsAs] = [true, status];
       return [task];
     }
     const needsCleanup = task.hasBegun && !task.history.has(CANCEL.entry);
@@ -432,11 +441,6 @@ export class Ledger {
   #decide(task: TaskRecord, status: string): void {
     this.#end(task, "completed", JSON.stringify({ status, decision: task.id, votes: Object.fromEntries(task.votes) }));
   }
-}
-
-/** The mesh replaces the result of a step with a reference when the history has no room for it. */
-function leastSizeOf(entry: string, value: Data): number {
-  return STEP.has(entry) ? Math.min(sizeOf(value), REFERENCE_BYTES) : sizeOf(value);
 }
 
 function voteOf(task: TaskRecord): { voters: string[]; needed: number; withinMillis: number } {

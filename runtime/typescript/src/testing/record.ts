@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import {
-  ANNOUNCED, ASIDE, CANCEL, CANCELLED, CHILD, ENDED, EXACT, FAILED, HEARD, isAnyOf, isOfCall, isReplacing, LOST, NEXT_KEY_STATE, NOTE, PARKED, partOf,
+  ANNOUNCED, ASIDE, CANCEL, CANCELLED, CHILD, ENDED, EXACT, FAILED, HEARD, isAnyOf, isEvent, isOfCall, isReplacing, LOST, MORE, NEXT_KEY_STATE, NOTE, PARKED, partOf,
   POLICY, RETRY, SENT, signalEntry, SLEEP, START, STATE, TAKEN, TIMER, UNWIND, WARNINGS,
 } from "../replay/host/entries.js";
 import { readCheckpoints, readChildStart, readWaitNote, readWarnings, type WaitNote, writeSenderHeaders, writeWaitNote, writeWarnings } from "../replay/host/entry-values.js";
@@ -140,6 +140,8 @@ export class TaskRecord {
   isLastAttempt = false;
   /** How an exact task with `cancel:` ends. */
   stopsAs: "cancelled" | "expired" = "cancelled";
+  /** Whether a cancel waits for the first report of this child, whose parent may have to undo it. */
+  isStopPutOff = false;
   /** Whether the cancel has come during the present run. */
   hasUnseenCancel = false;
   /** The value of the latest run's `note:settled`. */
@@ -152,6 +154,8 @@ export class TaskRecord {
   seed = randomUUID();
   timers = new Map<string, number>();
   awaited: readonly string[] = [];
+  /** In a wait with `more:`, the number of events that its run has read. */
+  knownEvents: number | undefined;
   /** Whether a cancel leads to a clean-up. */
   hasBegun = false;
   /** By sender, which is NAME:ID, like the replies. */
@@ -315,7 +319,9 @@ export class TaskRecord {
     if (isOfCall(name)) this.store(NOTE.entry, writeWaitNote({ working: this.note.working, awaited: [] }));
   }
 
-  waitFor(entries: readonly string[]): void {
+  waitFor(given: readonly string[]): void {
+    const [entries, more] = [given.filter((it) => !MORE.has(it)), given.find((it) => MORE.has(it))];
+    this.knownEvents = more ? this.#countEvents(Number(MORE.subject(more))) : undefined;
     this.awaited = this.hasUnseenCancel ? [] : entries;
     this.hasBegun = true;
     const keepsWords = this.isStopping && !this.history.has(CANCELLED.entry);
@@ -324,7 +330,12 @@ export class TaskRecord {
   }
 
   isWaiting(): boolean {
-    return this.awaited.length > 0 && !this.awaited.some((it) => this.history.has(it) || this.text(ENDED.of(it)));
+    if (this.awaited.length === 0 || this.awaited.some((it) => this.history.has(it) || this.text(ENDED.of(it)))) return false;
+    return this.knownEvents === undefined || this.#countEvents() === this.knownEvents;
+  }
+
+  #countEvents(length?: number): number {
+    return [...this.history.keys()].slice(0, length).filter((it) => isEvent(it) && (!ENDED.has(it) || this.text(it))).length;
   }
 
   endTimers(now: number): void {

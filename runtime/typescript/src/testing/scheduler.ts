@@ -23,6 +23,8 @@ interface Running {
   readonly beganAt: number;
   readonly replays: Replays | undefined;
   readonly orders: Orders;
+  /** The actions that end a grace, with their times. */
+  readonly alarms: Map<() => void, number>;
   execution?: Execution;
   /** Thrown after the run, because a handler could catch it. */
   fault?: Error;
@@ -84,12 +86,24 @@ export class Scheduler {
     const { ledger, inside } = this;
     const end = ledger.now + millis;
     if (!inside) await this.#takeTurns(end, () => false);
+    else if (ledger.kindOf(inside.task)?.undoGrace !== undefined) await this.#passGrace(inside, end);
     while (ledger.now < end) ledger.skipTo(Math.min(end, ledger.nextTime()));
     const timeout = inside?.task.token && inside.task.policy().timeout;
     if (inside && timeout && timeout <= ledger.now - inside.beganAt) {
       ledger.fail(inside.task, { error: `the attempt has timed out after ${timeout} ms` });
     }
     this.informRun();
+  }
+
+  /** Moves the clock inside a step. The run learns of a cancel before each move, so that its grace counts from then. */
+  async #passGrace({ alarms }: Running, end: number): Promise<void> {
+    const { ledger } = this;
+    while (ledger.now < end) {
+      this.informRun();
+      await new Promise(nextLoop);
+      if (ledger.now < end) ledger.skipTo(Math.min(end, ledger.nextTime())); // another step may have moved the clock
+      for (const [action, time] of alarms) if (time <= ledger.now && alarms.delete(action)) action();
+    }
   }
 
   /** Aborts a run that has lost its task, or tells an exact one of its cancel. */
@@ -132,7 +146,7 @@ export class Scheduler {
     const replays = this.replaysEveryStep ? new Replays(task) : undefined;
     this.ledger.claim(task);
     while (task.token) {
-      const running: Running = (this.#running = { task, replays, orders: new Orders(), beganAt: this.ledger.now });
+      const running: Running = (this.#running = { task, replays, orders: new Orders(), alarms: new Map(), beganAt: this.ledger.now });
       replays?.begin();
       const onFinding = (message: string): void => void (running.fault ??= new AssertionError({ message }));
       const execute = (): KitRun | undefined => caller.run(running, () => this.handlerOf(task.kind)?.(this.#routesOf(running), onFinding));
@@ -160,11 +174,13 @@ export class Scheduler {
       claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 5, seed, ...attempts, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");
+        if (task.isStopPutOff) this.informRun();
       },
       read: async (from) => ({ steps: task.page(from) }),
       upload: async (data) => this.ledger.upload(data),
       download: async (name) => this.ledger.download(name),
       now: () => new Date(this.ledger.now),
+      setAlarm: (millis, action) => running.alarms.set(action, this.ledger.now + millis),
       progress: (note) => (task.progress = note),
       warn: (...parts) => console.warn("mesh:", ...parts),
     };

@@ -16,19 +16,23 @@ export class Declarations {
   /** By route: when to declare next, by the monotonic clock. */
   readonly #dueAt = new Map<string, number>();
   #sendsCompat = false;
-  /** The exact kinds that have had a task with a `keyTtl`. */
-  readonly #exactWithTtl = new Set<string>();
+  /** The exact kinds that have had a task which needs their declaration. Until then, a refusal may come from an older peer, and is silent. */
+  readonly #needsExact = new Set<string>();
 
   constructor(private readonly api: Api, private readonly handlers: ReadonlyMap<string, Registered>, private readonly compat: Compat | undefined) {}
 
   /** Learns from a claim what to declare. Returns whether its tasks must wait for another `send`. */
   noteClaim(tasks: readonly Claimed[]): boolean {
-    const known = this.#exactWithTtl.size;
+    const known = this.#needsExact.size;
     for (const { kind, level = 0, serialTtl, batch } of tasks) {
       const hasTtl = serialTtl !== undefined || batch?.some((it) => it.serialTtl !== undefined);
-      if (hasTtl && level >= 4 && this.handlers.get(kind)?.kind.exact) this.#exactWithTtl.add(kind);
+      if (level < (hasTtl ? 4 : 5) || !this.handlers.get(kind)?.kind.exact || this.#needsExact.has(kind)) continue;
+      const path = route`/v1/work/kinds/${kind}/exact`;
+      if (!hasTtl && this.#dueAt.get(path) === Infinity) continue;
+      this.#needsExact.add(kind);
+      this.#dueAt.delete(path);
     }
-    return this.#noteLevel(tasks) || this.#exactWithTtl.size > known;
+    return this.#noteLevel(tasks) || this.#needsExact.size > known;
   }
 
   #noteLevel(tasks: readonly Claimed[]): boolean {
@@ -46,9 +50,9 @@ export class Declarations {
         const refusal = await this.#declare({ method: "POST", path, signal }, { retention: retention && durationText(retention) });
         if (refusal && retention) this.api.warn(`the mesh has refused the retention of '${kind}' with the status ${refusal}; set it with 'mesh retention'`);
       }
-      if (this.#exactWithTtl.has(kind) && this.#isDue(`${path}/exact`)) {
+      if (exact && this.#isDue(`${path}/exact`)) {
         const refusal = await this.#declare({ method: "PUT", path: `${path}/exact`, signal }, {});
-        if (refusal) this.api.warn(`the mesh has refused the option exact of '${kind}' with the status ${refusal}; check the token and any proxy`);
+        if (refusal && this.#needsExact.has(kind)) this.api.warn(`the mesh has refused the option exact of '${kind}' with the status ${refusal}; check the token and any proxy`);
       }
       if (this.#sendsCompat && this.#isDue(`${path}/compat`)) {
         const refusal = await this.#declare({ method: "PUT", path: `${path}/compat`, signal }, { release: exact ? "0.5" : this.compat });

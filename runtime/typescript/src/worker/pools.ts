@@ -28,8 +28,8 @@ export class Pools {
   add(registered: Registered): void {
     const { signal } = this.#stopping;
     if (signal.aborted) return;
-    const { name, concurrency, keepAlive } = registered.kind;
-    if (keepAlive) this.#watching ??= watchParked(this.api, this.#waiting, signal);
+    const { name, concurrency, exact, keepAlive } = registered.kind;
+    if (keepAlive || exact) this.#watching ??= watchParked(this.api, this.#waiting, signal);
     const poolName = concurrency === undefined ? SHARED : name;
     const pool = this.#pools.get(poolName) ?? this.#open(poolName, concurrency);
     pool.handlers.set(name, registered);

@@ -7,6 +7,7 @@ import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
 import { execute } from "../replay/execution.js";
 import { BATCH, BATCH_KEY, BATCH_RESULT, CACHED, isAnyOf, SETTLED } from "../replay/host/entries.js";
+import { readCachedReport } from "../replay/host/entry-values.js";
 import { Orders } from "../replay/host/orders.js";
 import type { OtherTasks } from "../replay/host/other-tasks.js";
 import type { HistoryPage } from "../replay/host/pages.js";
@@ -181,7 +182,7 @@ export class RemoteRun implements Run, Head {
     const { thrown, failedStep } = this.execution;
     if (report.error !== undefined) this.warn(`attempt ${this.claimed.attempt} has failed: ${report.error}`, thrown, failedStep);
     // A parked run may hold something that its replay would wait for.
-    const finding = this.#replay && !(report.waitFor && this.registered.kind.keepAlive) && (await this.#replay.check(report));
+    const finding = this.#replay && !report.steps.some(isOfKeptRun) && (await this.#replay.check(report));
     if (finding) this.host.api.warn(finding, undefined, { task: this.claimed.id, kind: this.claimed.kind });
     try {
       await this.#report("result", this.#checkLocks(report)).catch(async (refusal: unknown) => {
@@ -268,6 +269,10 @@ export class RemoteRun implements Run, Head {
   #path(to: string): string {
     return route`/v1/tasks/${this.claimed.id}/${to}`;
   }
+}
+
+function isOfKeptRun({ name, value = "" }: StepRequest): boolean {
+  return name === CACHED.entry && readCachedReport(value).isKept;
 }
 
 function isInvalid(error: unknown): boolean {

@@ -75,6 +75,16 @@ for (const [name, way] of WAYS) {
     assert.deepEqual(refunds, [[{}, "paid"], [{}, "paid"]]);
   });
 
+  test(`a tool of ${name} finishes in its grace, before its undo`, limit, async (t) => {
+    const { model } = await provider(t, payOnce);
+    const refunds: unknown[] = [];
+    const slow = tool({ inputSchema, execute: (_, call): Promise<unknown> => task.cancel().then(() => kit.runFor("9m")).then(() => call.abortSignal?.aborted) });
+    const tools = { pay: asStep(slow, { undo: (was, it) => it.step("refund", () => refunds.push(was.result)) }) };
+    const { kit, task } = await start((_, it) => way(it, { model, tools }), { ...exact, undoGrace: "10m" });
+    await assert.rejects(task.result(), /cancelled/);
+    assert.deepEqual(refunds, [false]);
+  });
+
   test(`${name} tells only the handler of an unknown outcome or a wrong version`, limit, async (t) => {
     const { model, requests } = await provider(t, payOnce);
     const hangs = asStep(tool({ inputSchema, execute: () => new Promise<string>(() => undefined) }), { atMostOnce: true, timeout: 1 });

@@ -46,7 +46,7 @@ export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | st
     const source = new ChildTask(entry, its.result, !detached, wholeId(door.flow, entry, taskId, fields.key));
     requestChild(door.flow, source, its.name, fields, data, taskId);
     if (undo && isNew && host.mode.isExact) history.store(ANNOUNCED.of(entry), writeAnnouncement({ hasUndo: true, isAtMostOnce: false }));
-    if (source.isOwned) door.flow.addStarted(source);
+    door.flow.addStarted(source, source.isOwned);
     if (undo) addUndo(door.flow, source, id, undo);
     return source;
   });

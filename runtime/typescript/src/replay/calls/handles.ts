@@ -12,7 +12,7 @@ export function cancelCall(flow: Flow, source: Source): void {
   const entry = STOP.of(source.entry);
   if (isNew(flow, entry, `cancels '${source.entry}'`)) flow.history.store(entry);
   if (source instanceof Step) flow.steps.stop(source);
-  else source.isWanted = false;
+  else [source.isStopped, source.isWanted] = [true, false];
 }
 
 /** Returns the id of a child's task; empty while the run has yet to read it. */

@@ -30,6 +30,7 @@ function openListener<T, R>(door: Door, signal: Signal<T, R>, onSignal: SignalLi
   const listener: Listener = {
     next: nextRequest(door, signal),
     follow: () => nextRequest(door, signal),
+    isShielded: flow.cancels.scope.isShielded,
     carried: new AsyncResource("mesh.listener"),
     call: (request) => call(request as ExactRequest<T, R>),
   };

@@ -8,12 +8,16 @@ import type { Unwinding } from "../flow/endings.js";
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
 import { OLD_WAY } from "../history/history.js";
-import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
+import { type Source, Step, type Undo } from "../history/sources.js";
 import { ANNOUNCED, STANDS } from "../host/entries.js";
 import { readAnnouncement } from "../host/entry-values.js";
 import { runIn, undoScope } from "../host/scope.js";
 import { childIdIn } from "./handles.js";
 import { refuseInListener, refuseInUndo } from "./refusals.js";
+import { remedyAfter } from "./undo-advice.js";
+
+/** Leaves room for the remedy in the error of a task. */
+const MAX_CAUSE = 1200;
 
 /** Returns the id of a call. Inside an undo, that of the undone call is the default. */
 export function idOf({ host }: Flow, id: CallId | undefined): CallId | undefined {
@@ -62,26 +66,27 @@ export function isOfLoser({ source }: Undo): boolean {
   return !source.hasGivenResult && (source.isSeen || !source.isWanted);
 }
 
-/** Runs undos from the last to the first, as code of the handler. The promise stays pending if one of them fails. */
-export async function runUndos(door: Door, undos: readonly Undo[], onUndone?: (entry: string) => void): Promise<void> {
-  for (const undo of undos.toReversed()) await runIn(undoScope(door.flow.host, undo), () => runUndo(door, undo, onUndone));
+/** Runs an undo as code of the handler. The promise stays pending if the undo fails. */
+export function runUndo(door: Door, undo: Undo, onUndone?: (entry: string) => void): Promise<void> {
+  return runIn(undoScope(door.flow.host, undo), () => callUndo(door, undo, onUndone));
 }
 
-async function runUndo(door: Door, undo: Undo, onUndone?: (entry: string) => void): Promise<void> {
+async function callUndo(door: Door, undo: Undo, onUndone?: (entry: string) => void): Promise<void> {
   const { flow, turns } = door;
   const { entry } = undo.source;
+  const calls: Source[] = [];
+  flow.undoing = { undo, calls };
   try {
     await undo.run(await door.promise(() => turns.chore(() => undoneOf(flow, undo.source))));
-    await door.promise(() => turns.getAll(() => flow.notGot().filter((it) => it.scope?.undo === undo), flow.cancels.scope));
+    await door.promise(() => turns.getAll(() => flow.notGot(calls), flow.cancels.scope));
   } catch (cause) {
     await door.promise(() => {
       if (cause instanceof WrongVersion) throw flow.host.wrongVersion(cause.message);
-      const failed = flow.failedSources.get(cause);
-      const first = failed instanceof ChildTask ? `its '${failed.entry}' and then ` : "";
-      throw flow.stick(`the undo of '${entry}' has failed (${describe(cause)}); remove the cause and retry ${first}this task, or terminate it`, cause);
+      throw flow.stick(`the undo of '${entry}' has failed (${describe(cause).slice(0, MAX_CAUSE)}); ${remedyAfter(flow, calls, cause)}`, cause);
     });
   }
   if (onUndone) await door.promise(() => Promise.resolve(onUndone(entry)));
+  flow.undoing = undefined;
 }
 
 async function undoneOf(flow: Flow, source: Source): Promise<Undone<unknown>> {

@@ -2,31 +2,34 @@ import type { Data } from "../../values/data.js";
 import type { Soon } from "../../values/soon.js";
 import { Cancelled, PermanentFailure } from "../../workflow/errors.js";
 import { haltForSequel } from "../calls/course.js";
-import { isOfLoser, runUndos } from "../calls/undos.js";
+import { isOfLoser } from "../calls/undos.js";
 import { isOrHasCancel } from "../flow/cancellation.js";
 import type { ChosenWait, Endings, HandlerCode, Unwinding } from "../flow/endings.js";
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { untilRejectionsAreKnown } from "../flow/turns.js";
-import { ChildTask, type Source, Step, type Undo } from "../history/sources.js";
-import { ANNOUNCED, CANCEL, CONTINUE_AS_NEW, FAILED, STOP, UNDONE, UNWIND } from "../host/entries.js";
+import { ChildTask, type Source, type Undo } from "../history/sources.js";
+import { CANCEL, CONTINUE_AS_NEW, UNWIND } from "../host/entries.js";
 import { readReason, type Reason, writeReason } from "../host/entry-values.js";
 import { ExactCancellation } from "./exact-cancellation.js";
+import { ExactUndos, hasEffect, meetOrStore } from "./exact-undos.js";
 import { errorText, type RunReport } from "./run-report.js";
 
 /**
  * Takes an exact task from the call of its handler to its last report: stop, settle, undo, end.
  *
- * See "Endings" in docs/internals/histories.md. The cancel is in exact-cancellation.ts, the settling in flow/settling.ts, and one undo in calls/undos.ts.
+ * See "Endings" in docs/internals/histories.md. The cancel is in exact-cancellation.ts, the settling in flow/settling.ts, and the undos in exact-undos.ts.
  */
 export class ExactEndings implements Endings, Unwinding {
   readonly cancels: ExactCancellation;
   readonly drainsAfterEnd = true;
   private readonly flow: Flow;
+  private readonly undos: ExactUndos;
 
   constructor(private readonly door: Door, private readonly report: RunReport) {
     this.flow = door.flow;
     this.cancels = new ExactCancellation(door.flow);
+    this.undos = new ExactUndos(door);
   }
 
   run(code: HandlerCode): Promise<Data> {
@@ -103,6 +106,7 @@ export class ExactEndings implements Endings, Unwinding {
     // A result that is stored meanwhile can make the failure final.
     if (!report.isFinal(error)) await flow.steps.drain();
     if (!report.isFinal(error)) return;
+    turns.listeners.warnOfSkippedCleanUp();
     if (!unknown) await turns.stopAbandoned();
     for (const it of flow.notGot().filter((call) => call.isShielded)) await turns.awaitEnd(it);
     if (!history.hasExactMark) return;
@@ -147,13 +151,8 @@ export class ExactEndings implements Endings, Unwinding {
     for (const step of steps.all) if (step.isWanted) steps.giveUp(step);
   }
 
-  /** Goes by the order in which the history shows the calls. */
   undo(undos: readonly Undo[]): Promise<void> {
-    const { flow } = this;
-    const positionOf = ({ source: { entry } }: Undo): number =>
-      [ANNOUNCED.of(entry), entry, FAILED.of(entry)].map((it) => flow.history.position(it)).find((it) => it >= 0) ?? -1;
-    const due = undos.filter((it) => hasEffect(flow, it.source)).sort((a, b) => positionOf(a) - positionOf(b));
-    return runUndos(this.door, due, (entry) => meetOrStore(flow, UNDONE.of(entry)));
+    return this.undos.run(undos);
   }
 
   // -- while the handler runs
@@ -166,6 +165,10 @@ export class ExactEndings implements Endings, Unwinding {
     if (this.cancels.hasHit(wait.call) || wait.position() === Infinity) throw this.door.turns.settling.storeCancel(wait.call);
   }
 
+  beforeWrongVersion(): void {
+    this.undos.leaveIfPassed();
+  }
+
   requireUndos(): Unwinding {
     return this;
   }
@@ -176,15 +179,7 @@ export class ExactEndings implements Endings, Unwinding {
   }
 
   drop(calls: readonly Source[]): void {
-    const { flow, flow: { history, host } } = this;
-    if (!host.isAtLevel5) throw host.refuse("the handler calls dropUndos, for which all peers need release 0.7; finish the upgrade, and retry this task");
-    if (history.isUnmet(history.lastUnwind)) return; // older code has begun to undo these calls
-    for (const it of calls) {
-      it.stands = true;
-      flow.undos.delete(it);
-      flow.standing.add(it.entry);
-    }
-    if (calls.length > 0 && history.isAtEnd) flow.checkReplayed("drops undos");
+    this.undos.drop(calls);
   }
 
   continueAsNew(payload: Soon<Data>): Promise<never> {
@@ -225,18 +220,4 @@ export class ExactEndings implements Endings, Unwinding {
   awaitAborted(): Promise<void> {
     return this.flow.steps.tries.awaitStops();
   }
-}
-
-/** Returns whether a call may have had an effect. */
-function hasEffect({ history }: Flow, source: Source): boolean {
-  if (history.has(source.entry)) return true;
-  const hasFailed = history.has(source.failedEntry) && !history.has(STOP.of(source.entry)); // a stopped step may never have begun
-  return source instanceof Step && (history.has(ANNOUNCED.of(source.entry)) || hasFailed);
-}
-
-function meetOrStore(flow: Flow, entry: string): void {
-  flow.history.meetCall(entry);
-  if (flow.history.has(entry)) return;
-  flow.cross(entry);
-  flow.history.store(entry);
 }

@@ -3,7 +3,7 @@ import { isStep, type NextSignal } from "../history/sources.js";
 import { CANCEL, CANCELLED, FIRST } from "../host/entries.js";
 import type { Flow } from "./flow.js";
 import { isUnchecked } from "./misfits.js";
-import { enter, FirstWait, MAX_AWAITED, type Open, type Wait } from "./waits.js";
+import { enter, FirstWait, isAheadCut, type Open, type Wait } from "./waits.js";
 
 /** Picks the wait that has the next turn, in the same way in every run. */
 export class Choice {
@@ -34,6 +34,7 @@ export class Choice {
     let lowest = Infinity;
     for (const it of this.candidates()) {
       const position = it.knownAt === this.flow.history.length ? it.position : this.position(it);
+      if (position < 0) return it;
       if (position < lowest) [best, lowest] = [it, position];
     }
     return best;
@@ -63,7 +64,7 @@ export class Choice {
     history.meet(this.turnEntry);
     if (!history.has(this.turnEntry) && !wait.isBarred() && !this.keepsItsPlace(wait)) marks.set(this.turnEntry, wait.call);
     this.contested++;
-    if (history.waitAhead.size >= MAX_AWAITED) history.waitAhead.clear(); // a full note may lack this wait
+    if (isAheadCut(this.flow)) history.waitAhead.clear();
   }
 
   /** Peers of 0.3 refuse a name with "~", so a turn that was stored at feature level 1 has another one. */

@@ -44,6 +44,8 @@ export interface Endings {
   deliverCancel(wait: ChosenWait): void;
   /** Throws InvalidValue if the kind has no undos. */
   requireUndos(what: string): Unwinding;
+  /** May end a run in another way, if that run has come to the border too early. */
+  beforeWrongVersion?(): void;
   afterKeyWrite?(written: WrittenState): void;
   continueAsNew(payload: Soon<Data>): Promise<never>;
 

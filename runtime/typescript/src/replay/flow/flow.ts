@@ -5,7 +5,7 @@ import { HandlerValues } from "../history/handler-values.js";
 import type { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
 import { Mailbox } from "../history/mailbox.js";
-import { type Failure, NextSignal, type Source, Step, type Undo } from "../history/sources.js";
+import { type Failure, NextSignal, type RunningUndo, type Source, Step, type Undo } from "../history/sources.js";
 import { ENDED, FAILED, STANDS, START, STEP, SUPPLIED, TAKEN, UNKNOWN, UNWIND } from "../host/entries.js";
 import type { WaitNote } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
@@ -17,6 +17,9 @@ import type { Endings } from "./endings.js";
 import { Interception } from "./interception.js";
 import type { CallNaming, CallObserver, Plugins } from "./plugins.js";
 import { Steps } from "./steps.js";
+
+/** From this number of steps and children on, an ending avoids a replay for each of them. */
+export const MANY_CALLS = 32;
 
 /** Spares the new table that `clear` allocates even for an empty collection. */
 function clear(collection: Map<string, unknown> | Set<string>): void {
@@ -56,6 +59,9 @@ export class Flow {
   readonly started = new Set<Source>();
   /** The undos that have neither run nor been dropped, in the order of their calls. */
   readonly undos = new Map<Source, Undo>();
+  undoing: RunningUndo | undefined;
+  /** The number of steps and children so far. */
+  calls = 0;
   /** The calls whose entries `stands:` the next border stores. */
   readonly standing = new Set<string>();
   /** Why the handler gets no more turns, although the run goes on. */
@@ -126,15 +132,17 @@ export class Flow {
     return true;
   }
 
-  /** Notes that the handler starts a step or an owned child. */
-  addStarted(source: Source): void {
+  /** Notes that the handler starts a step or a child. */
+  addStarted(source: Source, isOwned = true): void {
     source.scope = this.cancels.scope;
-    if (this.endings.awaits(source)) this.started.add(source);
+    this.calls++;
+    if (source.scope.undo === this.undoing?.undo) this.undoing?.calls.push(source);
+    if (isOwned && this.endings.awaits(source)) this.started.add(source);
   }
 
   /** Returns the started calls that are no losers, and that the handler has not got. */
-  notGot(): Source[] {
-    return [...this.started].filter((it) => it.isWanted && !it.isSeen);
+  notGot(among: Iterable<Source> = this.started): Source[] {
+    return [...among].filter((it) => it.isWanted && !it.isSeen && this.started.has(it));
   }
 
   /** Stops the handler in a way that it cannot catch. Returns what to throw. */
@@ -178,7 +186,11 @@ export class Flow {
   /** Stops the run unless it has met the whole history. Then stores what it has seen. */
   checkReplayed(what: string, storesUnseen = true): void {
     const { history } = this;
-    if (!history.isReplayed) throw history.isReplayedUpTo(UNWIND.entry) ? this.halt() : this.host.wrongVersion(history.leftOut(what));
+    if (!history.isReplayed) {
+      if (history.isReplayedUpTo(UNWIND.entry)) throw this.halt();
+      this.endings.beforeWrongVersion?.();
+      throw this.host.wrongVersion(history.leftOut(what));
+    }
     this.keyState.save();
     history.addTags();
     this.names.store();

@@ -1,15 +1,18 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { NextSignal } from "../history/sources.js";
-import { CANCELLED, HEARD, UNWIND } from "../host/entries.js";
+import { CANCEL, CANCELLED, HEARD, partOf, UNWIND } from "../host/entries.js";
+import { readHeard, writeHeard } from "../host/entry-values.js";
 import { listenerScope, runIn } from "../host/scope.js";
 import { isOrHasCancel } from "./cancellation.js";
 import type { Flow } from "./flow.js";
-import { FirstWait, type Open } from "./waits.js";
+import { FirstWait, isAheadCut, type Open } from "./waits.js";
 
 export interface Listener {
   next: NextSignal;
   /** Returns a source for the signal after `next`. */
   readonly follow: () => NextSignal;
+  /** Whether `listen` was called inside `uncancellable`. */
+  readonly isShielded: boolean;
   /** The variables at the call of `listen`. */
   readonly carried: AsyncResource;
   readonly call: (request: unknown) => Promise<unknown>;
@@ -17,6 +20,9 @@ export interface Listener {
 
 /** One call of a listener. */
 interface Hearing {
+  readonly signal: string;
+  /** Whether the listener lacks the shield that all paused waits have. */
+  readonly isUnshielded: boolean;
   /** The waits that get no turn until the listener has ended. */
   readonly paused: Open[];
   /** The calls that go on when the listener has returned. */
@@ -30,7 +36,7 @@ export class Listeners {
   readonly open = new Map<string, Listener>();
   hearing: Hearing | undefined;
   /** The error that a listener has thrown in the place of the handler. */
-  failure: { readonly error: unknown } | undefined;
+  failure: { readonly error: unknown; readonly signal: string } | undefined;
   /** The number of entries `heard:` of earlier runs that this run has met. */
   private replayed = 0;
 
@@ -58,9 +64,10 @@ export class Listeners {
   storedAt(place: string): Listener | undefined {
     const { cancels, history } = this.flow;
     const entry = history.heard[this.replayed];
-    if (!entry || history.text(entry) !== place) return undefined;
+    if (!entry || readHeard(history.text(entry)).place !== place) return undefined;
     if (!cancels.isSeen && history.has(CANCELLED.entry) && history.position(CANCELLED.entry) < history.position(entry)) return undefined;
-    return [...this.open.values()].find((it) => HEARD.of(it.next.entry) === entry);
+    const listener = this.open.get(partOf(entry, 2));
+    return listener && HEARD.of(listener.next.entry) === entry ? listener : undefined;
   }
 
   /**
@@ -70,23 +77,23 @@ export class Listeners {
    */
   dueBefore(ending: Open | undefined, waits: readonly Open[]): Listener | undefined {
     const { flow, flow: { cancels, history } } = this;
-    cancels.enter(listenerScope(flow.host, waits));
+    cancels.enter(listenerScope(flow.host, areShielded(waits)));
     const first = [...this.open.values()].reduce((best, it) => (flow.position(it.next) < flow.position(best.next) ? it : best));
     if (flow.position(first.next) >= (ending?.position ?? Infinity) || history.has(UNWIND.entry)) return undefined;
     if (history.hasUnmet || flow.host.run.isDry) return undefined;
-    for (const { wait } of ending ? [ending] : waits) history.meetWait(wait.sources);
+    for (const { wait } of ending && !isAheadCut(flow) ? [ending] : waits) history.meetWait(wait.sources);
     return (!ending || ending.wait instanceof FirstWait ? history.isReplayed : history.isAtEnd) ? first : undefined;
   }
 
   /** Meets or stores `heard:`, and returns the signal. */
-  take(listener: Listener, place: string): NextSignal {
+  take(listener: Listener, place: string, waits: readonly Open[]): NextSignal {
     const { history, mailbox } = this.flow;
     const signal = listener.next;
     const entry = HEARD.of(signal.entry);
     if (history.has(entry)) this.replayed++;
     else {
       this.flow.cross(entry);
-      history.store(entry, place);
+      history.store(entry, writeHeard({ place, isUnshielded: areShielded(waits) && this.leavesShield(listener) }));
     }
     history.meetCall(entry);
     signal.number = mailbox.take(signal.signal);
@@ -94,25 +101,45 @@ export class Listeners {
     return signal;
   }
 
-  begin(listener: Listener, request: unknown, paused: Open[]): void {
-    const { host } = this.flow;
-    const hearing: Hearing = (this.hearing = { paused, deferred: [] });
+  /** A listener shares the shield of the paused waits only if it was opened inside one, or serves a clean-up. */
+  private leavesShield({ isShielded, next }: Listener): boolean {
+    const { cancels, history, host } = this.flow;
+    const followsCancel = history.has(CANCEL.entry) && history.position(CANCEL.entry) < history.position(next.entry);
+    return host.isAtLevel5 && !isShielded && !cancels.isSeen && !followsCancel;
+  }
+
+  begin(listener: Listener, { entry, signal }: NextSignal, request: unknown, paused: Open[]): void {
+    const { history, host } = this.flow;
+    const { isUnshielded } = readHeard(history.text(HEARD.of(entry)));
+    const hearing: Hearing = (this.hearing = { signal, isUnshielded, paused, deferred: [] });
     const finish = (end: Hearing["end"]): void => {
       hearing.end = end;
       host.wake();
     };
-    const scope = listenerScope(host, paused, hearing, listener.carried);
+    const scope = listenerScope(host, areShielded(paused) && !isUnshielded, hearing, listener.carried);
     runIn(scope, () => listener.call(request)).then(() => finish({}), (error: unknown) => finish({ error }));
   }
 
   /** Returns the paused waits if the listener has ended, and notes its failure. The task's cancel is no failure. */
   takeEnd(): Open[] | undefined {
     if (!this.hearing?.end) return undefined;
-    const { deferred, end, paused } = this.hearing;
+    const { deferred, end, paused, signal } = this.hearing;
     this.hearing = undefined;
     const isCancel = this.flow.cancels.isSeen && isOrHasCancel(end.error);
-    if ("error" in end && !isCancel) this.failure = { error: end.error };
+    if ("error" in end && !isCancel) this.failure = { error: end.error, signal };
     else for (const goOn of deferred) goOn();
     return paused;
   }
+
+  /** No `finally` can run without its `catch`, which must not see a listener's failure. So the run cannot know whether there is a clean-up. */
+  warnOfSkippedCleanUp(): void {
+    if (!this.failure) return;
+    this.flow.values.warnings.add(
+      `a listener of '${this.failure.signal}' has failed, so the handler's clean-up has not run, if it has one; catch the failure inside the listener, or give the work an undo`,
+    );
+  }
+}
+
+function areShielded(waits: readonly Open[]): boolean {
+  return waits.every((it) => it.scope.isShielded);
 }

@@ -1,8 +1,9 @@
 import { Cancelled } from "../../workflow/errors.js";
 import { OLD_WAY } from "../history/history.js";
-import { type Source, Step } from "../history/sources.js";
-import { CANCELLED } from "../host/entries.js";
-import type { Flow } from "./flow.js";
+import { isStep, type Source, Step } from "../history/sources.js";
+import { CANCELLED, CHILD } from "../host/entries.js";
+import { type Flow, MANY_CALLS } from "./flow.js";
+import type { Listeners } from "./listeners.js";
 import { LOST_MILLIS } from "./lost-tries.js";
 import { bounded } from "./waits.js";
 
@@ -21,7 +22,7 @@ interface Stand {
 /** Stops the work of a run, and waits for the true outcome of all that the run has started. See "Settling" in docs/internals/histories.md. */
 export class Settling {
   /** @param suspend ends the run for a wait. It throws, unless the run is kept and a claim resumes it. */
-  constructor(private readonly flow: Flow, private readonly suspend: (entries: string[]) => Promise<void>) {}
+  constructor(private readonly flow: Flow, private readonly listeners: Listeners, private readonly suspend: (entries: string[]) => Promise<void>) {}
 
   async settle(stand: Stand = {}): Promise<void> {
     while (!(await this.advance(stand)));
@@ -77,32 +78,43 @@ export class Settling {
   /** Returns true if the settling is over, and otherwise false as soon as something may have changed. */
   async advance({ awaited = [], spared = [], hasReturned = false }: Stand): Promise<boolean> {
     const { host, started, steps } = this.flow;
-    const goesOn = (it: Step): boolean => it.isShielded || spared.includes(it);
-    const counts = (it: Step): boolean => !it.stands && (!hasReturned || it.plan.hasUndo);
+    const { hearing } = this.listeners;
+    const paused = hearing?.isUnshielded ? hearing.paused.flatMap((it) => it.wait.sources.filter(isStep)) : [];
+    const goesOn = (it: Step): boolean => it.isShielded || spared.includes(it) || paused.includes(it);
+    const counts = (it: Step): boolean => this.covers(it) && !it.stands && (!hasReturned || it.plan.hasUndo);
     host.checkGoesOn();
     steps.tries.interruptAfterGrace((it) => !goesOn(it) && !it.plan.isAtMostOnce);
     if ([...steps.lost.untimed].some((it) => counts(it) && !steps.lost.isKnown(it))) {
       this.flow.checkReplayed("settles");
       steps.lost.startTimers(counts);
     }
-    const due = steps.takeDue(goesOn);
     const open = (nameOf: (step: Step) => string): string[] => [...started].flatMap((it) => {
+      if (!this.covers(it)) return [];
       if (!(it instanceof Step)) return this.flow.hasEnded(it) ? [] : [it.entry];
-      const isOpen = steps.running.has(it) || (goesOn(it) && steps.paused.has(it));
+      const isOpen = steps.running.has(it) || (goesOn(it) && (steps.paused.has(it) || steps.queued.has(it)));
       return [...(isOpen ? [nameOf(it)] : []), ...(counts(it) ? steps.lost.openTimers(it) : [])];
     });
-    if (due.length > 0) await this.start(due, open((it) => it.name), goesOn);
+    const names = open((it) => it.name);
+    const isOverdue = (): boolean => steps.tries.awaitedOverdue.some(counts);
+    if (hearing?.isUnshielded && names.length === 0 && !isOverdue()) return this.finish(awaited, counts);
+    const due = steps.takeDue(goesOn);
+    if (due.length > 0) await this.start(due, names, goesOn);
     const events = spared.filter((it) => !(it instanceof Step)).map((it) => it.entry);
-    const isOverdue = steps.tries.awaitedOverdue.some(counts);
-    if (steps.running.size > 0 || isOverdue) {
-      await steps.awaitWork(isOverdue || events.length > 0 || [...steps.paused].some(goesOn) ? POLL_MILLIS : undefined);
+    if (steps.running.size > 0 || isOverdue()) {
+      const polls = isOverdue() || hearing?.isUnshielded || events.length > 0 || [...steps.paused].some(goesOn);
+      await steps.awaitWork(polls ? POLL_MILLIS : undefined);
       return false;
     }
     const left = open((it) => it.retryTimer());
     if (left.length === 0 && !steps.isHeldBack) return this.finish(awaited, counts);
     this.flow.checkReplayed("settles");
-    await this.suspend([...left, ...events]);
+    await this.suspend([...withLastOfMany(left), ...events]);
     return false;
+  }
+
+  /** A listener beside a shield leaves the shielded calls to the ending, because the paused flow may have to drive them. */
+  private covers(call: Source): boolean {
+    return !(call.isShielded && this.listeners.hearing?.isUnshielded);
   }
 
   private async start(due: Step[], awaited: string[], goesOn: (step: Step) => boolean): Promise<void> {
@@ -127,7 +139,13 @@ export class Settling {
 
   /** Leaves the task stuck at an unknown outcome that the handler has not got and does not wait for. */
   private checkKnown(awaited: readonly Source[]): void {
-    const unknown = [...this.flow.started].find((it) => !it.isSeen && !awaited.includes(it) && this.flow.isUnknown(it));
+    const unknown = [...this.flow.started].find((it) => !it.isSeen && this.covers(it) && this.flow.isUnknown(it) && !awaited.includes(it));
     if (unknown) throw this.flow.stickAtUnknown(unknown);
   }
+}
+
+/** Keeps only the last of many children. A settling needs them all, and each wake-up costs a replay. */
+function withLastOfMany(entries: string[]): string[] {
+  const children = entries.filter((it) => CHILD.has(it));
+  return children.length < MANY_CALLS ? entries : entries.filter((it) => !CHILD.has(it) || it === children.at(-1));
 }

@@ -29,7 +29,7 @@ export class Steps implements TryListener {
   readonly running = new Set<Step>();
   /** Until the timer of a retry is over. */
   readonly paused = new Set<Step>();
-  private readonly queued = new Set<Step>();
+  readonly queued = new Set<Step>();
   /** The steps whose failure is in no entry. */
   private readonly failed: Step[] = [];
   private readonly done: [Step, Outcome][] = [];
@@ -303,11 +303,19 @@ export class Steps implements TryListener {
     this.host.wake();
   }
 
-  /** Records the ends of steps. With `pollMillis`, waits only so long, and reads events first. With `goesAhead`, causes no report. */
-  async awaitWork(pollMillis?: number, goesAhead = false): Promise<void> {
+  /**
+   * Records the ends of steps. With `pollMillis`, waits only so long, and reads events first. With `goesAhead`, causes no report.
+   *
+   * @param isListening whether the run first needs each signal that has come during the work of these steps
+   */
+  async awaitWork(pollMillis?: number, goesAhead = false, isListening = false): Promise<void> {
     if (this.done.length === 0 && !goesAhead) await this.history.flush();
     if (this.done.length === 0 && !this.history.lacksCancel) await this.host.pause(pollMillis);
-    if (pollMillis || this.history.lacksCancel) await this.history.refresh();
+    for (let mustRead = isListening || pollMillis || this.history.lacksCancel; mustRead; ) {
+      const ended = this.done.length;
+      await this.history.refresh();
+      mustRead = isListening && this.done.length > ended;
+    }
     for (const [step, outcome] of this.done.splice(0)) this.record(step, outcome);
   }
 

@@ -234,8 +234,12 @@ export class Tries {
       if (step.isOver || step.grace || !applies(source)) continue;
       const { graceMillis } = source.plan;
       source.isInterrupted = true;
-      if (graceMillis && !source.stands) step.grace = setTimeout(() => this.endGrace(source), graceMillis);
-      else this.endGrace(source);
+      const expire = (): void => void (step.isOver || this.endGrace(source));
+      if (!graceMillis || source.stands) expire();
+      else {
+        step.grace = setTimeout(expire, graceMillis);
+        this.host.run.setAlarm?.(graceMillis, expire);
+      }
     }
   }
 

@@ -66,7 +66,7 @@ export class Turns {
   constructor(private readonly flow: Flow, leave: (end: End) => Promise<void>) {
     this.listeners = new Listeners(flow);
     this.choice = new Choice(flow, this.open);
-    this.waiting = new Waiting(flow, this.open, leave);
+    this.waiting = new Waiting(flow, this.open, this.listeners, leave);
     this.settling = this.waiting.settling;
   }
 
@@ -119,7 +119,8 @@ export class Turns {
   checkNoRival(source: Source): void {
     if (!(source instanceof NextSignal) || source.number > 0) return;
     const refuse = (how: string): Error => this.flow.host.refuse(`the handler waits for the signal '${source.signal}' ${how}`);
-    if (this.listeners.open.has(source.signal)) throw refuse("while its listener is open; close the listener first, or wait with task.until");
+    const isListened = this.listeners.open.has(source.signal) && !this.flow.cancels.scope.undo; // no listener runs during an undo
+    if (isListened) throw refuse("while its listener is open; close the listener first, or wait with task.until");
     if (this.hasRival(source)) {
       throw refuse("twice at the same time; use task.all for several, and the option 'timeout' or task.first in place of a race; or give each wait a signal name of its own");
     }
@@ -292,10 +293,11 @@ export class Turns {
 
   private hear(listener: Listener, place: string): Soon<void> {
     this.waiting.noted = "";
-    return soon(this.flow.resultOf(this.listeners.take(listener, place)), (request) => {
+    const signal = this.listeners.take(listener, place, this.open);
+    return soon(this.flow.resultOf(signal), (request) => {
       this.checkGoesOn();
       this.isBetweenTurns = false;
-      this.listeners.begin(listener, request, this.open.splice(0));
+      this.listeners.begin(listener, signal, request, this.open.splice(0));
     });
   }
 

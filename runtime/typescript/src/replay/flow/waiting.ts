@@ -5,8 +5,9 @@ import { BACKLOG, BEGUN, WORKING } from "../host/entries.js";
 import { LEFT } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
+import type { Listeners } from "./listeners.js";
 import { Settling } from "./settling.js";
-import { AllWait, bounded, enter, type Open, UntilWait } from "./waits.js";
+import { AllWait, bounded, enter, type Open, UntilWait, waitForOf } from "./waits.js";
 
 /** A cancelled task keeps no larger payload for a late report of its first step. */
 const MAX_KEPT_PAYLOAD = 1024;
@@ -22,8 +23,13 @@ export class Waiting {
    * @param open the list in which `Turns` keeps the open waits
    * @param leave ends the run for a wait. It throws, unless the run is kept and a claim resumes it.
    */
-  constructor(private readonly flow: Flow, private readonly open: readonly Open[], private readonly leave: (end: End) => Promise<void>) {
-    this.settling = new Settling(flow, (entries) => this.suspend(entries));
+  constructor(
+    private readonly flow: Flow,
+    private readonly open: readonly Open[],
+    private readonly listeners: Listeners,
+    private readonly leave: (end: End) => Promise<void>,
+  ) {
+    this.settling = new Settling(flow, listeners, (entries) => this.suspend(entries));
   }
 
   missing(): Source[] {
@@ -69,6 +75,7 @@ export class Waiting {
     const words = (): string[] => bounded([...awaited.map((it) => it.entry), ...listened]);
     const own = awaited.filter(isStep);
     const events = awaited.filter((it) => !isStep(it)).map((it) => it.entry);
+    this.flow.host.run.noteAwaited?.([...events, ...listened]);
     for (const step of own) steps.want(step);
     const due = steps.takeDue((it) => !cancels.isPending || it.isShielded || own.includes(it));
     if (steps.running.size === 0) {
@@ -87,7 +94,8 @@ export class Waiting {
       else this.note();
     }
     if (due.length > 0) await steps.start(due, (it) => it.isShielded || this.spared().includes(it), goesAhead);
-    await steps.awaitWork(events.length + listened.length + steps.paused.size > 0 ? pollMillis : undefined, goesAhead);
+    const isListening = listened.length > 0 || (this.listeners.open.size > 0 && !this.flow.isEnding && steps.working.some((it) => !it.plan.isDraw));
+    await steps.awaitWork(events.length + listened.length + steps.paused.size > 0 ? pollMillis : undefined, goesAhead, isListening);
   }
 
   /** Returns whether signals wait outside the history, and the only open wait is an `all` of all steps. */
@@ -111,7 +119,7 @@ export class Waiting {
     const { history, host, steps } = this.flow;
     if (host.mode.isExact && !steps.tries.isIdle) await steps.tries.awaitStops();
     steps.leaveOverdue();
-    if (!steps.isHeldBack) return this.leave({ waitFor: bounded([...new Set(entries)]) });
+    if (!steps.isHeldBack) return this.leave({ waitFor: waitForOf(this.flow, [...new Set(entries)]) });
     history.note([]);
     await history.flush();
     host.lose(new Error("the worker stops"));

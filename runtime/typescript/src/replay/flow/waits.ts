@@ -2,8 +2,8 @@
 
 import { WrongVersion } from "../../workflow/errors.js";
 import { OLD_WAY } from "../history/history.js";
-import { NextSignal, type Source, Step } from "../history/sources.js";
-import { CHILD, isTimer, SUPPLIED } from "../host/entries.js";
+import { ChildTask, NextSignal, type Source, Step } from "../history/sources.js";
+import { CHILD, isTimer, MORE, SUPPLIED } from "../host/entries.js";
 import type { Scope } from "../host/scope.js";
 import type { Flow } from "./flow.js";
 
@@ -175,7 +175,7 @@ export class FirstWait implements Wait<number> {
     flow.checkPlace(winner);
     for (const it of this.sources) {
       if (it instanceof Step && it.isGivenUp) flow.steps.want(it); // as the run did that has waited here
-      it.isWanted = it === winner;
+      it.isWanted = it === winner && !(it instanceof ChildTask && it.isStopped);
     }
     winner.isKnown = true;
     return this.sources.indexOf(winner);
@@ -258,4 +258,17 @@ export class UntilWait implements Wait<boolean> {
 export function bounded(entries: string[]): string[] {
   if (entries.length <= MAX_AWAITED) return entries;
   return [...entries.filter((it) => !CHILD.has(it)), ...entries.filter((it) => CHILD.has(it))].slice(0, MAX_AWAITED);
+}
+
+/** Returns the `waitFor` of a report. */
+export function waitForOf({ history, host, values }: Flow, entries: string[]): string[] {
+  if (entries.length <= MAX_AWAITED || !host.mode.isExact) return bounded(entries);
+  if (host.isAtLevel5) return [...entries.slice(0, MAX_AWAITED - 1), MORE.of(`${history.raw.length}`)];
+  values.warnings.add(`the handler waits for more than ${MAX_AWAITED} events, so it may get some of them late until all peers have release 0.7; finish the upgrade`);
+  return bounded([...entries.filter(isTimer), ...entries.filter((it) => !isTimer(it))]);
+}
+
+/** Returns whether the wait ahead is so long that it may lack some of the open waits. */
+export function isAheadCut({ history, host }: Flow): boolean {
+  return history.waitAhead.size >= (host.mode.isExact ? MAX_AWAITED - 1 : MAX_AWAITED);
 }

@@ -35,6 +35,8 @@ export class History {
   readonly heard: string[] = [];
   /** The latest entry `unwind:` of earlier runs, with or without a number. */
   lastUnwind = "";
+  /** The latest entry `undone:` of earlier runs. */
+  lastUndone = "";
   /** Set by the handler, and not yet requested. An empty value removes its tag. */
   readonly tags = new Map<string, string>();
   state: Data | undefined;
@@ -118,6 +120,7 @@ export class History {
       if (VERSION.has(name) && this.text(name) === RETIRED) continue;
       if (HEARD.has(name)) this.heard.push(name);
       if (UNWIND.has(name)) this.lastUnwind = name;
+      if (UNDONE.has(name)) this.lastUndone = name;
       if (mustBeMet(name)) this.unmet.add(name);
     }
     const { working, awaited } = readWaitNote(this.text(NOTE.entry));
@@ -181,6 +184,11 @@ export class History {
   /** Returns whether this entry is the oldest one that the run has yet to meet. */
   isReplayedUpTo(entry: string): boolean {
     return this.unmet.values().next().value === entry;
+  }
+
+  hasMetAllBefore(entry: string): boolean {
+    const [oldest] = this.unmet;
+    return oldest === undefined || this.position(oldest) > this.position(entry);
   }
 
   /** Whether the history has `mesh.exact`, or the run has requested it. */

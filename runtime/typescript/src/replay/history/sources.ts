@@ -19,9 +19,11 @@ export class Source {
   hasGivenResult = false;
   /** Whether the task waits for this step or child; not for a loser. */
   isWanted = true;
+  /** Whether the handler has cancelled this step or child. */
+  isStopped = false;
   /** Whether the undo of this step or child is dropped. */
   stands = false;
-  /** The scope that has started this step or owned child. */
+  /** The scope that has started this step or child. */
   scope: Scope | undefined;
   /** Whether this timer may be that of a call which the code has lost. */
   isLate = false;
@@ -62,6 +64,13 @@ export interface Undo {
   /** The variables at the call. */
   readonly carried: AsyncResource | undefined;
   run(was: Undone<unknown>): unknown;
+}
+
+/** An undo at its turn. */
+export interface RunningUndo {
+  readonly undo: Undo;
+  /** The steps and children that it has started. */
+  readonly calls: Source[];
 }
 
 /** The next signal of a name. It gets its number when the handler takes it. */
@@ -131,8 +140,6 @@ export interface StepPlan {
 export class Step extends Source {
   /** Whether the step may neither start nor be retried, until the handler waits for it. */
   isGivenUp = false;
-  /** Whether the handler has cancelled the step. */
-  isStopped = false;
   /** Whether a settling has aborted the working try, or has begun its grace. */
   isInterrupted = false;
   /** The number of its timers `lost:`. */

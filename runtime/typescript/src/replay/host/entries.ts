@@ -139,6 +139,9 @@ export const ALL = define("all:");
 export const UNTIL = define("until:");
 export const CONTINUE_AS_NEW = define("continueAsNew:");
 
+/** Ends a wait with too many entries. It stands for any event from the position in its subject on. */
+export const MORE = define("more:");
+
 /** The first entry of an exact task. Code whose kind is not exact does not meet it. */
 export const EXACT = "mesh.exact";
 /** The step in front of the first result with tags. A worker of release 0.4 would skip the tags, but cannot meet this step. */

@@ -54,6 +54,22 @@ export function readReason(text: string): Reason | undefined {
   return text ? { cause: "failure", error: text.slice("failure ".length) } : undefined;
 }
 
+/** The value of HEARD. */
+export interface Heard {
+  readonly place: string;
+  /** Whether the listener lacks the shield that all paused waits have. */
+  readonly isUnshielded: boolean;
+}
+
+export function writeHeard({ place, isUnshielded }: Heard): string {
+  return isUnshielded ? `${place} unshielded` : place;
+}
+
+export function readHeard(text: string): Heard {
+  const place = text.replace(/ unshielded$/, "");
+  return { place, isUnshielded: place !== text };
+}
+
 /** The value of NOTE: where the handler stands. */
 export interface WaitNote {
   /** The entry FIRST of a wait that has timed out. `awaited` then has its timer, and its signals. */

@@ -33,6 +33,8 @@ export class Host implements Owner {
   end: End | undefined;
   /** Why the run is lost. */
   loss: Error | undefined;
+  /** The only requests that a run still sends after it has given its task back. */
+  parting: readonly StepRequest[] | undefined;
   hasRunStep = false;
   /** Whether the run waits for no more steps. */
   isDrained = false;

@@ -110,6 +110,8 @@ export interface Run {
   later?(millis: number, action: () => void): () => void;
   /** Replaces the clock for `task.now`. */
   now?(): Date;
+  /** Calls an action when that clock has moved on by this time. */
+  setAlarm?(millis: number, action: () => void): void;
   /** Calls the work of a step, or a stand-in. */
   work?(step: string, work: () => unknown): unknown;
   /** Learns the schema of an outcome that the handler may ask for. A signal has the entry of the first one of its name. */
@@ -118,6 +120,8 @@ export interface Run {
   noteCall?(entry: string, given: unknown): void;
   /** Learns that the handler gets the value of an entry. */
   noteRead?(entry: string): void;
+  /** Learns of all that the handler waits for, which a note or a report may lack. */
+  noteAwaited?(entries: readonly string[]): void;
   /** Learns that the run sets a signal aside. */
   noteAside?(entry: string, reason: string): void;
   /** Learns that the handler has thrown after it has met its whole history. */

@@ -52,13 +52,9 @@ export function shielded(scope: Scope): Scope {
   return scope.isShielded ? scope : innerScope(scope, true);
 }
 
-/**
- * Returns the scope of a listener, which inherits a shield that all paused waits have.
- *
- * @param carried the variables at the call of `listen`
- */
-export function listenerScope(owner: Owner, paused: readonly { readonly scope: Scope }[], hearing?: object, carried?: AsyncResource): Scope {
-  return { owner, isShielded: paused.every((it) => it.scope.isShielded), carried, hearing };
+/** @param carried the variables at the call of `listen` */
+export function listenerScope(owner: Owner, isShielded: boolean, hearing?: object, carried?: AsyncResource): Scope {
+  return { owner, isShielded, carried, hearing };
 }
 
 /** Returns the scope of an undo, which has the id and the variables of its call. */
