@@ -102,7 +102,8 @@ public final class CallHandler {
     this.waiters = new Waiters(answers::send);
     this.submissions = new Submissions(books, dispatch, waiters, replies);
     this.workflows = new WorkflowCalls(books, dispatch, replies);
-    this.senders = new SenderCalls(books, replies, submissions, this::receive);
+    this.senders =
+        new SenderCalls(books, dispatch.results().lastWaits(), replies, submissions, this::receive);
     this.limits = new LimitCalls(books);
     this.operators = new OperatorCalls(books, dispatch, replies, submissions);
     this.markets = dispatch.markets();
@@ -161,6 +162,7 @@ public final class CallHandler {
     on(WorkerCall.FinishBriefly.class, (caller, it) -> workflows.finish(caller, it.finish(), true));
     on(ListCall.ListTasks.class, replies::list);
     on(ListCall.ListStuck.class, (caller, it) -> answers.send(caller, TaskLists.list(state, it)));
+    on(ListCall.GetRisks.class, replies::listRisks);
     on(OperatorCall.SetPaused.class, this::pause);
     on(
         OperatorCall.GetPaused.class,

@@ -45,6 +45,12 @@ final class Replies {
     answers.send(caller, TaskLists.list(state, call, this::view));
   }
 
+  void listRisks(PeerId caller, ListCall.GetRisks call) {
+    answers.send(
+        caller,
+        new Answer.AtRisk(call.number(), state.risks().longHistories(), state.risks().stopping()));
+  }
+
   /** Answers with a page of a history, with at least one entry if there is one. */
   void history(PeerId caller, Call call, TaskRecord task, int from) {
     List<HistoryEntry> all = task.history().entries();

@@ -11,12 +11,14 @@ import dev.mesh.protocols.tasks.books.Endings;
 import dev.mesh.protocols.tasks.books.ValueReferences;
 import dev.mesh.protocols.tasks.caller.LedgerCalls;
 import dev.mesh.protocols.tasks.data.Headers;
+import dev.mesh.protocols.tasks.dispatch.LastWaits;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.Reserve;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -88,14 +90,20 @@ final class SenderCalls {
   private final LedgerState state;
   private final Replies replies;
   private final Submissions submissions;
+  private final LastWaits lastWaits;
   private final BiConsumer<PeerId, Call> again;
 
   /**
    * @param again handles a call once more, from its beginning
    */
   SenderCalls(
-      Books books, Replies replies, Submissions submissions, BiConsumer<PeerId, Call> again) {
+      Books books,
+      LastWaits lastWaits,
+      Replies replies,
+      Submissions submissions,
+      BiConsumer<PeerId, Call> again) {
     this.again = again;
+    this.lastWaits = lastWaits;
     this.clock = books.clock();
     this.drafts = books.drafts();
     this.endings = books.endings();
@@ -130,8 +138,12 @@ final class SenderCalls {
             : call.headers().refusal();
     if (refusal.isPresent()) {
       answers.refuse(caller, call, Reason.INVALID, refusal.get());
-    } else {
-      call.start().ifPresentOrElse(it -> start(sending, it), () -> send(sending));
+    } else if (call.start().isPresent()) {
+      lastWaits.release(call.signal().id()); // this signal can pass on, and must overtake none
+      start(sending, call.start().get());
+    } else if (!lastWaits.hold(
+        call.signal().id(), LedgerCalls.bytesOf(call), () -> again.accept(caller, call))) {
+      send(sending);
     }
   }
 
@@ -291,6 +303,11 @@ final class SenderCalls {
               : "task '%s' has the signal '%s' already, with another value; choose another name, or queue the signal with an id"
                   .formatted(id, call.name());
       answers.refuse(caller, call, Reason.CONFLICT, message);
+    } else if (verdict == Verdict.TOO_MANY && isTurnedAway(id, call.name())) {
+      String message =
+          "task '%s' has no room for the signal '%s', because the answers to such requests have filled its history; read a published state instead, or ask again when the handler has continued as new"
+              .formatted(id, call.name());
+      answers.refuse(caller, call, Reason.INVALID, message);
     } else if (verdict == Verdict.TOO_MANY) {
       String message =
           "task '%s' has no room for the signal '%s': a task can have %s signals with %s bytes, and %s bytes of large values; send it again when the handler has continued as new"
@@ -309,5 +326,12 @@ final class SenderCalls {
       answers.send(
           caller, new Lookup(() -> sending.answer(task.answer().get(), verdict), task.readsDisk()));
     }
+  }
+
+  private boolean isTurnedAway(String id, String name) {
+    return state
+        .openTask(id)
+        .filter(it -> Reserve.turnsAway(it.history(), name, state.bounds()))
+        .isPresent();
   }
 }

@@ -144,6 +144,7 @@ public final class Desk {
         && drafts.isEmpty()
         && !state.hasWorkLeft()
         && dispatch.chores().isIdle()
+        && dispatch.results().lastWaits().isEmpty()
         && calls.isIdle();
   }
 
@@ -183,6 +184,7 @@ public final class Desk {
       return Optional.empty();
     }
     dispatch.stopOverdue(now);
+    dispatch.results().lastWaits().tick(now);
     if (drafts.isEmpty() && state.isStalled()) {
       drafts.next();
     }
@@ -333,6 +335,14 @@ public final class Desk {
     } catch (RuntimeException e) {
       books.answers().refuse(caller, call, Reason.INVALID, books.endings().reportFault("", e));
     }
+  }
+
+  /**
+   * Lets the signals go on that wait for the next report of a run, for a host whose calls cannot
+   * wait.
+   */
+  public void releaseSignals() {
+    dispatch.results().lastWaits().tick(Long.MAX_VALUE);
   }
 
   /** Processes the answer of another ledger to letters from this one. */

@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
  *   <li>several tasks of a key in one commit: {@link KeyBatches};
  *   <li>what follows a run: {@link Results}; when a run has taken too long: {@link
  *       AttemptTimeouts};
+ *   <li>the signals that come while a handler ends: {@link LastWaits};
  *   <li>what happens to a dead worker's tasks: {@link Awards};
  *   <li>deadlines, and tasks behind a failed one: {@link Chores}.
  * </ul>

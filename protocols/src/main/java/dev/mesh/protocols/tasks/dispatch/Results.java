@@ -29,6 +29,7 @@ import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.Reserve;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -79,6 +80,7 @@ public final class Results {
   private final ChildRoom room;
   private final StoppedRuns stopped;
   private final RandomSource random;
+  private final LastWaits lastWaits = new LastWaits();
   private Map<PeerId, EndedRuns> runs = new LinkedHashMap<>();
 
   /** The latest result of each task that is not committed yet. A copy of it is dropped. */
@@ -100,6 +102,10 @@ public final class Results {
     this.room = new ChildRoom(state, books.shares(), books.queues());
     this.stopped = new StoppedRuns(state, drafts, references);
     this.random = random;
+  }
+
+  public LastWaits lastWaits() {
+    return lastWaits;
   }
 
   public StoppedRuns stopped() {
@@ -189,12 +195,15 @@ public final class Results {
               Outcome.FAILURE,
               Bytes.utf8(missing.get())),
           any -> then.run(Verdict.STALE));
-    } else if (stopsForSignals(task, result, then)) {
+    } else if (stopsForSignals(task, result, then) || checksLastWait(task, report, then)) {
       return;
     } else if (result.commands().isEmpty()) {
       conclude(task, result, learning(task, result, then));
     } else {
       writeWithCommands(task, result, learning(task, result, then));
+    }
+    if (task != null && result.outcome() != Outcome.STEP) {
+      lastWaits.release(result.id());
     }
     if (task != null && task.isHead() && result.outcome() == Outcome.SUCCESS && missing.isEmpty()) {
       batches.write(task, report).ifPresent(it -> queue.awardNext(it, task.bytes()));
@@ -211,11 +220,49 @@ public final class Results {
     Optional<Change.WidenWindow> widening = check.widening();
     if (widening.isPresent()) {
       writeWithCommands(task, check.finishedWork(), verdict -> {});
-      Draft draft = drafts.latestToRewrite(task, 0);
-      draft.entry.add(widening.get());
-      draft.then(any -> then.run(Verdict.STALE));
+      stop(task, widening.get(), then);
     }
     return widening.isPresent();
+  }
+
+  /** Puts off a result that may have missed a signal, and returns whether it has done so. */
+  private boolean checksLastWait(TaskRow task, Result report, AfterCommit then) {
+    if (!state.has(Behaviour.HEARD_SIGNALS) || !task.record().history().isExact()) {
+      return false;
+    }
+    lastWaits.follow(task.record().history(), report, clock.steady());
+    if (!lastWaits.needsCheck(report) || task.record().isStopping()) {
+      return false;
+    } else if (drafts.isEmpty()) {
+      return stopsForListener(task, report, then);
+    }
+    // The history lacks the signals that are on their way through the log.
+    record(
+        task,
+        report,
+        stopped.noEntries(),
+        any -> {
+          if (accepting(report).filter(it -> stopsForListener(it, report, then)).isEmpty()) {
+            write(report, then);
+          }
+        });
+    return true;
+  }
+
+  private boolean stopsForListener(TaskRow task, Result report, AfterCommit then) {
+    History history = task.record().history();
+    Optional<String> missed = lastWaits.takeMissed(history, report);
+    if (missed.isPresent()) {
+      record(task, report, LastWaits.finishedWork(history, report), verdict -> {});
+      stop(task, new Change.WidenWindow(report.id(), report.token(), missed), then);
+    }
+    return missed.isPresent();
+  }
+
+  private void stop(TaskRow task, Change.WidenWindow change, AfterCommit then) {
+    Draft draft = drafts.latestToRewrite(task, 0);
+    draft.entry.add(change);
+    draft.then(any -> then.run(Verdict.STALE));
   }
 
   /** Returns an action that first learns from a result, if that result counts. */
@@ -293,6 +340,11 @@ public final class Results {
       // The undos get as much room as the work that they undo.
       entries -= state.bounds().historyEntries();
       bytes -= state.bounds().historyBytes();
+    }
+    if (state.has(Behaviour.HISTORY_RESERVE) && history.isExact()) {
+      Reserve reserve = Reserve.ofHandler(history, commands, state.bounds());
+      entries -= reserve.entries();
+      bytes -= reserve.bytes();
     }
     List<HistoryEntry> stored = new ArrayList<>(commands.size());
     for (StepCommand command : commands) {

@@ -240,6 +240,8 @@ public enum EntryKind {
   UNREAD("unread:", LEDGER, EXACT, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
   /** {@code cleared:X} says that an operator has dealt with the signal X, which was set aside. */
   CLEARED("cleared:", LEDGER),
+  /** {@code early:X} is the entry X of a sender if the task is exact, see {@link EarlySignals}. */
+  EARLY("early:", LEDGER),
   /** Counts the signals that wait outside the history, see {@link SignalBacklog}. */
   BACKLOG("backlog:", LEDGER, EXACT, REPLACING, OUTLIVES_RUNS),
   /** Marks where such signals have come, see {@link Arrivals}. Their bound covers these marks. */
@@ -432,6 +434,11 @@ public enum EntryKind {
   /** Returns whether such an entry begins undos, or ends one. */
   public boolean isOfUndos() {
     return this == UNWIND || this == UNWIND_CALL || this == UNDONE;
+  }
+
+  /** Returns whether the entry says that the handler has got or answered a signal. */
+  public boolean isReceipt() {
+    return this == TAKEN || this == HEARD || this == REPLY || this == REJECTED;
   }
 
   public boolean isChild() {

@@ -29,6 +29,8 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
   private static final int SHOWN = 3 * BYTES;
   private static final int HIDDEN_BYTES = SHOWN + 1;
   private static final int LARGE_BYTES = HIDDEN_BYTES + 1;
+  private static final int RECEIPTS = LARGE_BYTES + 1;
+  private static final int RECEIPT_BYTES = RECEIPTS + 1;
 
   /** A step that takes the place of the one in the shared array, and the others of that kind. */
   private record Replaced(int position, HistoryEntry step, Replaced next) {
@@ -55,7 +57,7 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
           new HistoryEntry[0],
           0,
           Map.of(),
-          new int[LARGE_BYTES + 1],
+          new int[RECEIPT_BYTES + 1],
           RunningTimers.NONE,
           Replaced.NONE);
 
@@ -114,13 +116,18 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
   }
 
   private static void count(HistoryEntry step, int[] totals) {
-    int author = EntryKind.of(step.name()).author().ordinal();
+    EntryKind kind = step.kind();
+    int author = kind.author().ordinal();
     totals[author]++;
     totals[BYTES + author] += step.bytes();
     totals[SPARE_BYTES + author] += step.spareBytes();
     totals[SHOWN] += EntryKind.isShown(step.name()) ? 1 : 0;
     totals[HIDDEN_BYTES] += SharedValue.hiddenBytes(step);
     totals[LARGE_BYTES] += step.largeBytes();
+    if (kind.isReceipt()) {
+      totals[RECEIPTS]++;
+      totals[RECEIPT_BYTES] += step.bytes();
+    }
   }
 
   @Override
@@ -223,6 +230,14 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
 
   int largeBytes() {
     return totals[LARGE_BYTES];
+  }
+
+  int receipts() {
+    return totals[RECEIPTS];
+  }
+
+  int receiptBytes() {
+    return totals[RECEIPT_BYTES];
   }
 
   long nextTimer() {

@@ -151,7 +151,7 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
     return new History(entries, Optional.empty(), 0);
   }
 
-  private EntryList list() {
+  EntryList list() {
     return (EntryList) entries;
   }
 

@@ -18,6 +18,7 @@ import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.LimitUse;
+import dev.mesh.protocols.tasks.ledger.Risk;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
@@ -322,6 +323,10 @@ public sealed interface Answer {
   /** The kinds that keep the rules of release 0.4, in alphabetical order. */
   @Code(53)
   record CompatKinds(long call, List<String> kinds) implements Answer {}
+
+  /** The first tasks whose histories are at least half full, and the oldest stopping ones. */
+  @Code(100)
+  record AtRisk(long call, List<Risk> longHistories, List<Risk> stopping) implements Answer {}
 
   /**
    * The workers and the demand for them.

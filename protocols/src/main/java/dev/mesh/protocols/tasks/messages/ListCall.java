@@ -43,6 +43,10 @@ public sealed interface ListCall extends Call {
   @Code(17)
   record GetCounts(long number, String after) implements ListCall, Read {}
 
+  /** Asks for {@link Answer.AtRisk}. It needs level 5. */
+  @Code(100)
+  record GetRisks(long number) implements ListCall, Read {}
+
   /** Asks for the last hour and the workers of some kinds. */
   @Code(31)
   record GetActivity(long number, List<String> kinds) implements ListCall, Read {}

@@ -158,7 +158,11 @@ public enum Table {
    */
   BACKLOG_SIGNALS(98),
   /** By task and the entry with its id: the checksum of such a signal. */
-  BACKLOG_IDS(99);
+  BACKLOG_IDS(99),
+  /** By id: the open tasks whose histories are half full. This table and the next need level 5. */
+  LONG_HISTORIES(111),
+  /** By the time of the stop and id: the stopping tasks. */
+  STOPPING(112);
 
   private final byte code;
 

@@ -299,6 +299,9 @@ final class LedgerRules {
 
   private Verdict carryOut(Change.CarryOut change) {
     List<StepCommand> commands = change.commands();
+    tasks
+        .accepting(change.id(), change.token())
+        .ifPresent(it -> state.signals.queueEarly(it, commands));
     Optional<TaskRow> task = tasks.accepting(change.id(), change.token());
     if (task.isEmpty()) {
       state.cleanups.reportedLate(change.id(), change.token(), commands);

@@ -5,6 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
@@ -36,6 +37,7 @@ import dev.mesh.protocols.tasks.table.ExactKinds;
 import dev.mesh.protocols.tasks.table.Failures;
 import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.Lines;
+import dev.mesh.protocols.tasks.table.Risks;
 import dev.mesh.protocols.tasks.table.Rounds;
 import dev.mesh.protocols.tasks.table.Seals;
 import dev.mesh.protocols.tasks.table.TaskGroups;
@@ -159,6 +161,7 @@ public final class LedgerState {
   final LimitOrder limitOrder;
   final Attachments attachments;
   final BlockedHeads blockedHeads;
+  final Risks risks;
   final KeptTasks kept;
   final Signals signals;
   final SignalWindows windows;
@@ -216,6 +219,7 @@ public final class LedgerState {
     limitOrder = new LimitOrder(entry, tasks, lanes, limits);
     keyRows = new KeyRows(rows, entry);
     blockedHeads = new BlockedHeads(rows, entry, attachments.streams());
+    risks = new Risks(rows, entry, bounds);
     tenants = new TenantTable(rows);
 
     WorkflowRules rules =
@@ -467,6 +471,14 @@ public final class LedgerState {
 
   public BlockedHeads blockedHeads() {
     return blockedHeads;
+  }
+
+  public boolean isExactKind(String kind) {
+    return exactKinds.covers(kind, History.NONE);
+  }
+
+  public Risks risks() {
+    return risks;
   }
 
   /** Returns whether the counts may lack states or blocked heads from before feature level 3. */

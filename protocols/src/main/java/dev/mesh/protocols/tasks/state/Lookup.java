@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.ended.Page;
@@ -42,6 +43,11 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
       TaskRecord task =
           own.isFailedOrStuck() && call instanceof Call.Get ? Audience.warned(state, own) : own;
       task = withError(state, task);
+      if (call instanceof ContentCall.GetReply
+          && state.has(Behaviour.HEARD_SIGNALS)
+          && RetryRefusals.isFinal(state, row.get())) {
+        task = task.stepped(new HistoryEntry(EntryKind.RETRY_REFUSAL, 0, Bytes.EMPTY));
+      }
       TaskView view = task.isOpen() ? viewOfOpen.apply(row.get()) : TaskView.of(task);
       view = call instanceof Call.Get ? withUnread(state, view) : view;
       if (call.withPayload()) {

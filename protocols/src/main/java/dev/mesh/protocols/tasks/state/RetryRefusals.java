@@ -30,6 +30,15 @@ public final class RetryRefusals {
         .map(it -> "task '%s' %s".formatted(id, it));
   }
 
+  /** Returns whether a failed task can be retried neither by itself nor through its proxy. */
+  static boolean isFinal(LedgerState state, TaskRow row) {
+    TaskRecord task = row.record();
+    return task.hasFailed()
+        && (own(task).isPresent()
+            || byAncestors(state, task.id()).isPresent()
+            || (row.hasPassed() && state.exactKinds.covers(row.kind(), task.history())));
+  }
+
   /** Returns the child that runs again with its proxy. */
   static Optional<TaskRow> allowedBy(LedgerState state, Letter.Retry letter) {
     return state

@@ -127,6 +127,7 @@ final class StoredTasks implements TaskStore {
     state.kinds.add(task.kind(), task.record());
     state.attachments.added(task);
     state.blockedHeads.added(task);
+    state.risks.added(task);
   }
 
   /** Records in the last hour of its kind that a task is new, or is open again. */
@@ -146,6 +147,8 @@ final class StoredTasks implements TaskStore {
     state.attachments.replaced(before, after);
     state.blockedHeads.removed(before);
     state.blockedHeads.added(after);
+    state.risks.removed(before);
+    state.risks.added(after);
   }
 
   /** Replaces a task if it is there. A change without its task has come too late. */
@@ -198,6 +201,7 @@ final class StoredTasks implements TaskStore {
     state.children.forget(before);
     count(before, after);
     state.attachments.removed(before);
+    state.risks.removed(before);
     state.blockedHeads.removed(before);
   }
 

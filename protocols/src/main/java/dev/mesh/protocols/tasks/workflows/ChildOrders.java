@@ -187,20 +187,24 @@ public final class ChildOrders {
 
   /** Queues a signal, or returns why that is not possible. */
   private Optional<String> deliver(Optional<TaskRow> child, Letter.Signal letter) {
-    if (child.filter(it -> it.record().isOpen()).isEmpty()) {
+    Optional<TaskRow> stuck =
+        child.filter(it -> it.record().isStuck() && entry.has(Behaviour.HEARD_SIGNALS));
+    if (stuck.isEmpty() && child.filter(it -> it.record().isOpen()).isEmpty()) {
       return Optional.of("that task was not open");
     } else if (!letter.largeValue().map(attachments.values()::isWhole).orElse(true)) {
       return Optional.of("its large value was on its way at the time of a backup");
     }
     HistoryEntry signal = HistoryEntry.signal(letter.name(), entry.wall(), letter.value());
-    return rules.signals.post(
-                new Change.Post(
-                    letter.task(),
-                    signal,
-                    Optional.of(letter.signalId()),
-                    letter.headers(),
-                    Optional.empty()))
-            == Verdict.TOO_MANY
+    Change.Post post =
+        new Change.Post(
+            letter.task(),
+            signal,
+            Optional.of(letter.signalId()),
+            letter.headers(),
+            Optional.empty());
+    Verdict verdict =
+        stuck.isPresent() ? rules.signals.postToStuck(stuck.get(), post) : rules.signals.post(post);
+    return verdict == Verdict.TOO_MANY
         ? Optional.of("the history of that task is full")
         : Optional.empty();
   }

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.workflows;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.history.Arrivals;
+import dev.mesh.protocols.tasks.history.EarlySignals;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
@@ -11,8 +12,10 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.history.Requests.Role;
+import dev.mesh.protocols.tasks.history.Reserve;
 import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.history.StartingSignals;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -138,7 +141,51 @@ public final class Signals {
   }
 
   private Verdict send(TaskRow task, Change.Post post) {
-    return verdictOnRepeat(task.record(), post).orElseGet(() -> add(task, post));
+    Optional<Verdict> known = verdictOnRepeat(task.record(), post);
+    if (known.equals(Optional.of(Verdict.REPEATED)) && entry.has(Behaviour.HEARD_SIGNALS)) {
+      post.signalId()
+          .filter(EntryNames::isDelivery)
+          .filter(any -> attachments.fits(task.record().history(), post.signal()))
+          .map(it -> Requests.sent(post.signal(), it, Role.PLAIN, post.headers()))
+          .flatMap(it -> EarlySignals.hide(task.record().history(), it, post.signal(), bounds))
+          .ifPresent(it -> tasks.replace(task, task.with(it)));
+    }
+    return known.orElseGet(() -> add(task, post));
+  }
+
+  /**
+   * Queues the {@link EarlySignals} of a task that these commands make exact. A run that has begun
+   * with signals has started no step yet, so it ends, and the next run finds all signals in their
+   * order.
+   */
+  public void queueEarly(TaskRow task, List<StepCommand> commands) {
+    TaskRecord run = task.record();
+    History history = run.history();
+    if (!EarlySignals.areDue(history, commands)) {
+      return;
+    }
+    long awardedAt = run.award().orElseThrow().at();
+    entry.charge(history.bytes());
+    tasks.replace(
+        task,
+        history.entries().stream().anyMatch(it -> it.isSignal() && it.at() <= awardedAt)
+            ? task.with(run.waiting(TaskRecord.Award.State.SUSPENDED, run.tries()))
+                .with(EarlySignals.queuedInPlace(history))
+            : task.with(EarlySignals.queuedAtEnd(history)));
+    rules.exactKinds.add(task.kind());
+  }
+
+  /** Stores a parent's signal for the run that a stuck child gets after its repair. */
+  Verdict postToStuck(TaskRow stuck, Change.Post post) {
+    History history = Unread.removedFrom(stuck.record().history()).withDueTimers(entry.stamp());
+    Optional<Verdict> refusal =
+        verdictOnRepeat(stuck.record(), post)
+            .or(() -> Optional.of(Verdict.TOO_MANY).filter(any -> !hasRoom(history, post)));
+    if (refusal.isEmpty()) {
+      tasks.replaceKept(
+          stuck, stuck.with(withUnread(stuck.kind(), withSignal(stuck, history, post))));
+    }
+    return refusal.orElse(Verdict.DONE);
   }
 
   /** An ended task does not compare the values. */
@@ -243,6 +290,16 @@ public final class Signals {
   }
 
   public boolean hasRoom(History history, Change.Post post) {
+    if (!history.isExact() || !entry.ledgerHas(Behaviour.HISTORY_RESERVE)) {
+      return fits(history, post, Reserve.NONE);
+    }
+    String name = EntryNames.signalOf(post.signal().name());
+    return !Reserve.turnsAway(history, name, bounds)
+        && (fits(history, post, Reserve.NONE)
+            || fits(history, post, Reserve.ofSender(history, name, bounds)));
+  }
+
+  private boolean fits(History history, Change.Post post, Reserve reserve) {
     HistoryEntry signal = QueuedSignals.asNext(history, post.signal());
     List<HistoryEntry> entries = entriesOf(signal, post, roleOf(post));
     int bytes = entries.stream().mapToInt(HistoryEntry::bytes).sum();
@@ -257,8 +314,8 @@ public final class Signals {
             .hasRoom(
                 history,
                 Author.SENDER,
-                entries.size() + 2 * backlog.size(),
-                bytes + backlog.bytes() - backlog.spareBytes(),
+                entries.size() + 2 * backlog.size() - reserve.entries(),
+                bytes + backlog.bytes() - backlog.spareBytes() - reserve.bytes(),
                 entries);
   }
 
@@ -301,7 +358,11 @@ public final class Signals {
   private Optional<Verdict> verdictOnRepeat(TaskRecord task, Change.Post post) {
     Optional<Verdict> known = verdictOnRepeat(task, post.signal(), post.signalId());
     if (post.signalId().filter(EntryNames::isDelivery).isPresent()) {
-      if (known.isPresent() || post.start().isPresent() || isExact(task)) {
+      String sent =
+          EntryNames.sent(EntryNames.signalOf(post.signal().name()), post.signalId().get());
+      if (known.isPresent()
+          || post.start().isPresent()
+          || (isExact(task) && !EarlySignals.has(task.history(), sent))) {
         return known;
       }
       known = verdictOnRepeat(task, post.signal(), Optional.empty());

@@ -44,6 +44,7 @@ class MailboxTest {
   void onlyAnExactKindQueuesSignalsWithoutIds() {
     task.submit();
     assertEquals(List.of(Fate.STORED, Fate.STORED, Fate.REPEAT), fatesOf(task, "~1", "~1", "~2"));
+    task.report(task.run(), Outcome.STEP, EXACT); // the next run gets the repeat, too
     task.report(task.run(), Outcome.SUCCESS, EXACT);
     assertEquals(List.of(Fate.STORED, Fate.TOO_LATE), fatesOf(task, "~1", "~3"));
     desk.restart();

@@ -53,6 +53,7 @@ class EntryKindTest {
           EntryKind.DROPPED,
           EntryKind.CLEARED,
           EntryKind.ARRIVAL,
+          EntryKind.EARLY,
           EntryKind.WHOLE_QUEUE,
           EntryKind.CLEANUP,
           EntryKind.AWAITED,

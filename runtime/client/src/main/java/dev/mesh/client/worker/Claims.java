@@ -7,6 +7,7 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.workflow.KindHandler;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
@@ -57,6 +58,9 @@ final class Claims {
   synchronized void handle(String kind, TaskHandler handler) {
     boolean isFirst = handlers.isEmpty();
     boolean isNew = handlers.put(kind, handler) == null;
+    if (handler instanceof KindHandler<?, ?> typed && typed.kind().isExact()) {
+      pool.execute(() -> declarations.declareExactEarly(kind));
+    }
     if (isFirst) {
       startLoop();
     } else if (isNew) {

@@ -52,11 +52,20 @@ final class Declarations {
   }
 
   void declareExact(String kind) {
-    declare(
-        new Property("option exact", kind),
-        true,
-        () ->
-            client.put("/v1/work/kinds/" + kind + "/exact", JsonNodeFactory.instance.objectNode()));
+    declare(new Property("option exact", kind), true, () -> putExact(kind));
+  }
+
+  /** Declares a kind for the signals that come before its first run. An older mesh refuses that. */
+  void declareExactEarly(String kind) {
+    try {
+      putExact(kind);
+    } catch (ClientException e) {
+      LOG.log(Level.DEBUG, "the kind ''{0}'' is not declared yet: {1}", kind, e.getMessage());
+    }
+  }
+
+  private void putExact(String kind) {
+    client.put("/v1/work/kinds/" + kind + "/exact", JsonNodeFactory.instance.objectNode());
   }
 
   void declareRetention(String kind, Optional<Duration> retention) {

@@ -70,7 +70,7 @@ public final class SignalFields {
 
   /** Returns the warning for a signal without an id that has counted as a repeat. */
   public static String warningOfRepeat(String taskId, String name) {
-    return "task '%s' has the signal '%s' already, so this one counts as a repeat and is not delivered; give each signal an id of its own, or make the kind exact"
+    return "task '%s' has the signal '%s' already, so this one counts as a repeat and is not delivered; give each signal an id of its own, or make the kind exact (an exact kind gets this signal after all, when its first worker starts)"
         .formatted(taskId, name);
   }
 }

@@ -163,7 +163,9 @@ public final class TaskViews {
       throw new TasksException.Rejected(what + it.reason(), it.reason(), it.isSetAside());
     }
     Answer.TaskView task = ((Answer.Found) answer).task();
-    if (task.record().isFailedOrStuck() && compat != Compat.RELEASE_04) {
+    if (task.record().isFailedOrStuck()
+        && !task.record().history().has(EntryKind.RETRY_REFUSAL)
+        && compat != Compat.RELEASE_04) {
       throw new TasksException.NoReplyYet(
           "task '%s' has failed before its reply, and may still reply after a retry; then repeat the request with the same id '%s'"
               .formatted(task.record().id(), requestId));

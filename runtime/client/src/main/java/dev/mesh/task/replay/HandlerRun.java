@@ -102,7 +102,7 @@ public final class HandlerRun extends TypedContext {
     declareCompat(isOfExactKind ? Compat.RELEASE_05 : parts.host.compat());
     if (isOfExactKind
         && Behaviour.TTL_OF_WRITER.isAt(parts.host.level())
-        && parts.task.hasKeyTtl()) {
+        && (parts.task.hasKeyTtl() || Behaviour.HEARD_SIGNALS.isAt(parts.host.level()))) {
       declareExact();
     }
     parts.awaitRoom();

@@ -134,6 +134,9 @@ public final class MeshTasks
   public void handle(String kind, TaskHandler handler) {
     HandledKinds.add(Task.checkKind(kind), handler);
     register(kind, handler, handlers::put);
+    if (handler instanceof KindHandler<?, ?> typed && typed.kind().isExact()) {
+      declareExact(kind); // for the signals before its first run, which declares it again
+    }
   }
 
   /** Registers a handler of the mesh itself. */

@@ -125,6 +125,7 @@ class KitLedger {
 
   /** Returns the answer to a call that does not wait. Tests of the kit inject faults here. */
   Answer answer(Call call) {
+    desk.releaseSignals();
     desk.receive(PEER, call, moment());
     commit();
     Desk.Output output = desk.takeOutput();
@@ -178,7 +179,9 @@ class KitLedger {
   }
 
   final void declareExact(String kind) {
-    LedgerRefusals.accepted(call(number -> new OperatorCall.DeclareExact(number, kind)));
+    if (!state.isExactKind(kind)) {
+      LedgerRefusals.accepted(call(number -> new OperatorCall.DeclareExact(number, kind)));
+    }
   }
 
   final void commit() {

@@ -1,6 +1,7 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
@@ -15,6 +16,7 @@ import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.HandledKinds;
+import dev.mesh.workflow.KindHandler;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -63,6 +65,11 @@ final class KitWorker {
   void handle(String kind, TaskHandler handler) {
     HandledKinds.add(kind, handler);
     handlers.put(kind, handler);
+    if (handler instanceof KindHandler<?, ?> typed
+        && typed.kind().isExact()
+        && Behaviour.HEARD_SIGNALS.isAt(ledger.level())) {
+      ledger.declareExact(kind);
+    }
   }
 
   /** Returns the interceptors for the runs of a kind. Those of the mesh's own kinds have none. */
