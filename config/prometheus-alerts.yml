@@ -41,6 +41,19 @@ groups:
         annotations:
           summary: "The states of keys and the tasks that block keys take much of the space for tasks."
           description: "`mesh status` has the sizes, and `mesh serial --largest` lists the keys. Delete states, or add space."
+      - alert: MeshHistoryLong
+        expr: max by (job, subject) (mesh_alert{type="long-history"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The task {{ $labels.subject }} has filled at least half of its history."
+          description: "Let its handler continue as new, and let callers who poll read a published state."
+      - alert: MeshTaskStopsSlowly
+        expr: max by (job, subject) (mesh_alert{type="slow-stop"})
+        labels: { severity: warning }
+        annotations:
+          summary: "The task {{ $labels.subject }} has been stopping for 15 minutes."
+          description: "`mesh task ID --why` says what it waits for."
       - alert: MeshWorkerFailing
         expr: max by (job, subject) (mesh_alert{type="failing-worker"})
         for: 1m

@@ -20,6 +20,8 @@ const TYPES = {
   'stuck-task': { tone: 'bad', topic: 'stuck tasks', label: 'Show the task', href: id => `#/tasks/${id}` },
   'blocked-key': { tone: 'bad', topic: 'blocked keys', label: 'Show the key', href: key => `#/keys/${encodeURIComponent(key)}` },
   'key-space': { tone: 'warn', topic: 'the space of keys', label: 'Show the keys', href: () => '#/keys?largestFirst=true' },
+  'long-history': { tone: 'warn', topic: 'long histories', label: 'Show the task', href: id => `#/tasks/${id}` },
+  'slow-stop': { tone: 'warn', topic: 'slow stops', label: 'Show the task', href: id => `#/tasks/${id}` },
   'failing-worker': { tone: 'warn', topic: 'failing workers', label: 'Show the workers', href: () => '#/workers' },
   'backlog': { tone: 'warn', topic: 'backlogs', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'late-schedule': { tone: 'warn', topic: 'late schedules', label: 'Show the schedule', href: name => `#/schedules/${encodeURIComponent(name)}` },

@@ -3,6 +3,7 @@ package dev.mesh.served;
 import dev.mesh.alerts.AlertRules;
 import dev.mesh.alerts.FailureReport;
 import dev.mesh.alerts.FailureSample;
+import dev.mesh.alerts.RiskRules;
 import dev.mesh.alerts.Sight;
 import dev.mesh.alerts.WaitingKind;
 import dev.mesh.client.operator.Alert;
@@ -59,6 +60,8 @@ final class NodeAlerts {
           Alert.STUCK_TASK,
           Alert.BLOCKED_KEY,
           Alert.KEY_SPACE,
+          Alert.LONG_HISTORY,
+          Alert.SLOW_STOP,
           Alert.FAILING_WORKER,
           Alert.BACKLOG,
           Alert.LATE_SCHEDULE,
@@ -79,6 +82,7 @@ final class NodeAlerts {
   private final CachedRead<Answers.BlockedKeys> keys = new CachedRead<>(MAX_AGE, System::nanoTime);
 
   private final CachedRead<Alerts> stuck = new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<List<Answer.AtRisk>> risks = new CachedRead<>(MAX_AGE, System::nanoTime);
 
   NodeAlerts(ServedPeer mesh, Sight sight) {
     this.mesh = mesh;
@@ -131,6 +135,7 @@ final class NodeAlerts {
         .thenCombine(ifQuick(ofStuck(tasks, counts), Alert.STUCK_TASK), Alerts::plus)
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
         .thenCombine(ifQuick(space, Alert.KEY_SPACE), Alerts::plus)
+        .thenCombine(ifQuick(ofRisks(counts), Alert.LONG_HISTORY, Alert.SLOW_STOP), Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
   }
@@ -168,6 +173,14 @@ final class NodeAlerts {
   private Alerts stuckIn(TaskPage page) {
     return AlertRules.ofStuck(
         page.tasks().stream().filter(sight::hasTask).map(TaskDetails::view).toList());
+  }
+
+  private CompletionStage<Alerts> ofRisks(TaskCounts counts) {
+    return counts.kinds().stream().allMatch(it -> it.states().queued() + it.states().running() == 0)
+        ? CompletableFuture.completedStage(Alerts.NONE)
+        : risks
+            .get(sight, () -> mesh.workLists().risks())
+            .thenApply(it -> RiskRules.of(it, sight, mesh.now()));
   }
 
   /** Only a failed task can block a key. */

@@ -17,6 +17,8 @@ public record Alert(String type, String subject, String what, String remedy) {
   public static final String STUCK_TASK = "stuck-task";
   public static final String BLOCKED_KEY = "blocked-key";
   public static final String KEY_SPACE = "key-space";
+  public static final String LONG_HISTORY = "long-history";
+  public static final String SLOW_STOP = "slow-stop";
   public static final String FAILING_WORKER = "failing-worker";
   public static final String BACKLOG = "backlog";
   public static final String LATE_SCHEDULE = "late-schedule";
@@ -31,6 +33,8 @@ public record Alert(String type, String subject, String what, String remedy) {
           STUCK_TASK,
           BLOCKED_KEY,
           KEY_SPACE,
+          LONG_HISTORY,
+          SLOW_STOP,
           FAILING_WORKER,
           BACKLOG,
           LATE_SCHEDULE,

@@ -210,4 +210,13 @@ public final class WorkLists {
                       .toList());
             });
   }
+
+  /** Returns the tasks of each ledger that may not come to their ends; none below level 5. */
+  public CompletionStage<List<Answer.AtRisk>> risks() {
+    return Behaviour.HISTORY_RESERVE.isAt(ledgers.level())
+        ? ledgers
+            .callAll(ListCall.GetRisks::new)
+            .thenApply(all -> all.stream().map(Answer.AtRisk.class::cast).toList())
+        : CompletableFuture.completedStage(List.of());
+  }
 }
