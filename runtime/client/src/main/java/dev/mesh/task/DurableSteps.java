@@ -254,15 +254,16 @@ public interface DurableSteps {
 
   /**
    * Lets each later step see the value that a variable has when the handler starts that step, on
-   * whichever thread the step runs. The value is removed when the run ends.
+   * whichever thread the step runs. An undo sees the value of its call. The value is removed when
+   * the run ends.
    */
   default void carry(ThreadLocal<?> variable) {
     throw unsupported();
   }
 
   /**
-   * Wraps the work of each later step when the handler starts it, as in {@code carry(work ->
-   * Context.current().wrap(work))}. SLF4J's MDC needs no such hook.
+   * Wraps the work of each later step, and each later undo, when the handler makes that call, as in
+   * {@code carry(work -> Context.current().wrap(work))}. SLF4J's MDC needs no such hook.
    */
   default void carry(UnaryOperator<Callable<byte[]>> hook) {
     throw unsupported();

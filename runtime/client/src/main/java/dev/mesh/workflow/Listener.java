@@ -14,9 +14,10 @@ package dev.mesh.workflow;
  * });
  * }</pre>
  *
- * <p>Listeners run one at a time on the handler's thread, in the order of their signals, so they
- * need no lock. Later runs replay them at the same places. A listener may make any call except
- * {@code until}, {@code unwind} and {@code continueAsNew}.
+ * <p>Listeners run one at a time on the handler's thread, in the order of their signals. One can
+ * run while a step works, so give that step a copy of what listeners change. Later runs replay them
+ * at the same places. A listener may make any call except {@code until}, {@code unwind} and {@code
+ * continueAsNew}.
  */
 @FunctionalInterface
 public interface Listener<T> {

@@ -29,6 +29,11 @@ public record UndoCalls(Calls calls, RunHistory history, Border border) {
     dropEach(() -> List.of(call.entry()));
   }
 
+  /** If a deploy has added this call in front of stored undos, the replay must still meet them. */
+  private boolean mayDrop(String call) {
+    return history.hasMetLastOfUndos() || !history.knowsUndoOf(call);
+  }
+
   private void dropEach(Supplier<List<String>> names) {
     calls.checkMayGiveUndo(CALL);
     calls.checks().requireStandingWork(CALL);
@@ -36,9 +41,8 @@ public record UndoCalls(Calls calls, RunHistory history, Border border) {
         .gate()
         .quietRun(
             () -> {
-              // Stored undos lie ahead, so only the history says what stands before them.
               List<String> dropped =
-                  history.hasMetLastOfUndos() ? calls.undos().drop(names.get()) : List.of();
+                  calls.undos().drop(names.get().stream().filter(this::mayDrop).toList());
               if (calls.checks().isExact() && !dropped.isEmpty()) {
                 border.marks.addStanding(dropped);
                 if (history.isReplayed() && !history.hasWaitAhead()) {

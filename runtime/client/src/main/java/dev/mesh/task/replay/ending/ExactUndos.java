@@ -2,7 +2,6 @@ package dev.mesh.task.replay.ending;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.replay.flow.CallNames;
@@ -82,8 +81,7 @@ final class ExactUndos {
   // ---- undos that a deploy has added
 
   private boolean isAdded(Undos.Registered undo) {
-    return history.announcementOf(undo.call().name).filter(Announcement::hasUndo).isEmpty()
-        && !history.has(EntryKind.UNDONE.entry(undo.call().name));
+    return !history.knowsUndoOf(undo.call().name);
   }
 
   /**

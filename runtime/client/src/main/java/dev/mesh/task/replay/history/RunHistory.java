@@ -368,6 +368,12 @@ public final class RunHistory {
     return !unreplayed.isEmpty() && positionOf(unreplayed.iterator().next()) < position;
   }
 
+  /** Returns false for an undo that a deploy has added, until that undo has returned. */
+  public boolean knowsUndoOf(String call) {
+    return announcementOf(call).filter(Announcement::hasUndo).isPresent()
+        || has(EntryKind.UNDONE.entry(call));
+  }
+
   public boolean hasMetLastOfUndos() {
     return !unreplayed.contains(lastOfUndos);
   }
