@@ -215,3 +215,8 @@ testInKit("a caller learns that an undone task never replies", async (kit, log) 
   kit.worker.handle(order, async (_, task) => [await task.request("pay"), await book(task, log, "stock"), decline()]);
   await assert.rejects((await kit.client.start(order, 1)).ask("pay", 1), NoReply);
 });
+
+testInKit("a caller learns that a failed task which has passed its key on never replies", async (kit) => {
+  kit.worker.handle(order, decline);
+  await assert.rejects((await kit.client.start(order, 1, { key: "k" })).ask("pay", 1), NoReply);
+});

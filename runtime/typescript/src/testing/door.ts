@@ -174,7 +174,7 @@ export class Door implements Transport {
     if (reply instanceof Rejection) throw reply;
     if (reply !== undefined) return { id, ...field("reply", reply) };
     const why = `task '${id}' has not replied to '${name}', and has`;
-    const hasPassedKeyOn = task.hasExactMark && !!task.key && !this.ledger.queueOf(task.key).includes(task);
+    const hasPassedKeyOn = (task.hasExactMark || this.ledger.kindOf(task)?.exact) && task.key && !this.ledger.queueOf(task.key).includes(task);
     if (task.awaitsOperator && !whyNoRetry(task) && !hasPassedKeyOn) {
       throw new Refusal(`${why} failed; after a retry, repeat the request with the same id '${query.get("id")}'`, 424, "no-reply-yet");
     }

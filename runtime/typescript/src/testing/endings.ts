@@ -115,7 +115,7 @@ function supply(ledger: Tasks, task: TaskRecord, asked: Repair): void {
     throw new Refusal(`task '${task.id}' lacks no outcome of '${given}'; name a begun step without a result, or a terminated child`);
   }
   check(("result" in asked || "resultBase64" in asked) !== Boolean(failure), "the failure", failure, "either a result or the message of a failure");
-  if (!failure) task.append(entry, dataOf(asked, "result"));
+  if (!failure && !isBare) task.append(entry, dataOf(asked, "result"));
   task.append(SUPPLIED.of(entry), failure);
   task.awaited = [];
   if (task.end) ledger.reopen(task);
