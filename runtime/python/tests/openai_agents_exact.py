@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextvars
 import json
 import tempfile
 import unittest
@@ -15,6 +16,7 @@ from agents.mcp import MCPUtil
 from mcp.types import Tool
 from openai.types import responses
 
+import internals
 import mesh
 import openai_agents_cases as cases
 import openai_agents_parity as parity
@@ -23,6 +25,8 @@ from mesh.testing import WorkflowKit
 from openai_agents_cases import calling, plain, streamed
 from openai_agents_situations import Library
 from scripted_openai import Answer
+from test_undos import spy
+from timing import until
 
 
 class Case(cases.Case):
@@ -100,6 +104,25 @@ class Tools(cases.Tools):
         fail.reset_mock()
         self.assertEqual((told, 2), (self.run_handler(lambda _: plain(ann)), fail.call_count))
         self.assertCountEqual([(it.name, False) for it in failing], undone)
+
+    def test_the_undo_of_a_plain_tool_waits_for_its_thread_and_has_its_context(self) -> None:
+        def pay() -> None:
+            task = current_call().task
+            self.client.cancel(task.id)
+            task.progress("learns of the cancel")
+            until(lambda: task.is_lost and looks.call_count > 3)
+            self.ran.append("pay")
+
+        async def body(task: mesh.AsyncTask) -> None:
+            tenant.set("north")
+            await plain(agent)
+
+        tenant = contextvars.ContextVar("tenant", default="nobody")
+        undo = as_step(undo=lambda was: current_call().task.step("refund", lambda: self.ran.append(tenant.get())))
+        agent = self.agent("ann", calling("pay"), tools=[undo(agents.function_tool(pay))])
+        with spy(internals._Settling, "_advance") as looks:
+            self.assertRaisesRegex(mesh.NotCompleted, "cancelled", self.run_handler, body)
+        self.assertEqual(["pay", "north"], self.ran)
 
     def test_a_tool_that_starts_at_most_once_is_not_repeated_after_a_crash(self) -> None:
         async def body(task: mesh.AsyncTask) -> Any:

@@ -210,7 +210,8 @@ class Switch(unittest.TestCase):
     def test_a_worker_declares_an_exact_kind_once_it_has_a_key_ttl(self) -> None:
         ttl = {"serialTtl": "PT1H"}
         cases: list[tuple[bool, dict[str, Any], int]] = [
-            (True, ttl, 1), (True, {"batch": [ttl]}, 1), (True, {}, 0), (True, {**ttl, "level": 3}, 0), (False, ttl, 0)]
+            (True, ttl, 1), (True, {"batch": [ttl]}, 1), (True, {}, 0), (True, {**ttl, "level": 3}, 0), (False, ttl, 0),
+            (True, {"level": 5}, 1), (False, {"level": 5}, 0)]
         for exact, fields, expected in cases:
             worker = WorkflowKit().worker
             run = worker._new_run({"id": "t", "kind": "k", "token": 1, "notes": True, "level": 4, **fields}, 0)

@@ -7,6 +7,7 @@ from typing import Any
 from ..._core._waiting import _Outcome, _outcome_of
 from ..._stored._entries import _EntryKind, _kind_of
 from ..._stored._entry_values import _WaitNote
+from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
 from ..flow._pending import Pending, _Effect
 from ..flow._signals import _Signal
@@ -81,6 +82,9 @@ async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pen
             flow.steps.want(it)  # as the run did that has waited here
         if isinstance(it, _Effect):
             it.is_wanted = it is winner
+    if isinstance(winner, _Effect) and _kind_of(stored) is _EntryKind.CHILD and (
+            _EntryKind.STOP.entry(stored) in flow.names.used and flow.run.has(_Feature.STANDING_WORK)):
+        winner.is_wanted, winner.is_cancelled_winner = False, True
     flow.cancels.known.add(winner)
     flow.note_outcome(stored)
     return winner

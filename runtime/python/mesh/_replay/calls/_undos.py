@@ -83,8 +83,9 @@ def _is_unwound_later(flow: _Flow, effect: _Effect[Any]) -> bool:
 
 
 def _is_added(flow: _Flow, effect: _Effect[Any]) -> bool:
-    """Returns whether a call has begun without its undo, and no run has finished that undo."""
-    return not (_has_announced_undo(flow, effect._name) or _EntryKind.UNDONE.entry(effect._name) in flow.history)
+    """Returns whether earlier runs may have lacked an undo, and none has finished it."""
+    return (effect.is_cancelled_winner or not _has_announced_undo(flow, effect._name)) and (
+        _EntryKind.UNDONE.entry(effect._name) not in flow.history)
 
 
 def _guard_added_undo(flow: _Flow, due: list[_Effect[Any]]) -> None:

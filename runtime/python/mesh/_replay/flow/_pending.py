@@ -116,6 +116,7 @@ class _Effect(Pending[T]):
     is_wanted = True  # whether the task needs its result; not for a loser, such as one of first()
     is_seen = False  # whether a wait has ended with its outcome
     is_told = False  # whether the handler has got that outcome; all() raises only one failure
+    is_cancelled_winner = False  # such a child is a loser, but a return of release 0.6 has not undone it
     is_undone = False
     stands = False  # whether its undo is dropped
 

@@ -76,9 +76,12 @@ class _Turns:
         self._contested = 0  # the turns at which several waits were open
         self._crossed: set[_Wait] = set()  # the waits that have crossed the border since the last turn
         self._noted = ("", 0)  # the call and the turn of the latest note
+        self._cached: dict[_Wait, int | None] = {}  # positions, until the run reads on or sets a signal aside
+        self._cached_for = (0, 0.0)
 
     def close(self) -> None:
         self._crossed.clear()
+        self._cached.clear()
         del self._cross_border, self._settle, self.outlast
 
     # -- positions
@@ -148,6 +151,9 @@ class _Turns:
 
     def check_no_rivals(self) -> None:
         """Refuses a second wait for the same signal, because a forgotten first one would swallow that signal."""
+        names = [it._name for wait in self.open for it in wait.sources if isinstance(it, _Signal)]
+        if len(names) == len(set(names)):
+            return
         awaited: dict[str, _Wait] = {}
         for wait in self.open:
             for signal in wait.sources:
@@ -175,6 +181,7 @@ class _Turns:
     def begin_again(self) -> None:
         """Lets the open waits count as new calls, after a change that is no turn."""
         self._crossed.clear()
+        self._cached.clear()
         self._noted, self._has_settled = ("", 0), False
 
     def _next(self) -> _Wait | None:
@@ -182,13 +189,26 @@ class _Turns:
             return None if self._position(self.open[0]) is None else self.open[0]
         stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
         candidates = [it for it in self.open if it.call == stored] if stored else self.open
+        if self._cached_for != (state := (len(self._history.read.all), self._history.horizon)):
+            self._cached, self._cached_for = {}, state
+        cached = {} if self._history.has_cancel or self._cancels.is_unwinding else self._cached
         ended = [(at, i) for i, it in enumerate(candidates)
-                 if (at := -1 if self._is_barred(it) else self._position(it)) is not None]
+                 if (at := cached[it] if it in cached else self._position_in_turn(it, cached)) is not None]
         if ended:
             return candidates[min(ended)[1]]
         if self._cancels.is_pending():
             return next((it for it in candidates if not (it.scope.is_shielded or it.is_time_limit)), None)
         return None
+
+    def _position_in_turn(self, wait: _Wait, cached: dict[_Wait, int | None]) -> int | None:
+        """Caches the position of a wait for signals and timers, because each turn asks for those of all branches."""
+        if self._is_barred(wait):
+            return -1
+        position = self._position(wait)
+        if self._run.mode.is_exact and all(isinstance(it, _Signal) or _kind_of(it._name).is_timer
+                                           for it in wait.sources):
+            cached[wait] = position
+        return position
 
     def finish(self, wait: _Wait) -> None:
         """Ends the chosen wait. Raises the cancel, if the wait gets that."""
