@@ -106,10 +106,6 @@ class PeerCase(Case):
 
 
 class InKit(Case):
-    def supply(self, task_id: str, step: str) -> None:
-        self.kit.client.request("POST", f"/v1/tasks/{task_id}/repairs",
-                                {"action": "supply", "entry": step, "result": "null"})
-
     def test_an_undo_has_the_variables_of_its_call(self) -> None:
         async def order(task: Any) -> None:
             async def undo(was: Any) -> None:
@@ -251,8 +247,8 @@ class InKit(Case):
         for undo, advice, follow in (  # noqa: B007
                 (refund, r"and retry this task\)", lambda it: it.retry()),
                 (lambda task: refund(task, at_most_once=True), "'refund' does not .* supply its result",
-                 lambda it: self.supply(it.id, "refund")),
-                (lambda task: got(task.child("back", kind)), r"retry its child \S+:back and then this task",
+                 lambda it: client.repair(it.id, "supply", entry="refund", result=None)),
+                (lambda task: got(task.child("back", kind, detached=True)), r"retry its child \S+:back and then",
                  lambda it: (client.retry(f"{it.id}:back"), it.retry())),
                 (rethrow, "pay; fix the cause, and run this task again from 'refund'", None),
                 (lambda task: rethrow(task, at_most_once=True), "if 'refund' has had no effect", None),
@@ -272,8 +268,13 @@ class InKit(Case):
             raise DECLINED
 
         self.start(order)
-        self.assertEqual(["pay"], self.task.terminate())
+        plan = self.kit.client.repair(self.task.id, "terminate")
+        self.assertEqual({"skips": ["pay"], "warnings": self.task.get()["warnings"]}, plan)
         self.check("cancelled", "", f"does not stop the child '{self.task.id}:back'")
+
+    def test_no_reply_comes_from_a_task_that_has_passed_its_key_on(self) -> None:
+        task = self.kit.client.start(self.deploy(lambda task: fail(DECLINED)), key="k")
+        self.assertRaises(mesh.NoReply, task.ask, "status")
 
     def test_a_stuck_child_gets_the_signal_of_its_parent(self) -> None:
         async def ship(task: Any) -> None:
@@ -288,7 +289,7 @@ class InKit(Case):
         kind = self.deploy(ship, "ship")
         self.start(order)
         self.check("queued", "")
-        self.supply(f"{self.task.id}:ship", "label")
+        self.kit.client.repair(f"{self.task.id}:ship", "supply", entry="label", result=None)
         self.check("completed", "+Rome")
 
     def test_many_undos_need_no_replay_each(self) -> None:
@@ -380,7 +381,8 @@ class AtPeer(PeerCase):
             self.effects.append("+pay")
 
         async def in_pool(task: Any) -> None:
-            await asyncio.get_running_loop().run_in_executor(pool, pay, task)
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.get_running_loop().run_in_executor(pool, pay, task)
 
         for work in (lambda task: asyncio.to_thread(pay, task), in_pool):
             with ThreadPoolExecutor() as pool, spy(internals._Settling, "_advance") as looks:

@@ -27,8 +27,8 @@ _STATUSES = ("queued", "awarded", "running", "completed", "failed", "cancelled",
 class _Door:
     """Each route gets the query, the body, and the names in its path. The query also has the headers of a signal."""
 
-    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler) -> None:
-        mailbox = _Mailbox(ledger, scheduler)
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact_kind: Callable[[str], bool]) -> None:
+        mailbox = _Mailbox(ledger, scheduler, is_exact_kind)
         self._ledger = ledger
         self._scheduler = scheduler
         self._values: dict[str, bytes] = {}
@@ -151,9 +151,9 @@ class _Door:
             _require(body.get("entry"), "the entry", None, "the name of a call")
             self._ledger.supply(task, body["entry"], _bytes_of(body, "result"), body.get("failure", ""))
             return {}
-        skips = self._ledger.terminate(task)
+        plan = self._ledger.terminate(task)
         self._scheduler.abort_lost_run()
-        return {"skips": skips}
+        return plan
 
     def _skip(self, query: Json, body: None, task_id: str) -> Json:
         task = self._ledger.find(task_id)

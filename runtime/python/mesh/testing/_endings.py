@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from typing import Callable
 
 from .._core._values import Json, _bytes_of
 from .._stored._entries import _EntryKind, _kind_of
@@ -37,10 +36,6 @@ class _EndingLedger(_Ledger):
     """A ledger in which an exact task stays open until its work has stopped and is undone."""
 
     MAX_NAMED_CHILDREN = 10
-
-    def __init__(self, acts_as_0_4: bool, is_exact_kind: Callable[[str], bool]) -> None:
-        super().__init__(acts_as_0_4)
-        self.is_exact_kind = is_exact_kind
 
     def find_addressed(self, task_id: str) -> _Record:
         """Like find(), but ID:cleanup stands for a cancelled exact task."""
@@ -100,7 +95,7 @@ class _EndingLedger(_Ledger):
     # -- cancels
 
     def stop(self, task: _Record, status: str) -> list[_Record]:
-        if task.token and not task.has_begun and self.is_exact_kind(task.kind) and (
+        if task.token and not task.has_begun and task.has_exact_kind and (
                 task.parent and task.parent.has_undo_for(task.entry)):
             task.put_off_stop, task.deadline = task.put_off_stop or status, math.inf
             return [task]
@@ -138,7 +133,7 @@ class _EndingLedger(_Ledger):
 
     def may_go_on(self, task: _Record) -> bool:
         """Returns whether a task has failed, and may be retried."""
-        has_passed_key = task.has_exact_mark() and task.key and task not in self.keys.queues[task.key]
+        has_passed_key = task.has_exact_kind and task.key and task not in self.keys.queues[task.key]
         return task.awaits_retry() and not (has_passed_key or task.obstacle_to_retry())
 
     def retry(self, task: _Record) -> None:
@@ -148,14 +143,16 @@ class _EndingLedger(_Ledger):
             raise _conflict(f"{obstacle}; submit a new task")
         super().retry(task)
 
-    def terminate(self, task: _Record) -> list[str]:
-        """Returns the calls whose undos are skipped."""
+    def terminate(self, task: _Record) -> Json:
+        """Returns the plan, with the calls whose undos are skipped."""
         if task.end and not task.is_stuck():
             raise _conflict(f"task '{task.id}' has ended as {task.end}; terminate an open or a stuck task")
-        for child in self._terminate_tree(task)[:self.MAX_NAMED_CHILDREN]:
-            task.warn(f"the termination does not stop the child '{child.id}', which may do or undo work that is listed"
-                      " as not undone; look at its outcome before you undo that work by hand")
-        return _skipped_undos(task)
+        warnings = [f"the termination does not stop the child '{it.id}', which may do or undo work that is listed as"
+                    " not undone; look at its outcome before you undo that work by hand"
+                    for it in self._terminate_tree(task)[:self.MAX_NAMED_CHILDREN]]
+        for warning in warnings:
+            task.warn(warning)
+        return {"skips": _skipped_undos(task), **({"warnings": warnings} if warnings else {})}
 
     def _terminate_tree(self, task: _Record) -> list[_Record]:
         """Returns the spared children that bear on skipped undos."""

@@ -66,9 +66,9 @@ class WorkflowKit:
         self._has_checked = False
         self._exempt: set[tuple[str, str]] = set()
         self._recordings: dict[str, _Recording] = {}  # of the latest run of each task
-        self._ledger = _EndingLedger(_Compat.of_environment().is_0_4, self._is_exact_kind)
+        self._ledger = _EndingLedger(_Compat.of_environment().is_0_4)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
-        door = _Door(self._ledger, self._scheduler)
+        door = _Door(self._ledger, self._scheduler, self._is_exact_kind)
         self.client: Client = _KitClient(door)
         self.async_client: AsyncClient = _AsyncKitClient(door)
         self.worker: Worker = _KitWorker(self.client, lease_process=False)
@@ -205,6 +205,7 @@ class _KitRun(_Run):
     def execute(self, handler: _Handler) -> Json | None:
         """Blocks until the run has ended. The steps of an async handler work on the test's thread, too."""
         kit, kind, home = self._kit, handler.rules.policy, None
+        self._task.has_exact_kind = handler.serves_exact_kind
         if (kind and kind.exact) if kit.checks is None else kit.checks:
             kit._has_checked, self._replay = True, _DryReplay(self, handler, kit._exempt, _later_clock)
         keeps_all = bool(self._replay and kit._keeps_runs)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import uuid
-from typing import Mapping
+from typing import Callable, Mapping
 
 from .._core._errors import MeshError
 from .._core._values import Json, _bytes_of, _field
@@ -22,9 +22,12 @@ _SAMPLED = 100  # the first signals of a name, which show whether the handler an
 
 
 class _Mailbox:
-    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler) -> None:
+    """is_exact_kind: tells whether the handler of a kind is exact"""
+
+    def __init__(self, ledger: _EndingLedger, scheduler: _Scheduler, is_exact_kind: Callable[[str], bool]) -> None:
         self._ledger = ledger
         self._scheduler = scheduler
+        self._is_exact_kind = is_exact_kind
 
     def signal(self, query: Json, value: bytes, task_id: str, name: str) -> _Answer:
         letter = self._letter(query, name, value, {})
@@ -40,7 +43,7 @@ class _Mailbox:
         task, sender, name = self._ledger.find_addressed(task_id), letter.sender, letter.name
         if task.cleanup and sender not in task.signals and (not task.cleanup.end or sender in task.cleanup.signals):
             task = task.cleanup
-        if letter.has_own_id or task.has_exact_mark() or (not task.has_begun and self._ledger.is_exact_kind(task.kind)):
+        if letter.has_own_id or task.has_exact_mark() or (not task.has_begun and self._is_exact_kind(task.kind)):
             known = task.signals[sender].value if sender in task.signals else None
         else:
             known = task.history.get(_signal_entry(name, 1))

@@ -194,6 +194,7 @@ class _Record:
         self.gives_up_at = math.inf  # ends the wait for those clean-ups, or for a key
         self.votes: dict[str, bool] = {}
         self.has_replaced_others = False  # as the winner of a debounce
+        self.has_exact_kind = False  # by the handler of its latest run
         self.stops_as = ""  # the status with which an exact task ends after its cancel
         self.put_off_stop = ""  # the same status, while the run of a child without entries may still complete
         self.has_new_cancel = False  # whether that cancel has come after the latest claim

@@ -50,7 +50,10 @@ def _has_announced_undo(flow: _Flow, call: str) -> bool:
 
 
 def _give_undo(flow: _Flow, effect: _Effect[Any], undo: _Undo | None) -> None:
-    if _EntryKind.STANDS.entry(effect._name) in flow.history:
+    """Learns of each new step and child."""
+    if flow.scope.undone:
+        flow.calls_of_undo.append(effect)
+    elif _EntryKind.STANDS.entry(effect._name) in flow.history:
         effect.stands = True
     elif undo:
         effect.undo, effect.variables, effect.order = undo, contextvars.copy_context(), len(flow.steps.effects)
@@ -145,7 +148,6 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner)
                 if history.last_unwind in history.unreplayed or history.last_undone in history.unreplayed:
                     continue  # older code has gone on without it
                 _guard_added_undo(flow, due[at:])
-            first = len(flow.steps.effects)
             try:
                 await _inside_scope(_scope_of_undo(effect, flow.scope), run_one(flow, effect))
             except (_Left, GeneratorExit):
@@ -154,11 +156,11 @@ async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner)
                 flow.run.check_goes_on()
                 if isinstance(error, WrongVersion):
                     raise flow.run.wrong_version(_text_of(error)) from error
-                advice = _undo_advice(flow, flow.steps.effects[first:], error)
+                advice = _undo_advice(flow, error)
                 raise flow.steps.get_stuck(f"the undo of '{effect._name}' has failed with {_describe(error):.1000} (in"
                                            f" the undo of {effect._name}; {advice})", error) from error
             finally:
-                flow.on_unreplayed = bool
+                flow.on_unreplayed, flow.calls_of_undo = bool, []
 
 
 async def _call_undo(flow: _Flow, effect: _Effect[Any]) -> None:

@@ -82,6 +82,7 @@ class _Flow:
         self.versions: dict[str, bool] = {}  # the answers that the handler has got, by their marks
         self.child_ids: dict[str, str] = {}  # those that the handler has chosen, by the entries of the children
         self.undoable: list[_Effect[Any]] = []  # the calls with an undo since the handler has last dropped all
+        self.calls_of_undo: list[_Effect[Any]] = []  # the steps and all children of the running undo
         self.dropped: list[_Effect[Any]] = []  # the calls whose entries STANDS the next border stores
         self.on_unreplayed: Callable[[], object] = bool  # may end the run at the border, in place of a wrong version
         self._put_off: _Settling | None = None

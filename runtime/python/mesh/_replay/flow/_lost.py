@@ -31,11 +31,12 @@ class _LostTries:
         self._untimed: dict[_Step, None] = {}  # the steps with a lost try that has no timer yet
         self._stragglers: dict[_Step, list[_Straggler]] = {}
 
-    def follow(self, failed: _Try) -> None:
-        """Learns of a try that has ended without a result. Thread-safe."""
-        if failed.has_timed_out or failed.jobs:
-            straggler = _Straggler(failed, self._history.run.clock(), time.monotonic())
-            self._stragglers.setdefault(failed.step, []).append(straggler)
+    def follow(self, ended: _Try) -> None:
+        """Learns of a try that has failed, or has ended after an interrupt. Thread-safe."""
+        ended.was_stopped = bool(ended.jobs)
+        if ended.has_timed_out or ended.was_stopped:
+            straggler = _Straggler(ended, self._history.run.clock(), time.monotonic())
+            self._stragglers.setdefault(ended.step, []).append(straggler)
 
     def meet(self, step: _Step) -> None:
         history = self._history

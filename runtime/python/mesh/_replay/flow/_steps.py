@@ -318,7 +318,7 @@ class _Steps:
                 self.run.go_on_loop(functools.partial(self._attempt_on_loop, current))
             else:
                 data = self._write(step, result)
-                self._hand_in(step, data, self.run.upload(step.subject(), data, step.may_end_late))
+                self._hand_in(current, data, self.run.upload(step.subject(), data, step.may_end_late))
                 if step.may_end_late:
                     _finish(self.history.unsent.late.send_if_lost())
         except BaseException as error:
@@ -334,7 +334,7 @@ class _Steps:
                     result = await current.call_on_loop()
                 if not current.has_timed_out:
                     data = self._write(step, result)
-                    self._hand_in(step, data, await self.run.upload_aside(step.subject(), data, step.may_end_late))
+                    self._hand_in(current, data, await self.run.upload_aside(step.subject(), data, step.may_end_late))
                     await self.history.unsent.late.send_if_lost()
             except BaseException as error:  # a SystemExit would stop the loop
                 if not current.has_timed_out:
@@ -361,7 +361,10 @@ class _Steps:
         except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
             raise self.run.refuse(str(error)) from None
 
-    def _hand_in(self, step: _Step, data: bytes, stored: bytes) -> None:
+    def _hand_in(self, current: _Try, data: bytes, stored: bytes) -> None:
+        step = current.step
+        if step.is_interrupted:  # the work has caught its cancel, and may have left a thread behind
+            self.lost.follow(current)
         step.fresh = data
         tags = _split_additions(data)[1]
         needs_additions = (bool(tags) and step._hint is not bytes and self.history.admits_workers_of_0_4()
@@ -381,7 +384,6 @@ class _Steps:
         return int(1000 * (self.run.clock() - step.began_at)) if self.run.mode.is_exact else 0
 
     def _end_failed(self, current: _Try, error: BaseException) -> None:
-        current.was_stopped = bool(current.jobs)
         self.lost.follow(current)
         self._end(current.step, error)
 

@@ -202,7 +202,7 @@ class _Try:
         self.is_over = False
         self.is_in_work = False  # also after its time-out
         self.jobs: _Jobs = set()  # of its async work in executors
-        self.was_stopped = False  # whether it has failed while such jobs were open
+        self.was_stopped = False  # whether it has ended early while such jobs were open
         self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
         self.has_timed_out = False  # whether async work was cancelled for that reason
         self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop

@@ -14,10 +14,10 @@ from ._tries import _Step
 _RETRY_ADVICE = "fix the cause, and retry this task"
 
 
-def _undo_advice(flow: _Flow, calls: list[_Effect[Any]], error: BaseException) -> str:
-    """calls: those that the undo has started. error: its exception"""
+def _undo_advice(flow: _Flow, error: BaseException) -> str:
+    """error: the exception of the running undo"""
     got, chain = flow.failures.got(), _with_causes(error)
-    failed = [it for it in calls if it._name in got]
+    failed = [it for it in flow.calls_of_undo if it._name in got]
     sources = [it for it in failed if any(cause is got[it._name] for cause in chain)]
     if blamed := sources or [it for it in failed[-1:] if it._name not in flow.failures.stored]:
         return _remedy_for(flow, blamed[0])
