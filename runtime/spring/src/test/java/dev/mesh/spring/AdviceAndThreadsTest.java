@@ -159,6 +159,18 @@ class AdviceAndThreadsTest {
       }
     }
 
+    @MeshHandler(value = "refunds", exact = true, undoGrace = "10ms")
+    public void refunds(Steps steps) throws Exception {
+      LocaleContextHolder.setLocale(Locale.KOREA);
+      steps.step(
+          Step.of("charge", () -> hang())
+              .undo(
+                  was ->
+                      steps.step(
+                          "refund",
+                          () -> EFFECTS.add("refund in " + LocaleContextHolder.getLocale()))));
+    }
+
     @MeshHandler("timed")
     public String timed(Steps steps) throws Exception {
       Bank bank = context.getBean(Bank.class);
@@ -313,6 +325,17 @@ class AdviceAndThreadsTest {
     assertEquals(List.of("charge", "lookup", "lookup"), EFFECTS);
     assertEquals("lookup is busy", task.view().error().orElseThrow());
     assertTrue(task.view().warnings().get(0).contains("remove the retry advice"));
+  }
+
+  @Test
+  void anUndoFollowsTheGraceAndHasTheLocaleOfItsCall() {
+    TaskHandle<Object> task = submit("refunds", "");
+    await().atMost(TIMEOUT).until(() -> EFFECTS.contains("hanging"));
+    task.cancel();
+    await().atMost(TIMEOUT).until(() -> EFFECTS.size() == 2);
+
+    assertEquals("refund in ko_KR", EFFECTS.get(1));
+    assertTrue(task.view().warnings().get(0).contains("grace of 10 ms"));
   }
 
   @Test
