@@ -432,7 +432,7 @@ public final class CallHandler {
     if (failed.isEmpty()) {
       replies.find(caller, call, id);
     } else if (failed.get().hasPassed()) {
-      answers.refuse(caller, call, Reason.CONFLICT, KeyCalls.whyNoRetry(failed.get()));
+      answers.refuse(caller, call, Reason.CONFLICT, RetryRefusals.ofPassed(state, failed.get()));
     } else if (refusal.isPresent()) {
       answers.refuse(caller, call, Reason.CONFLICT, refusal.get());
     } else if (failed.get().record().content().isPayloadUnknown()) {

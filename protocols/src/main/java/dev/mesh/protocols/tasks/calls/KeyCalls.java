@@ -13,9 +13,9 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.queues.KeyRows;
 import dev.mesh.protocols.tasks.queues.KeyStates;
-import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.state.KeyLists;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.RetryRefusals;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.List;
 import java.util.Optional;
@@ -117,8 +117,9 @@ final class KeyCalls {
     Optional<String> head = keys.head(key);
     if (keys.isBlocked(key)) {
       return Optional.of(
-          "the state of key '%s' stays, because the failed task '%s' blocks the key; retry or skip that task first"
-              .formatted(key, head.orElseThrow()));
+          "the state of key '%s' stays, because the failed task '%s' blocks the key; %s that task first"
+              .formatted(
+                  key, head.orElseThrow(), RetryRefusals.waysToUnblock(state, head.orElseThrow())));
     } else if (head.isPresent()) {
       return Optional.of(
           "the state of key '%s' stays, because task '%s' has the key; wait until the key is idle, or cancel its tasks"
@@ -157,18 +158,5 @@ final class KeyCalls {
               .formatted(call.id());
       answers.refuse(caller, call, Answer.Reason.CONFLICT, message);
     }
-  }
-
-  /** Returns why a failed task that has left its key cannot run again. */
-  static String whyNoRetry(TaskRow task) {
-    Serial serial = task.spec().serial().orElseThrow();
-    return "task '%s' has passed the key '%s' on, and cannot run out of order; %s"
-        .formatted(
-            task.id(),
-            serial.key(),
-            serial.isAttached()
-                ? "retry '%s', which starts it again"
-                    .formatted(serial.caller().orElseThrow().task())
-                : "submit it again under a new id");
   }
 }

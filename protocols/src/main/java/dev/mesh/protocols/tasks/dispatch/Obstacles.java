@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.RetryRefusals;
 import dev.mesh.protocols.tasks.table.Seat;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
@@ -48,7 +49,7 @@ final class Obstacles {
               ? "it is being cancelled"
               : "it is being cancelled with its parent");
     } else if (task.seat().stage() == Seat.Stage.QUEUED) {
-      return Optional.of(key(task.spec().serial().orElseThrow().key(), state.keys()));
+      return Optional.of(key(task.spec().serial().orElseThrow().key(), state));
     } else if (!task.waits().tasks().isEmpty()) {
       return Optional.of(otherTasks(task));
     } else if (task.sleepsUntil() > now.steady()) {
@@ -75,11 +76,12 @@ final class Obstacles {
     return state.fullLimitOf(task, now.steady()).map(Obstacles::limit);
   }
 
-  private static String key(String key, KeyRows keys) {
+  private static String key(String key, LedgerState state) {
+    KeyRows keys = state.keys();
     String head = keys.head(key).orElseThrow();
     return keys.isBlocked(key)
-        ? "its key '%s' is blocked by the failed task '%s'; retry or skip that task"
-            .formatted(key, head)
+        ? "its key '%s' is blocked by the failed task '%s'; %s that task"
+            .formatted(key, head, RetryRefusals.waysToUnblock(state, head))
         : "it waits for its key '%s', which task '%s' has".formatted(key, head);
   }
 

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.messages.UseOfSteps;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -22,6 +23,12 @@ import java.util.Optional;
 public record StoppedRuns(LedgerState state, Drafts drafts, ValueReferences references) {
   /** Writes the report of a run that is over, because a clean-up may depend on it. */
   void recordLate(Result result, AfterCommit then) {
+    if (state.has(Behaviour.SETTLED_CHILDREN)
+        && result.outcome().isAnsweredWithTask()
+        && UseOfSteps.isDeniedBy(result.commands())) {
+      then.run(Verdict.STALE);
+      return;
+    }
     long work =
         state.findBrief(result.id()).map(TaskRow::weight).orElse(state.bounds().pageWeight());
     long ofCleanup = state.findBrief(Cleanups.idFor(result.id())).map(TaskRow::bytes).orElse(0);

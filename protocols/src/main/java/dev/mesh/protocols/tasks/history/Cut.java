@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A history that is cut in front of a call, so that the handler makes that call and all later ones
@@ -117,6 +118,28 @@ public record Cut(History history, int position, List<String> again, List<String
   private static String subjectOf(String name) {
     EntryKind kind = EntryKind.of(name);
     return kind.has(Trait.ABOUT_AN_ENTRY) ? kind.subjectOf(name) : name;
+  }
+
+  /** Returns the calls that the entries and the note of a history name, with repetitions. */
+  public static Stream<String> begunCalls(History history) {
+    return history.entries().stream().flatMap(Cut::callsIn);
+  }
+
+  private static Stream<String> callsIn(HistoryEntry entry) {
+    EntryKind kind = entry.kind();
+    if (kind == EntryKind.NOTE) {
+      WaitNote note = WaitNote.fromBytes(entry.result());
+      return Stream.concat(note.working().stream(), note.awaited().stream());
+    }
+    return kind.isActOfHandler() || kind == EntryKind.SUPPLIED
+        ? Stream.of(callOf(entry.name()))
+        : Stream.empty();
+  }
+
+  /** Returns whether a call is a child, or a step other than those of the libraries. */
+  public static boolean isWork(String call) {
+    return EntryKind.of(call).isChild()
+        || (EntryKind.STEP.matches(call) && !call.startsWith("mesh."));
   }
 
   /** Returns the step, timer, child or signal that an entry belongs to. */

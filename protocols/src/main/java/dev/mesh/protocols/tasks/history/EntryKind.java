@@ -220,6 +220,8 @@ public enum EntryKind {
   RETURNED("returned:", LEDGER),
   /** In the proxy of a failed child with a key, a step of that child that starts at most once. */
   ONCE("once:", LEDGER),
+  /** In the proxy of a failed exact child with a key, what a new child would repeat. */
+  REPEATS("repeats:", LEDGER),
   /** A manual retry. The last one counts. */
   RETRIED("retried:", LEDGER),
   /** The id of the parent that has gone on from this task's failure. */

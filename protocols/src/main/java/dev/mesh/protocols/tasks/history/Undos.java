@@ -38,6 +38,31 @@ public final class Undos {
     return announced(history, Announcement::isAtMostOnce).findFirst();
   }
 
+  public static boolean startsAtMostOnce(History history, String step) {
+    return history
+        .find(EntryKind.ANNOUNCED.entry(step))
+        .filter(it -> Announcement.of(it.result()).isAtMostOnce())
+        .isPresent();
+  }
+
+  /** Returns the position from which the calls belong to an unfinished undo, or else the end. */
+  public static int startOfCurrent(History history) {
+    List<HistoryEntry> entries = history.entries();
+    int start = entries.size();
+    boolean isUndoing =
+        history.has(EntryKind.UNWIND)
+            || pending(history).stream()
+                .limit(1)
+                .anyMatch(
+                    it -> unwindsFrom(history, history.positionOf(EntryKind.ANNOUNCED.entry(it))));
+    while (isUndoing
+        && !isUnwind(entries.get(start - 1).kind())
+        && entries.get(start - 1).kind() != EntryKind.UNDONE) {
+      start--;
+    }
+    return start;
+  }
+
   /** Returns whether an ending or a call of {@code unwind} has begun from a position on. */
   public static boolean unwindsFrom(History history, int position) {
     return history.entries().stream().skip(position).anyMatch(it -> isUnwind(it.kind()));

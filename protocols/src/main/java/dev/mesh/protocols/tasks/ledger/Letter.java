@@ -129,7 +129,10 @@ public sealed interface Letter {
    */
   record Terminate(String task, String by, String proxy) implements Letter {}
 
-  /** Retries a failed child with an id of its own. It needs level 4. */
+  /** Tells the task of a {@link Start} that its parent has an undo for it. It needs level 5. */
+  record HasUndo(String task, String caller) implements Letter {}
+
+  /** Retries the failed child behind a proxy. It needs level 4. */
   record Retry(String task, String caller) implements Letter {}
 
   /**
@@ -186,6 +189,7 @@ public sealed interface Letter {
   int TERMINATE = 19;
   int MARK = 20;
   int RETRY = 25;
+  int HAS_UNDO = 26;
 
   /** Returns the large value that the letter's payload or result refers to. */
   default Optional<LargeValue> largeValue() {
@@ -275,6 +279,8 @@ public sealed interface Letter {
       out.u8(WARN).text(it.task()).text(it.text());
     } else if (this instanceof Terminate it) {
       out.u8(TERMINATE).text(it.task()).text(it.by()).text(it.proxy());
+    } else if (this instanceof HasUndo it) {
+      out.u8(HAS_UNDO).text(it.task()).text(it.caller());
     } else if (this instanceof Retry it) {
       out.u8(RETRY).text(it.task()).text(it.caller());
     } else if (this instanceof Mark it) {
@@ -317,6 +323,7 @@ public sealed interface Letter {
           new Signal(in.text(), in.text(), in.text(), in.text(), in.bytes(), Headers.readFrom(in));
       case WARN -> new Warn(in.text(), in.text());
       case TERMINATE -> new Terminate(in.text(), in.text(), in.text());
+      case HAS_UNDO -> new HasUndo(in.text(), in.text());
       case RETRY -> new Retry(in.text(), in.text());
       case MARK -> new Mark(in.text(), in.text(), in.text(), in.text());
       case GRANT -> new Grant(in.i64(), in.text());

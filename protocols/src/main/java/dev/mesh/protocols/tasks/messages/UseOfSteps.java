@@ -29,6 +29,12 @@ public final class UseOfSteps {
         || showsSteps(result.commands());
   }
 
+  /** Returns whether commands are those of a handler without steps, which may note its types. */
+  public static boolean isDeniedBy(List<StepCommand> commands) {
+    return !commands.isEmpty()
+        && !showsSteps(commands.stream().filter(it -> it.kind() != EntryKind.TYPES).toList());
+  }
+
   /**
    * A handler without steps, too, may publish its state, emit chunks, set tags, and note its
    * policy, its warnings and its failure.

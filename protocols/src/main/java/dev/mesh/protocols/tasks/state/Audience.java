@@ -32,7 +32,7 @@ final class Audience {
     long now = state.entry.wall();
     return task.withData(
         task.content().payload(),
-        RetryRefusals.of(state, task.id())
+        RetryRefusals.shownFor(state, task)
             .map(
                 it ->
                     task.history()
@@ -74,10 +74,12 @@ final class Audience {
     own.flatMap(Compensations::unexplained).map(Audience::ofOwnCompensation).ifPresent(all::add);
     ChildProxies.blockingChildOf(task)
         .filter(any -> state.has(Behaviour.CAREFUL_REPAIRS))
+        .filter(any -> state.findBrief(task.id()).filter(state.proxies::retriesChild).isEmpty())
         .map(
             "the keyed child '%s' runs again only if you retry it by its own id; do that first"
                 ::formatted)
         .ifPresent(all::add);
+    ChildProxies.repetitionBy(task).ifPresent(all::add);
     return all;
   }
 

@@ -239,7 +239,11 @@ final class EntryFrame implements LedgerEntry.Applier {
       state.proxies.receive(it);
     } else if (letter instanceof Letter.Terminate it) {
       new Terminations(state).receive(it, today);
+    } else if (letter instanceof Letter.HasUndo it) {
+      state.earlyStops.receive(it);
     } else if (letter instanceof Letter.Retry it) {
+      RetryRefusals.warningFor(state, it)
+          .ifPresent(warning -> state.mail.send(state.entry.ledger().homeOf(it.caller()), warning));
       RetryRefusals.allowedBy(state, it)
           .filter(child -> !today.isDiscarded(child))
           .ifPresent(today::reopen);

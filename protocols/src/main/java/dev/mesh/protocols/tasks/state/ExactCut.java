@@ -37,6 +37,29 @@ record ExactCut(TaskRecord task, Cut cut) {
         .anyMatch(it -> Undos.unwindsFrom(kept, kept.positionOf(EntryKind.ANNOUNCED.entry(it))));
   }
 
+  /** Returns whether a stuck task goes on with the undo in which it has failed. */
+  boolean resumesUndo(LedgerState state) {
+    return state.has(Behaviour.TRUE_ADVICE)
+        && task.isStuck()
+        && Undos.startOfCurrent(task.history()) <= cut.position();
+  }
+
+  /**
+   * Returns whether the first call that runs again has no result, and so may have had its effect.
+   */
+  boolean isFromFailure() {
+    return cut.again().stream().limit(1).anyMatch(it -> Cut.isWork(it) && !task.history().has(it));
+  }
+
+  /** Returns the calls that run again, and whose second effect no idempotency key prevents. */
+  List<String> unprotected() {
+    History whole = task.history();
+    return cut.again().stream()
+        .filter(
+            it -> EntryKind.of(it).isChild() ? whole.has(it) : Undos.startsAtMostOnce(whole, it))
+        .toList();
+  }
+
   /** Says why the kept work may be undone, as the rest of a sentence about the task. */
   Optional<String> objection() {
     History whole = task.history();
@@ -72,8 +95,7 @@ record ExactCut(TaskRecord task, Cut cut) {
   }
 
   private static boolean isWork(HistoryEntry entry) {
-    return entry.kind().isChild()
-        || (entry.kind() == EntryKind.STEP && !entry.name().startsWith("mesh."));
+    return Cut.isWork(entry.name());
   }
 
   /** Returns the calls that lose their undos. A child without an outcome is cancelled instead. */
@@ -85,10 +107,10 @@ record ExactCut(TaskRecord task, Cut cut) {
   }
 
   /** Returns the history with which the task goes on. */
-  History history() {
+  History history(LedgerState state) {
     History kept =
         History.of(cut.history().entries().stream().filter(it -> !isSuppliedFromCut(it)).toList());
-    kept = isInEnding() ? kept : kept.without(EntryKind.CANCEL);
+    kept = isInEnding() || resumesUndo(state) ? kept : kept.without(EntryKind.CANCEL);
     Optional<HistoryEntry> written = task.history().find(EntryKind.NEXT_KEY_STATE);
     if (written.isEmpty()) {
       return kept;

@@ -121,7 +121,7 @@ final class Hazards {
     return repair.action() == Action.RERUN
             && state.has(Behaviour.ENDINGS)
             && (task.isOpen() || task.isFailedOrStuck())
-            && exact.filter(ExactCut::isInEnding).isEmpty()
+            && exact.filter(it -> it.isInEnding() || it.resumesUndo(state)).isEmpty()
         ? RetryRefusals.byAncestors(state, task.id())
         : Optional.empty();
   }

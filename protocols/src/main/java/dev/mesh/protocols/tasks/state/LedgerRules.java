@@ -18,6 +18,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -26,6 +27,7 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.Account;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.EarlyStops;
 import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
@@ -289,7 +291,8 @@ final class LedgerRules {
     TaskRecord record = task.record();
     Note note = record.award().orElseThrow().note(entry.wall(), why);
     int failures = how == Award.State.FAILED ? 1 : 0;
-    return task.with(record.waiting(how, record.tries().with(failures, losses, notBefore, note)));
+    Tries tries = record.tries().with(failures, losses, notBefore, note);
+    return state.earlyStops.reported(task.with(record.waiting(how, tries)));
   }
 
   private Verdict offerAgain(Change.OfferAgain change) {
@@ -306,10 +309,16 @@ final class LedgerRules {
     if (task.isEmpty()) {
       state.cleanups.reportedLate(change.id(), change.token(), commands);
       commands.forEach(it -> state.workflows.storeLate(change.id(), change.token(), it));
+      tasks.change(
+          tasks.open(change.id()).filter(EarlyStops::isPutOff), state.earlyStops::reported);
     }
     // A run emits and notes before it knows whether its code fits the history.
     boolean isReplay = StepCommand.areOnlyNotes(commands);
-    return tasks.change(task, it -> state.workflows.carryOut(isReplay ? it : it.fit(), commands));
+    return tasks.change(
+        task,
+        it ->
+            state.earlyStops.reported(
+                state.workflows.carryOut(isReplay ? it : it.fit(), commands)));
   }
 
   /**
@@ -324,6 +333,7 @@ final class LedgerRules {
           TaskRow next = marked.apply(task);
           long until = Stops.mayHaveMissedCancel(task) ? entry.steady() : change.until();
           next = next.with(next.record().suspended(change.awaits(), until));
+          next = state.earlyStops.reported(next);
           state.deadlocks.suspended(next);
           return state.dependencies.await(next, change.awaits().task().stream().toList());
         });
@@ -332,7 +342,9 @@ final class LedgerRules {
   private Verdict continueAsNew(Change.ContinueAsNew change) {
     return tasks.change(
         tasks.accepting(change.id(), change.token()),
-        it -> state.workflows.continued(state.keys.continued(it.fit()), change.next()));
+        it ->
+            state.earlyStops.reported(
+                state.workflows.continued(state.keys.continued(it.fit()), change.next())));
   }
 
   private Verdict widenWindow(Change.WidenWindow change) {
@@ -377,9 +389,13 @@ final class LedgerRules {
     if (Cleanups.isStop(end) && state.stops.settlesFirst(task.record())) {
       tasks.replace(task, state.stops.stopped(task, end));
       return true;
+    } else if (Cleanups.isStop(end)) {
+      Optional<TaskRow> stopping = state.earlyStops.putOff(task, end);
+      stopping.ifPresent(it -> tasks.replace(task, it));
+      return stopping.isPresent();
     } else if (end.status() == Status.FAILED
         && change.token() != 0
-        && Stops.mayHaveMissedCancel(task)) {
+        && (Stops.mayHaveMissedCancel(task) || EarlyStops.isPutOff(task))) {
       countFailedAttempt(task);
       tasks.replace(task, waiting(task, Award.State.FAILED, 0, 0, end.output().asUtf8()));
       return true;

@@ -53,6 +53,7 @@ import dev.mesh.protocols.tasks.workflows.Children;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.protocols.tasks.workflows.Deadlocks;
 import dev.mesh.protocols.tasks.workflows.Dependencies;
+import dev.mesh.protocols.tasks.workflows.EarlyStops;
 import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Holds;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
@@ -144,6 +145,7 @@ public final class LedgerState {
   final Workflows workflows;
   final Cleanups cleanups;
   final Stops stops;
+  final EarlyStops earlyStops;
   final ChildOrders childOrders;
   final OwedEnds owedEnds;
   final Holds holds;
@@ -246,6 +248,7 @@ public final class LedgerState {
     nextTasks = rules.nextTasks;
     cleanups = rules.cleanups;
     stops = rules.stops;
+    earlyStops = rules.earlyStops;
     childOrders = rules.childOrders;
     owedEnds = rules.owedEnds;
     holds = rules.holds;

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -56,7 +57,8 @@ final class Leftovers {
       return state.kept.findWhole(keyed.get()).flatMap(this::inOrBelow);
     }
     return keyed
-        .filter(any -> task.isFailedOrStuck())
+        // An exact child has undone its own work.
+        .filter(any -> task.isFailedOrStuck() && !task.history().has(EntryKind.REPEATS))
         .map(
             "the keyed child '%s' has failed; if it has done work that must be undone, cancel it first to let it clean up"
                 ::formatted);
@@ -76,11 +78,19 @@ final class Leftovers {
                     .formatted(id, it.record().isOpen() ? "wait for it" : "retry it"));
   }
 
+  /** Returns the commands that move a stuck task on. A cancel does not, once it unwinds. */
+  static String waysOut(LedgerState state, String id) {
+    return state.has(Behaviour.TRUE_ADVICE)
+            && state.find(id).filter(state.stops::reopensForCancel).isEmpty()
+        ? "retry or terminate"
+        : "retry, cancel or terminate";
+  }
+
   Optional<String> ofFailure(TaskRecord task) {
     if (ExactCut.appliesTo(state, task)) {
       return Optional.of(
-              "task '%s' is stuck, with work that is neither finished nor undone; retry, cancel or terminate it first"
-                  .formatted(task.id()))
+              "task '%s' is stuck, with work that is neither finished nor undone; %s it first"
+                  .formatted(task.id(), waysOut(state, task.id())))
           .filter(any -> task.isStuck());
     } else if (!task.isFailedOrStuck()
         || state.find(task.id()).filter(state.cleanups::canUndo).isEmpty()) {

@@ -174,7 +174,10 @@ public final class Redistribution {
     record = record.isHeld() ? record.waiting(Award.State.RETURNED, record.tries()) : record;
     TaskRow task = TaskRow.of(record, old.since() + offset);
     task = task.with(Waits.NONE.forTasks(old.waits().tasks()));
-    task = task.with(new TaskRow.Ties(false, old.ties().isContinued(), old.ties().owner()));
+    task =
+        task.with(
+            new TaskRow.Ties(
+                false, old.ties().isContinued(), old.ties().owner(), old.ties().hasUndo()));
     task = task.requeued(old.requeuedAt() == 0 ? 0 : old.requeuedAt() + offset);
     task =
         old.spec().queueing().isEmpty() && !old.seat().isUnwanted()

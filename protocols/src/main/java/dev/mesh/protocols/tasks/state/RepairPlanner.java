@@ -42,6 +42,9 @@ public final class RepairPlanner {
   /** The children that one repair cancels may be so many lots of work. */
   private static final int MAX_LOTS = 2;
 
+  /** The most calls or children that get a warning each. */
+  static final int MAX_NAMED = 10;
+
   /** The entries that no copy gets. Only the original passes its untaken signals on. */
   private static final List<EntryKind> OF_ORIGINAL =
       List.of(EntryKind.COPIED_TO, EntryKind.COPY_OF, EntryKind.NEXT_TASK, EntryKind.NEXT_PAYLOAD);
@@ -69,8 +72,14 @@ public final class RepairPlanner {
    * @param cut the history with which the task or its copy goes on, and the open children to cancel
    * @param failed the failed children that are cut off, and that a retry of many must leave out
    * @param compensating the open children that are cut off, and that the next run waits for
+   * @param keepsSeed whether the steps that run again keep their idempotency keys
    */
-  public record Planned(RepairPlan plan, Cut cut, List<String> failed, List<String> compensating) {}
+  public record Planned(
+      RepairPlan plan,
+      Cut cut,
+      List<String> failed,
+      List<String> compensating,
+      boolean keepsSeed) {}
 
   private final LedgerState state;
   private final String id;
@@ -79,6 +88,7 @@ public final class RepairPlanner {
   private final List<String> skips = new ArrayList<>();
   private final List<String> failed = new ArrayList<>();
   private final List<String> compensating = new ArrayList<>();
+  private boolean keepsSeed;
 
   private RepairPlanner(LedgerState state, String id, Repair repair) {
     this.state = state;
@@ -149,6 +159,7 @@ public final class RepairPlanner {
             .map(it -> "task '%s' only stands in for a child; terminate '%s'".formatted(id, it)));
     Terminations.Effects effects = new Terminations(state).effectsOn(state.find(id).orElseThrow());
     skips.addAll(effects.skips());
+    warnings.addAll(effects.warnings());
     if (!effects.isWhole()) {
       warnings.add(
           "further descendants end, too, which this plan does not list; each keeps its own skipped undos");
@@ -182,7 +193,12 @@ public final class RepairPlanner {
                   supply.openStep().map(", such as '%s'"::formatted).orElse("")));
     }
     requireNo(supply.obstacle().map(it -> "task '%s' %s".formatted(id, it)));
-    if (task.history().has(EntryKind.FAILED.entry(supply.call()))) {
+    int failure = task.history().positionOf(EntryKind.FAILED.entry(supply.call()));
+    if (failure >= Undos.startOfCurrent(task.history()) && state.has(Behaviour.TRUE_ADVICE)) {
+      warnings.add(
+          "the undo has gone on from a failure of '%s', and gets that failure again; if the undo throws it, the task gets stuck again"
+              .formatted(supply.call()));
+    } else if (failure >= 0) {
       warnings.add(
           "the handler has gone on from a failure of '%s', and gets that failure again; the supplied outcome only lets the task run its undos and end"
               .formatted(supply.call()));
@@ -229,7 +245,9 @@ public final class RepairPlanner {
     require(
         spec.serial().isEmpty() || (!isCopy && row.filter(it -> !it.hasPassed()).isPresent()),
         "rests on a state of its key that other tasks may have changed; submit a new task for the key");
-    require(spec.deadline() > state.entry.wall(), "is past its deadline; submit a new task");
+    require(
+        spec.deadline() > state.entry.wall() || resumesUndo(task),
+        "is past its deadline; submit a new task");
     require(
         row.isPresent() ? !task.content().isPayloadUnknown() : canRunAgain(task),
         "is kept without its payload or a part of its history; submit a new task");
@@ -260,6 +278,12 @@ public final class RepairPlanner {
     return planned(Optional.of(task), id, cut.with(history, openAmong(cut.orphans())), "");
   }
 
+  private boolean resumesUndo(TaskRecord task) {
+    return Cut.at(task.history(), repair.entry())
+        .filter(it -> new ExactCut(task, it).resumesUndo(state))
+        .isPresent();
+  }
+
   /** Weighs the {@link Hazards} of a cut, and returns the history with which the task goes on. */
   private History checked(TaskRecord task, Cut cut) throws Refusal {
     Compensations compensations = compensationsOf(task);
@@ -282,12 +306,22 @@ public final class RepairPlanner {
   }
 
   private History checked(ExactCut exact, Compensations none) throws Refusal {
-    History history = exact.history().without(EntryKind.STATE);
+    History history = exact.history(state).without(EntryKind.STATE);
     if (repair.action() == Action.COPY) {
       require(
           !exact.isInEnding() && !exact.isInUndos(),
           "undoes its work at that point, which no copy may do; copy it from an earlier call");
       return copied(history, !Undos.pending(history).isEmpty());
+    }
+    keepsSeed = exact.resumesUndo(state) && exact.isFromFailure();
+    if (keepsSeed) {
+      warnings.addAll(
+          exact.unprotected().stream()
+              .limit(MAX_NAMED)
+              .map(
+                  "'%s' runs again, and may have its effect twice; take its first effect back by hand"
+                      ::formatted)
+              .toList());
     }
     skips.addAll(exact.skips());
     if (!skips.isEmpty()) {
@@ -322,10 +356,12 @@ public final class RepairPlanner {
     for (Map.Entry<String, Started.Child> it : children.entrySet()) {
       TaskRow child =
           state.findBrief(it.getValue().id()).filter(row -> row.isChildOf(id)).orElse(null);
-      require(
-          child == null || !child.record().isStuck(),
-          "has the stuck child '%s'; retry, cancel or terminate that child first"
-              .formatted(it.getValue().id()));
+      if (child != null && child.record().isStuck()) {
+        throw new Refusal(
+            Reason.CONFLICT,
+            "task '%s' has the stuck child '%s'; %s that child first"
+                .formatted(id, child.id(), Leftovers.waysOut(state, child.id())));
+      }
       boolean hasFailed = child != null && child.record().isFailedOrStuck();
       if (hasFailed || (child != null && compensations.isMarked(it.getKey()))) {
         work += child.weight();
@@ -444,6 +480,7 @@ public final class RepairPlanner {
             skipped),
         cut,
         failed,
-        compensating);
+        compensating,
+        keepsSeed);
   }
 }

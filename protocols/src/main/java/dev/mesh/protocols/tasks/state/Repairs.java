@@ -12,7 +12,6 @@ import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.Tries;
@@ -67,8 +66,7 @@ final class Repairs {
     switch (repair.action()) {
       case DELETE -> state.kept.delete(id, /* keepsStreams= */ false);
       case DROP_SIGNAL, REDELIVER -> repairSignal(id, repair);
-      case TERMINATE ->
-          new Terminations(state).receive(new Letter.Terminate(id, repair.by(), ""), rules);
+      case TERMINATE -> new Terminations(state).begin(id, repair.by(), rules);
       case SUPPLY, SUPPLY_FAILURE -> supply(id, repair);
       case COPY -> copy(id, planned, from);
       case RERUN -> rerun(id, planned, "run again" + from);
@@ -211,7 +209,7 @@ final class Repairs {
     } else if (!old.isOpen()) {
       restart(old);
     }
-    cut(id, planned.cut(), notes);
+    cut(id, planned, notes);
     if (isCareful()) {
       notification.ifPresent(it -> state.followers.notifyAgain(id, it));
       state.holds.awaitEarlierRun(
@@ -232,7 +230,8 @@ final class Repairs {
         .orElse(cut);
   }
 
-  private void cut(String id, Cut cut, List<String> notes) {
+  private void cut(String id, RepairPlanner.Planned planned, List<String> notes) {
+    Cut cut = planned.cut();
     TaskRow task = state.find(id).orElseThrow();
     TaskRow next = withoutAddedTags(fenced(task)).with(withKeyOf(task, cut.history()));
     next = next.with(withStopOfHistory(next.record()));
@@ -243,9 +242,11 @@ final class Repairs {
     // a clean-up.
     next = task.record().history().hasBegun() ? next.continued() : next;
     next = state.workflows.retried(next);
-    next =
-        next.with(
-            state.workflows.seeded(next.record(), task.record().seed().rerun(id, entry.wall())));
+    if (!planned.keepsSeed()) {
+      next =
+          next.with(
+              state.workflows.seeded(next.record(), task.record().seed().rerun(id, entry.wall())));
+    }
     for (String note : notes) {
       next = noted(next, note);
     }

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
@@ -37,6 +38,56 @@ public final class RetryRefusals {
         && (own(task).isPresent()
             || byAncestors(state, task.id()).isPresent()
             || (row.hasPassed() && state.exactKinds.covers(row.kind(), task.history())));
+  }
+
+  /** Works like {@link #of}, and also covers an exact task that has passed its key on. */
+  static Optional<String> shownFor(LedgerState state, TaskRecord task) {
+    return state
+        .findBrief(task.id())
+        .filter(
+            it -> state.has(Behaviour.TRUE_ADVICE) && it.hasPassed() && task.history().isExact())
+        .map(it -> ofPassed(state, it))
+        .or(() -> of(state, task.id()));
+  }
+
+  /** Returns why a task that has passed its key on cannot run again, with the remedy. */
+  public static String ofPassed(LedgerState state, TaskRow task) {
+    Serial serial = task.spec().serial().orElseThrow();
+    String remedy = "submit it again under a new id";
+    if (state.has(Behaviour.TRUE_ADVICE) && OwnIds.originOf(task.record()).isPresent()) {
+      remedy = "delete it, and run its parent again from that child";
+    } else if (serial.isAttached()) {
+      remedy = "retry '%s', which starts it again".formatted(serial.caller().orElseThrow().task());
+    }
+    return "task '%s' has passed the key '%s' on, and cannot run out of order; %s"
+        .formatted(task.id(), serial.key(), remedy);
+  }
+
+  /** Returns the commands that free the key of a failed head. A stuck head cannot be skipped. */
+  public static String waysToUnblock(LedgerState state, String head) {
+    return state.has(Behaviour.TRUE_ADVICE)
+            && state.findBrief(head).filter(it -> it.record().isStuck()).isPresent()
+        ? "retry or terminate"
+        : "retry or skip";
+  }
+
+  /** Returns the warning for a proxy whose retry does not reach its failed child. */
+  static Optional<Letter.Warn> warningFor(LedgerState state, Letter.Retry letter) {
+    return state
+        .find(letter.task())
+        .filter(
+            it ->
+                state.has(Behaviour.TRUE_ADVICE)
+                    && it.record().hasFailed()
+                    && OwnIds.isBehind(it.record(), letter.caller())
+                    && allowedBy(state, letter).isEmpty())
+        .map(
+            it ->
+                new Letter.Warn(
+                    letter.caller(),
+                    "task '%s' has %s, so no retry runs it; delete that task, and run its parent again from that child"
+                        .formatted(
+                            it.id(), it.hasPassed() ? "passed its key on" : "undone its work")));
   }
 
   /** Returns the child that runs again with its proxy. */

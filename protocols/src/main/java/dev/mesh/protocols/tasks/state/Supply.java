@@ -2,13 +2,13 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Repair;
-import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.CallName;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -28,20 +28,7 @@ record Supply(History history, Repair repair) {
   }
 
   private Stream<String> begunSteps() {
-    return history.entries().stream()
-        .flatMap(Supply::callsIn)
-        .filter(it -> EntryKind.of(it) == EntryKind.STEP);
-  }
-
-  private static Stream<String> callsIn(HistoryEntry entry) {
-    EntryKind kind = entry.kind();
-    if (kind == EntryKind.NOTE) {
-      WaitNote note = WaitNote.fromBytes(entry.result());
-      return Stream.concat(note.working().stream(), note.awaited().stream());
-    }
-    return kind.isActOfHandler() || kind == EntryKind.SUPPLIED
-        ? Stream.of(Cut.callOf(entry.name()))
-        : Stream.empty();
+    return Cut.begunCalls(history).filter(it -> EntryKind.of(it) == EntryKind.STEP);
   }
 
   /**
@@ -87,10 +74,7 @@ record Supply(History history, Repair repair) {
   /** A handler that has caught an unknown outcome, and has thrown it later, is stuck, too. */
   private boolean mayBeUnknown(String call) {
     return history.has(EntryKind.UNKNOWN_OUTCOME.entry(call))
-        || history
-            .find(EntryKind.ANNOUNCED.entry(call))
-            .filter(it -> Announcement.of(it.result()).isAtMostOnce())
-            .isPresent();
+        || Undos.startsAtMostOnce(history, call);
   }
 
   /** Returns whether the note shows a wait that lies beyond a call. */

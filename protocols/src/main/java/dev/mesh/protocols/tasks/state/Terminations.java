@@ -1,10 +1,12 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -17,6 +19,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Ends a task and its attached descendants without their undos. Each gets the entry {@link
@@ -34,9 +38,11 @@ final class Terminations {
    * The effects of a termination.
    *
    * @param skips the calls whose undos never run; {@code ID/CALL} for that of a descendant
+   * @param warnings name the children that still work on these calls
    * @param isWhole false if the plan has not seen all descendants
    */
-  record Effects(List<String> descendants, List<String> skips, boolean isWhole) {}
+  record Effects(
+      List<String> descendants, List<String> skips, List<String> warnings, boolean isWhole) {}
 
   private final LedgerState state;
 
@@ -76,6 +82,7 @@ final class Terminations {
     List<String> descendants = new ArrayList<>();
     List<String> skips = new ArrayList<>(Undos.pending(root.record().history()));
     Deque<String> next = new ArrayDeque<>(childrenOf(root));
+    List<String> survivors = new ArrayList<>(survivorsIn(root.record().history()));
     boolean isWhole = true;
     long work = 0;
     for (int seen = 0;
@@ -89,11 +96,51 @@ final class Terminations {
         next.addAll(childrenOf(task));
         if (canEnd(task.record())) {
           descendants.add(task.id());
+          survivors.addAll(survivorsIn(task.record().history()));
           Undos.pending(task.record().history()).forEach(it -> skips.add(task.id() + "/" + it));
         }
       }
     }
-    return new Effects(descendants, skips, isWhole && next.isEmpty());
+    return new Effects(descendants, skips, warningsOf(survivors), isWhole && next.isEmpty());
+  }
+
+  /** Returns the detached children that have a skipped undo, or are a part of one. */
+  private List<String> survivorsIn(History history) {
+    if (!state.has(Behaviour.TRUE_ADVICE)) {
+      return List.of();
+    }
+    Set<String> skipped = Set.copyOf(Undos.pending(history));
+    int undo = Undos.startOfCurrent(history);
+    return history.entries().stream()
+        .filter(it -> Started.Child.isStoredIn(it) && Started.Child.of(it).isDetached())
+        .filter(
+            it ->
+                history.positionOf(it.name()) >= undo
+                    || (skipped.contains(Started.nameOf(it))
+                        && !history.hasOutcome(Started.nameOf(it))))
+        .map(it -> Started.Child.of(it).id())
+        .toList();
+  }
+
+  private static List<String> warningsOf(List<String> survivors) {
+    int unnamed = survivors.size() - RepairPlanner.MAX_NAMED;
+    return Stream.concat(
+            survivors.stream()
+                .limit(RepairPlanner.MAX_NAMED)
+                .map(
+                    "the termination does not stop the child '%s', which may do or undo work that is listed as not undone; look at its outcome before you undo that work by hand"
+                        ::formatted),
+            Stream.of(unnamed)
+                .filter(it -> it > 0)
+                .map("the same holds for %s further children, which the histories name"::formatted))
+        .toList();
+  }
+
+  /** Terminates a task for an operator, and leaves the warnings of the plan on that task. */
+  void begin(String id, String by, LedgerRules rules) {
+    List<String> warnings = effectsOn(state.find(id).orElseThrow()).warnings();
+    receive(new Letter.Terminate(id, by, ""), rules);
+    rules.warn(id, warnings);
   }
 
   /** Marks a task, and passes the order on. A proxy ends with its child. */

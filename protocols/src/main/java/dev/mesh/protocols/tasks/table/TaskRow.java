@@ -136,9 +136,11 @@ public record TaskRow(
    *
    * @param isWatched whether other tasks wait, or have waited, for this one
    * @param isContinued whether the task has started afresh under its id
+   * @param hasUndo whether the task is a child whose parent undoes its result, from level 5 on
    */
-  public record Ties(boolean isWatched, boolean isContinued, Optional<Owner> owner) {
-    static final Ties NONE = new Ties(false, false, Optional.empty());
+  public record Ties(
+      boolean isWatched, boolean isContinued, Optional<Owner> owner, boolean hasUndo) {
+    static final Ties NONE = new Ties(false, false, Optional.empty(), false);
   }
 
   /**
@@ -294,15 +296,19 @@ public record TaskRow(
   }
 
   public TaskRow watched() {
-    return with(new Ties(true, ties.isContinued(), ties.owner()));
+    return with(new Ties(true, ties.isContinued(), ties.owner(), ties.hasUndo()));
   }
 
   public TaskRow continued() {
-    return with(new Ties(ties.isWatched(), true, ties.owner()));
+    return with(new Ties(ties.isWatched(), true, ties.owner(), ties.hasUndo()));
   }
 
   public TaskRow ownedBy(Owner owner) {
-    return with(new Ties(ties.isWatched(), ties.isContinued(), Optional.of(owner)));
+    return with(new Ties(ties.isWatched(), ties.isContinued(), Optional.of(owner), ties.hasUndo()));
+  }
+
+  public TaskRow withUndo() {
+    return with(new Ties(ties.isWatched(), ties.isContinued(), ties.owner(), true));
   }
 
   public boolean isChildOf(String parent) {

@@ -29,6 +29,7 @@ final class TaskRowCodec {
   // The bits of a row's marks.
   private static final int SHELVED = 1;
   private static final int WOKEN = 2;
+  private static final int HAS_UNDO = 4;
 
   private TaskRowCodec() {}
 
@@ -61,7 +62,10 @@ final class TaskRowCodec {
       out.i32(row.bytes() - head.bytes());
     }
     boolean hasSeat = !row.spec().queueing().isEmpty() || row.seat().isUnwanted();
-    int marks = (row.permit().isShelved() ? SHELVED : 0) | (row.waits().isWoken() ? WOKEN : 0);
+    int marks =
+        (row.permit().isShelved() ? SHELVED : 0)
+            | (row.waits().isWoken() ? WOKEN : 0)
+            | (row.ties().hasUndo() ? HAS_UNDO : 0);
     if (row.requeuedAt() != 0 || marks != 0 || hasSeat) {
       out.i64(row.requeuedAt()).u8(marks);
     }
@@ -90,7 +94,8 @@ final class TaskRowCodec {
             new Ties(
                 in.flag(),
                 in.flag(),
-                in.optional(it -> new Owner(it.text(), it.text(), it.flag()))));
+                in.optional(it -> new Owner(it.text(), it.text(), it.flag())),
+                false));
     Permit permit = new Permit(in.i64(), in.flag(), in.i64(), false);
     boolean hasDataRow = in.flag();
     boolean stillWaits = in.flag();
@@ -100,6 +105,7 @@ final class TaskRowCodec {
     row =
         row.with(new Permit(permit.ticket(), permit.isHeld(), permit.at(), (marks & SHELVED) != 0))
             .with(row.waits().woken((marks & WOKEN) != 0));
+    row = (marks & HAS_UNDO) != 0 ? row.withUndo() : row;
     row = in.hasMore() ? row.with(Seat.readFrom(in)) : row;
     if (!hasDataRow) {
       return row;

@@ -196,13 +196,22 @@ public final class ChildProxies {
       mail.send(
           entry.ledger().homeOf(id),
           new Letter.Start(id, proxy.record().content().with(calledBy(proxy))));
+      passUndoOn(proxy);
     }
     return proxy;
   }
 
+  void passUndoOn(TaskRow proxy) {
+    if (proxy.ties().hasUndo()) {
+      String id = childOf(proxy.record()).orElseThrow();
+      mail.send(entry.ledger().homeOf(id), new Letter.HasUndo(id, proxy.id()));
+    }
+  }
+
   /**
    * Returns a proxy that is open again. A child that has left its key is replaced: an attached one,
-   * or one that has failed for good. A child with an id of its own is retried instead.
+   * or one that has failed for good. A child with an id of its own is retried instead, and so is
+   * the child of an undo that blocks its key.
    */
   public TaskRow retried(TaskRow proxy) {
     boolean followsChild = entry.has(Behaviour.RETRY_OF_PROXY);
@@ -210,24 +219,71 @@ public final class ChildProxies {
       return proxy.at(Seat.Stage.RETURNED);
     }
     TaskRow open =
-        proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));
+        proxy
+            .at(Seat.Stage.OUTSIDE)
+            .with(proxy.record().history().without(EntryKind.RETURNED).without(EntryKind.REPEATS));
     boolean hasPassed =
         followsChild && endOfChild(proxy.record()).filter(End::isPermanent).isPresent();
     Optional<String> own = ownIdOf(open);
-    own.ifPresent(it -> mail.send(entry.ledger().homeOf(it), new Letter.Retry(it, open.id())));
+    own.or(() -> blockingChildOf(proxy.record()).filter(any -> retriesChild(proxy)))
+        .ifPresent(it -> mail.send(entry.ledger().homeOf(it), new Letter.Retry(it, open.id())));
     if (own.isPresent() || (!isAttached(open) && !hasPassed)) {
       return asked(open);
     }
     TaskRow fresh = withNewChild(open);
-    String warning =
-        "the retry has started a new child, which repeats all steps of task '%s', also those that start at most once"
-            .formatted(childOf(proxy.record()).orElseThrow());
-    if (entry.has(Behaviour.WARNINGS_OF_ENDINGS)) {
-      warning += "; only an exact kind protects such steps";
-    }
+    Optional<String> repeated = repetitionBy(proxy.record());
+    repeated.ifPresent(it -> warnParent(proxy, it));
+    String warning = repeated.orElseGet(() -> warningOfOtherKinds(proxy));
     return followsChild
         ? fresh.with(Notes.withWarning(fresh.record().history(), warning, entry.wall()))
         : fresh;
+  }
+
+  private void warnParent(TaskRow proxy, String text) {
+    rules
+        .children
+        .parentOf(proxy)
+        .ifPresent(it -> mail.send(entry.ledger().homeOf(it), new Letter.Warn(it, text)));
+  }
+
+  private String warningOfOtherKinds(TaskRow proxy) {
+    return "the retry has started a new child, which repeats all steps of task '%s', also those that start at most once%s"
+        .formatted(
+            childOf(proxy.record()).orElseThrow(),
+            entry.has(Behaviour.WARNINGS_OF_ENDINGS)
+                ? "; only an exact kind protects such steps"
+                : "");
+  }
+
+  /** Returns whether the retry of a proxy reaches the child that blocks its key. */
+  public boolean retriesChild(TaskRow proxy) {
+    return entry.ledgerHas(Behaviour.TRUE_ADVICE)
+        && proxy.ties().owner().filter(this::isUndoing).isPresent();
+  }
+
+  private boolean isUndoing(TaskRow.Owner owner) {
+    return tasks
+        .find(owner.parent())
+        .map(it -> it.record().history())
+        .filter(
+            it -> it.positionOf(EntryKind.START.entry(owner.step())) >= Undos.startOfCurrent(it))
+        .isPresent();
+  }
+
+  /** Returns the warning for a failed proxy whose retry replaces an exact child. */
+  public static Optional<String> repetitionBy(TaskRecord proxy) {
+    return proxy
+        .history()
+        .find(EntryKind.REPEATS)
+        .filter(
+            any ->
+                ownIdOf(TaskRow.of(proxy, 0)).isEmpty()
+                    && blockingChildOf(proxy).isEmpty()
+                    && !hasCompletedChild(proxy))
+        .map(
+            it ->
+                "a retry of '%s' starts a new child in place of task '%s', and repeats %s; take back by hand what must not count twice"
+                    .formatted(proxy.id(), childOf(proxy).orElseThrow(), it.result().asUtf8()));
   }
 
   /** Returns whether a task is a proxy whose child has completed, perhaps after a retry. */
@@ -478,7 +534,7 @@ public final class ChildProxies {
     }
   }
 
-  /** Tells a proxy that its child was terminated, or must not be replaced after its failure. */
+  /** Tells a proxy that its child was terminated, or what a new child would repeat. */
   void sendMarks(History child, Letter.Returned answer) {
     if (child.has(EntryKind.TERMINATED)) {
       sendMark(answer, EntryKind.TERMINATED, "");
@@ -486,6 +542,9 @@ public final class ChildProxies {
         && rules.stops.isExact(child)
         && child.has(EntryKind.KEY)) {
       Undos.firstAtMostOnce(child).ifPresent(it -> sendMark(answer, EntryKind.ONCE, it));
+      if (entry.has(Behaviour.TRUE_ADVICE)) {
+        sendMark(answer, EntryKind.REPEATS, Repetitions.of(child));
+      }
     }
   }
 

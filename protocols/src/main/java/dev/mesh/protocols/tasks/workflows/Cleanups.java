@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.Tries;
+import dev.mesh.protocols.tasks.messages.UseOfSteps;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -225,6 +226,9 @@ public final class Cleanups {
    * @param report has a note if steps of the run may still work
    */
   public void reportedLate(String id, long token, List<StepCommand> report) {
+    if (entry.has(Behaviour.SETTLED_CHILDREN) && UseOfSteps.isDeniedBy(report)) {
+      return; // the leader has written this report before it knew of the stop
+    }
     boolean goesOn = report.stream().anyMatch(StepCommand::isNote);
     boolean isExact = entry.has(Behaviour.EXACT_KINDS) && report.contains(StepCommand.Store.EXACT);
     StepCommand.Store mark = isExact ? StepCommand.Store.EXACT : StepCommand.Store.BEGUN;

@@ -38,7 +38,8 @@ import java.util.Set;
  * </table>
  *
  * <p>A stuck task blocks its key, is never dropped, and has not ended for its parent. {@link
- * ChildOrders} cancels the children, and {@link OwedEnds} awaits those that are not exact.
+ * ChildOrders} cancels the children, and {@link OwedEnds} awaits those that are not exact. {@link
+ * EarlyStops} has the children that have stored nothing.
  */
 public final class Stops {
   private static final Set<EntryKind> STAKES =

@@ -30,6 +30,7 @@ public final class WorkflowRules {
   public final NextTasks nextTasks;
   public final Cleanups cleanups;
   public final Stops stops;
+  public final EarlyStops earlyStops;
   public final ChildOrders childOrders;
   public final OwedEnds owedEnds;
   public final Holds holds;
@@ -72,6 +73,7 @@ public final class WorkflowRules {
     nextTasks = new NextTasks(this, entry, bounds, rows, tasks, attachments);
     cleanups = new Cleanups(this, entry, tasks, ended, shared);
     stops = new Stops(this, entry, tasks);
+    earlyStops = new EarlyStops(this, entry, tasks);
     childOrders = new ChildOrders(this, entry, tasks, attachments, mail);
     owedEnds = new OwedEnds(this, entry, rows, tasks);
     holds = new Holds(this, entry, bounds, rows, tasks);

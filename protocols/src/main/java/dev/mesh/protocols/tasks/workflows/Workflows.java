@@ -86,6 +86,7 @@ public final class Workflows {
         task = task.with(it.addTo(task.spec().tags()));
       } else if (command instanceof StepCommand.Store it) {
         rules.childOrders.follow(task, history, it);
+        rules.earlyStops.follow(task, history, it);
         Bytes value = it.passesValueOn() ? Bytes.EMPTY : it.value();
         HistoryEntry next =
             new HistoryEntry(it.name(), entry.wall(), value, worker, it.tookMillis());

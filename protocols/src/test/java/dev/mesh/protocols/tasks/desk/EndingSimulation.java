@@ -203,7 +203,7 @@ public final class EndingSimulation {
     if (!isCalm && random.chance(run.id().contains("own") ? 40 : 8)) {
       report(run, Outcome.FAILURE, Bytes.EMPTY);
     } else if (!isCalm && !isEnding && random.chance(75)) {
-      report(run, Outcome.STEP, Bytes.EMPTY, drawCommand(run));
+      report(run, Outcome.STEP, Bytes.EMPTY, withUndo(run, drawCommand(run)));
     } else if (open.isPresent() && (seen.isExact() || !isEnding)) {
       report(run, Outcome.SUSPENDED, Wait.forAny(List.of(open.get())).toBytes());
     } else if (seen.has(EntryKind.UNWIND)) {
@@ -243,9 +243,19 @@ public final class EndingSimulation {
                 "stop:" + one, "send:" + one + ":go:" + number, "unwind:" + number, "unwind:")));
   }
 
+  /** Gives every other child of an exact task an undo. */
+  private StepCommand[] withUndo(Run run, StepCommand command) {
+    return command instanceof StepCommand.StartChild && run.seen().isExact() && names % 2 == 0
+        ? new StepCommand[] {
+          command, new StepCommand.Store("announced:" + command.name(), Bytes.utf8("- undo"))
+        }
+        : new StepCommand[] {command};
+  }
+
   private void report(Run run, Outcome outcome, Bytes output, StepCommand... commands) {
     StepCommand mark = run.award().content().readKind().equals("exact") ? EXACT : BEGUN;
     long token = run.award().token();
+    boolean hasNoSteps = commands.length == 0 && outcome.isAnsweredWithTask() && token % 2 == 0;
     Result result =
         new Result(
             run.id(),
@@ -253,7 +263,7 @@ public final class EndingSimulation {
             0,
             outcome,
             output,
-            Stream.concat(Stream.of(mark), Stream.of(commands)).toList());
+            hasNoSteps ? List.of() : Stream.concat(Stream.of(mark), Stream.of(commands)).toList());
     mesh.call(run.id(), it -> new WorkerCall.Finish(it, result));
     mesh.stateOf(run.id())
         .openTask(run.id())

@@ -1,5 +1,6 @@
 package dev.mesh.task.replay.flow;
 
+import dev.mesh.protocols.tasks.history.EntryKind;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,7 +13,7 @@ public final class Stuck extends RuntimeException {
 
   private final transient Optional<UndoAdvice> advice;
 
-  /** Creates the mark for a cause whose message says all. */
+  /** Creates the mark for an unknown outcome. */
   public Stuck(Throwable cause) {
     super(cause);
     this.advice = Optional.empty();
@@ -30,6 +31,9 @@ public final class Stuck extends RuntimeException {
    * @param sources the calls whose failure the cause is or has
    */
   public String advice(List<String> sources) {
-    return advice.map(it -> it.text(sources)).orElse("");
+    boolean isOfChild = sources.stream().anyMatch(it -> EntryKind.of(it).isChild());
+    return advice
+        .map(it -> it.text(sources))
+        .orElse(isOfChild ? "; find out what that child has done, and supply its outcome" : "");
   }
 }

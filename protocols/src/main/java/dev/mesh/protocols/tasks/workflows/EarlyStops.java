@@ -1,0 +1,110 @@
+package dev.mesh.protocols.tasks.workflows;
+
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskStore;
+import java.util.Optional;
+
+/**
+ * The stops of children that have an undo in their parents, and have stored nothing. The handler
+ * itself may have the effect, and the parent undoes only a result. So the stop of such a child
+ * waits for its run: the task is stopping, but its history has no cancel.
+ *
+ * <table>
+ *   <caption>The end of that wait</caption>
+ *   <tr><th>the run</th><th>the child</th></tr>
+ *   <tr><td>returns a result</td><td>completes</td></tr>
+ *   <tr><td>stores {@code mesh.exact}</td><td>gets the cancel, see {@link Stops}</td></tr>
+ *   <tr><td>fails, or is not exact after all</td><td>is stopped by the leader, see {@link Cleanups}</td></tr>
+ *   <tr><td>is lost or given back</td><td>runs again</td></tr>
+ * </table>
+ */
+public final class EarlyStops {
+  private final WorkflowRules rules;
+  private final CurrentEntry entry;
+  private final TaskStore tasks;
+
+  EarlyStops(WorkflowRules rules, CurrentEntry entry, TaskStore tasks) {
+    this.rules = rules;
+    this.entry = entry;
+    this.tasks = tasks;
+  }
+
+  /** Marks the child whose undo a parent announces with a command. */
+  void follow(TaskRow parent, History history, StepCommand.Store command) {
+    if (EntryKind.ANNOUNCED.kindOfSubject(command.name()).isChild()
+        && entry.has(Behaviour.SETTLED_CHILDREN)) {
+      Children.startOf(history, EntryKind.ANNOUNCED.subjectOf(command.name()))
+          .flatMap(it -> tasks.find(it.id()))
+          .filter(it -> it.isChildOf(parent.id()))
+          .ifPresent(this::mark);
+    }
+  }
+
+  public void receive(Letter.HasUndo letter) {
+    entry.workOn(letter.task());
+    Optional<TaskRow> child =
+        tasks.find(letter.task()).filter(it -> OwnIds.isBehind(it.record(), letter.caller()));
+    entry.charge(child.map(TaskRow::weight).orElse(0));
+    child.ifPresent(this::mark);
+  }
+
+  private void mark(TaskRow child) {
+    TaskRow marked = child.withUndo();
+    tasks.replaceKept(child, marked);
+    if (child.isProxy()) {
+      rules.proxies.passUndoOn(marked);
+    }
+  }
+
+  /** Returns a task whose stop waits for its run; empty if the task ends at once. */
+  public Optional<TaskRow> putOff(TaskRow task, End end) {
+    TaskRecord before = task.record();
+    if (!task.ties().hasUndo() || !mayHaveUnstoredEffect(before)) {
+      return Optional.empty();
+    } else if (before.isStopping()) {
+      return Optional.of(task);
+    }
+    TaskRecord.Stop stop = new TaskRecord.Stop(end, before.award().orElseThrow().token());
+    return Optional.of(task.with(before.withStop(Optional.of(stop))))
+        .filter(any -> rules.exactKinds.covers(task.kind(), before.history()));
+  }
+
+  private static boolean mayHaveUnstoredEffect(TaskRecord task) {
+    return task.acceptsReports()
+        && !task.history().hasBegun()
+        && !task.history().has(EntryKind.TERMINATED);
+  }
+
+  /** Returns whether the stop of a task has been put off. */
+  public static boolean isPutOff(TaskRow task) {
+    return task.ties().hasUndo()
+        && task.record().isStopping()
+        && !task.record().history().has(EntryKind.CANCEL)
+        && !task.record().history().has(EntryKind.UNWIND);
+  }
+
+  /** Returns a task after a report of its run, with the stop that has waited for that report. */
+  public TaskRow reported(TaskRow after) {
+    if (!isPutOff(after) || mayHaveUnstoredEffect(after.record())) {
+      return after;
+    }
+    End end = after.record().stop().orElseThrow().end();
+    TaskRecord task = after.record().withStop(Optional.empty());
+    if (task.history().isExact()) {
+      return rules.stops.stopped(after.with(task), end);
+    } else if (end.status() == Status.CANCELLED) {
+      return after.with(task).with(after.seat().unwanted());
+    }
+    // The deadline is due again, and no retry may overtake it.
+    return after.with(task.with(task.tries().startingAt(entry.steady() + Holds.RUN_MILLIS)));
+  }
+}
