@@ -84,7 +84,7 @@ async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pen
             it.is_wanted = it is winner
     if isinstance(winner, _Effect) and _kind_of(stored) is _EntryKind.CHILD and (
             _EntryKind.STOP.entry(stored) in flow.names.used and flow.run.has(_Feature.STANDING_WORK)):
-        winner.is_wanted, winner.is_cancelled_winner = False, True
+        winner.is_wanted, winner._is_cancelled_winner = False, True
     flow.cancels.known.add(winner)
     flow.note_outcome(stored)
     return winner

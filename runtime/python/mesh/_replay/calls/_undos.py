@@ -54,9 +54,9 @@ def _give_undo(flow: _Flow, effect: _Effect[Any], undo: _Undo | None) -> None:
     if flow.scope.undone:
         flow.calls_of_undo.append(effect)
     elif _EntryKind.STANDS.entry(effect._name) in flow.history:
-        effect.stands = True
+        effect._stands = True
     elif undo:
-        effect.undo, effect.variables, effect.order = undo, contextvars.copy_context(), len(flow.steps.effects)
+        effect.undo, effect._variables, effect._order = undo, contextvars.copy_context(), len(flow.steps.effects)
         flow.undoable.append(effect)
 
 
@@ -73,7 +73,7 @@ def _drop_undos(flow: _Flow, pending: object, is_stored: bool) -> None:
                               " start() or child() has returned, or no argument for all calls so far")
     dropped = [it for it in effects if it.undo and not (it.is_undone or _is_unwound_later(flow, it))]
     for effect in dropped:
-        effect.undo, effect.variables, effect.stands = None, None, True
+        effect.undo, effect._variables, effect._stands = None, None, True
     if dropped and is_stored:
         flow.dropped += dropped
         if flow.history.is_at_end():
@@ -87,7 +87,7 @@ def _is_unwound_later(flow: _Flow, effect: _Effect[Any]) -> bool:
 
 def _is_added(flow: _Flow, effect: _Effect[Any]) -> bool:
     """Returns whether earlier runs may have lacked an undo, and none has finished it."""
-    return (effect.is_cancelled_winner or not _has_announced_undo(flow, effect._name)) and (
+    return (effect._is_cancelled_winner or not _has_announced_undo(flow, effect._name)) and (
         _EntryKind.UNDONE.entry(effect._name) not in flow.history)
 
 
@@ -134,7 +134,7 @@ def _due_undos(flow: _Flow, is_for_return: bool = False) -> list[_Effect[Any]]:
 def _scope_of_undo(effect: _Effect[Any], around: _Scope) -> _Scope:
     """around: the scope of the ending, or of the unwind()"""
     return _Scope(undone=effect._name, call_id=effect.call_id, shields=1, heard=around.heard,
-                  variables=effect.variables)
+                  variables=effect._variables)
 
 
 async def _run_undos(flow: _Flow, due: list[_Effect[Any]], run_one: _UndoRunner) -> None:

@@ -307,7 +307,7 @@ class _Flow:
         self.signals.store_marks()
         if self.dropped:
             self.history.add_exact_mark()
-            for effect in sorted(self.dropped, key=lambda it: it.order):
+            for effect in sorted(self.dropped, key=lambda it: it._order):
                 self.history.store(_EntryKind.STANDS.entry(effect._name))
             self.dropped.clear()
         self.steps.lost.start_timers()

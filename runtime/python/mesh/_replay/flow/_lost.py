@@ -48,7 +48,7 @@ class _LostTries:
 
     def _is_known(self, step: _Step) -> bool:
         """The failure of one try says nothing about another, but a supplied failure does."""
-        return step.stands or step.name in self._history or _EntryKind.SUPPLIED.entry(step.name) in self._history
+        return step._stands or step.name in self._history or _EntryKind.SUPPLIED.entry(step.name) in self._history
 
     def lacks_timer(self, step: _Step) -> bool:
         return step in self._untimed and not self._is_known(step)
@@ -70,7 +70,7 @@ class _LostTries:
         return self._works_within(step, self.PATIENCE)
 
     def _works_within(self, step: _Step, seconds: float) -> bool:
-        return not step.stands and any(
+        return not step._stands and any(
             it.tried.is_working and self._history.run.clock() < it.ended_at + seconds
             and time.monotonic() < it.really_ended_at + seconds for it in self._stragglers.get(step, ()))
 

@@ -109,16 +109,16 @@ class _Effect(Pending[T]):
     """A step or a child. The class has the defaults, because most calls keep them."""
 
     undo: Callable[[Any], object] | None = None
-    variables: contextvars.Context | None = None  # of its call, for the undo
-    order = 0  # among the calls with an undo
+    _variables: contextvars.Context | None = None  # of its call, for the undo
+    _order = 0  # among the calls with an undo
     call_id: Any = _UNSET  # which the calls of its undo inherit
     is_shielded = False  # whether it was started inside uncancellable()
     is_wanted = True  # whether the task needs its result; not for a loser, such as one of first()
     is_seen = False  # whether a wait has ended with its outcome
     is_told = False  # whether the handler has got that outcome; all() raises only one failure
-    is_cancelled_winner = False  # such a child is a loser, but a return of release 0.6 has not undone it
+    _is_cancelled_winner = False  # such a child is a loser, but a return of release 0.6 has not undone it
     is_undone = False
-    stands = False  # whether its undo is dropped
+    _stands = False  # whether its undo is dropped
 
 
 def _entries_of(awaited: list[Pending[Any]]) -> list[str]:
