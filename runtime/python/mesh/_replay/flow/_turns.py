@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any, Awaitable, Callable, Protocol, Sequence
 
 from ..._core._errors import _Left
@@ -76,8 +77,8 @@ class _Turns:
         self._contested = 0  # the turns at which several waits were open
         self._crossed: set[_Wait] = set()  # the waits that have crossed the border since the last turn
         self._noted = ("", 0)  # the call and the turn of the latest note
-        self._cached: dict[_Wait, int | None] = {}  # positions, until the run reads on or sets a signal aside
-        self._cached_for = (0, 0.0)
+        self._cached: dict[_Wait, int | None] = {}  # the positions of waits with stable sources
+        self._cached_for = (0, 0.0, False)
 
     def close(self) -> None:
         self._crossed.clear()
@@ -189,26 +190,41 @@ class _Turns:
             return None if self._position(self.open[0]) is None else self.open[0]
         stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
         candidates = [it for it in self.open if it.call == stored] if stored else self.open
-        if self._cached_for != (state := (len(self._history.read.all), self._history.horizon)):
-            self._cached, self._cached_for = {}, state
-        cached = {} if self._history.has_cancel or self._cancels.is_unwinding else self._cached
-        ended = [(at, i) for i, it in enumerate(candidates)
-                 if (at := cached[it] if it in cached else self._position_in_turn(it, cached)) is not None]
-        if ended:
-            return candidates[min(ended)[1]]
+        if lowest := self._lowest(candidates):
+            return lowest
         if self._cancels.is_pending():
             return next((it for it in candidates if not (it.scope.is_shielded or it.is_time_limit)), None)
         return None
 
-    def _position_in_turn(self, wait: _Wait, cached: dict[_Wait, int | None]) -> int | None:
-        """Caches the position of a wait for signals and timers, because each turn asks for those of all branches."""
-        if self._is_barred(wait):
-            return -1
-        position = self._position(wait)
-        if self._run.mode.is_exact and all(isinstance(it, _Signal) or _kind_of(it._name).is_timer
-                                           for it in wait.sources):
-            cached[wait] = position
-        return position
+    def _lowest(self, waits: list[_Wait]) -> _Wait | None:
+        """Returns the oldest barred wait, or else that with the lowest position. Each turn asks for all branches."""
+        if self._cached_for != (state := (len(self._history.read.all), self._history.horizon, self._cancels.is_seen)):
+            self._cached, self._cached_for = {}, state
+        found, lowest, cached = None, math.inf, self._cached
+        for wait in waits:
+            if wait in cached and not wait.is_unwound:
+                at = cached[wait]
+            elif self._is_barred(wait):
+                at = -1
+            else:
+                at = self._position(wait)
+                if self._run.mode.is_exact and all(map(self._is_stable, wait.sources)):
+                    cached[wait] = at
+            if at is not None and at < lowest:
+                found, lowest = wait, at
+                if at < 0:
+                    break
+        return found
+
+    def _is_stable(self, source: Pending[Any]) -> bool:
+        """Returns whether the turn of another branch cannot change the position of a source."""
+        history, name = self._history, source._name
+        if isinstance(source, _Effect):
+            return history.has_result(name) or (not isinstance(source, _Step) and self.steps.is_open(source))
+        # The scope of a timer of asyncio follows the other waits, which matters only behind a cancel.
+        cancel = history.position(_EntryKind.CANCEL.entry())
+        is_behind_cancel = self._cancels.is_seen or 0 <= cancel < history.position(name)
+        return isinstance(source, _Signal) or (_kind_of(name).is_timer and not is_behind_cancel)
 
     def finish(self, wait: _Wait) -> None:
         """Ends the chosen wait. Raises the cancel, if the wait gets that."""
