@@ -29,7 +29,7 @@ class Tenants(mesh.Interceptor):
 
 def kind(name):
     return mesh.Kind(name, dict, str, exact=True, retries=1, backoff=BACKOFF, timeout="1h",
-                     keep_alive=100 * name.endswith("-kept"))
+                     keep_alive=100 * name.endswith("-kept"), **({"undo_grace": 1.5} if "-grace" in name else {}))
 
 
 def signal(name):
@@ -43,8 +43,8 @@ def register(worker, dialect, outside):
     def handle_plainly(task, frame):
         return finish(handle(task, frame))
 
-    for name in (f"judge-{dialect}", f"judge-{dialect}-kept"):
-        worker.handle(kind(name))(handle_plainly if dialect == "python" else handle)
+    for options in ("", "-kept", "-grace", "-grace-kept"):
+        worker.handle(kind(f"judge-{dialect}{options}"))(handle_plainly if dialect == "python" else handle)
 
 
 def finish(coroutine):
@@ -97,6 +97,7 @@ class Interpreter:
         self.is_async = isinstance(task, mesh.AsyncTask)
         self.has_new_code = self.setup["play"] in outside.deployed
         self.origin = {"play": self.setup["play"], "run": str(uuid.uuid4())}
+        self.with_undo = []
 
     async def handle(self):
         task, frame = self.task, self.frame
@@ -126,7 +127,7 @@ class Interpreter:
         return function if self.is_async else lambda value: finish(function(value))
 
     def lacks(self, call):
-        return "added" in call.node and not self.has_new_code
+        return ("removed" if self.has_new_code else "added") in call.node
 
     # ---- the world
 
@@ -162,7 +163,7 @@ class Interpreter:
     # ---- the calls that can race
 
     async def start_and_finish(self, call):
-        if call.sort in ("step", "vote") and not {"meanwhile", "then"} & call.node.keys():
+        if call.sort in ("step", "vote") and not {"meanwhile", "then"} & call.node.keys() and not self.setup["handles"]:
             return await self.wait(getattr(self, call.sort)(call, getattr(self.task, call.sort)))
         self.start(call)
         await self.run(call.node, "meanwhile", call.scope)
@@ -187,6 +188,8 @@ class Interpreter:
             "request": lambda: task.next_request(signal(call.signal)),
             "vote": lambda: self.vote(call, task.vote if self.is_async else task.start_vote),
         }[call.sort]()
+        if "undo" in call.node:
+            self.with_undo.append(call)
         return call
 
     async def result(self, pending):
@@ -356,6 +359,16 @@ class Interpreter:
 
     async def do_unwind(self, call):
         await self.wait(self.task.unwind())
+
+    async def do_drop_undos(self, call):
+        back = call.node.get("handle", 0)
+        if self.lacks(call) or back > len(self.with_undo):
+            return "none"
+        if not back:
+            self.task.drop_undos()
+            return "all"
+        self.task.drop_undos(self.with_undo[-back].pending)
+        return self.with_undo[-back].at
 
     async def do_continue_as_new(self, call):
         await self.wait(self.task.continue_as_new(call.payload))

@@ -2,8 +2,8 @@
 
 import { randomUUID } from "node:crypto";
 import {
-  Cancelled, type ChildHandle, type ExactContext, type ExactRequest, NotCompleted, OutcomeUnknown, type Pending, PermanentFailure, RetryAfter,
-  type RunningStep, StepStopped, TimedOut, type Undone, type Worker,
+  Cancelled, type ChildHandle, type ExactRequest, NotCompleted, OutcomeUnknown, type Pending, PermanentFailure, RetryAfter,
+  type RunningStep, type SagaContext, StepStopped, TimedOut, type Undone, type Worker,
 } from "../../src/index.js";
 import {
   backoff, type Block, type Call, callOf, Declined, type Frame, kindOf, millis, type Node, type Scope, scopeOf, signalOf, tenant, tenants, turnOf,
@@ -20,8 +20,8 @@ type Started = Call & { pending: Pending<unknown> };
 type Asked = ExactRequest<string, string>;
 
 export function register(worker: Worker, outside: Outside): Worker {
-  for (const name of ["judge-typescript", "judge-typescript-kept"]) {
-    worker.handle(kindOf(name), (frame, task) => {
+  for (const options of ["", "-kept", "-grace", "-grace-kept"]) {
+    worker.handle(kindOf(`judge-typescript${options}`), (frame, task) => {
       const handle = () => new Interpreter(task, frame, outside).handle();
       return task.headers["customer"] ? tenants.run(task.headers["customer"], handle) : handle();
     });
@@ -38,9 +38,10 @@ function describe(error: unknown): string {
 class Interpreter {
   readonly #origin: object;
   readonly #hasNewCode: boolean;
+  readonly #withUndo: Started[] = [];
   #state?: string;
 
-  constructor(private readonly task: ExactContext, private readonly frame: Frame, private readonly outside: Outside) {
+  constructor(private readonly task: SagaContext, private readonly frame: Frame, private readonly outside: Outside) {
     this.#origin = { play: frame.setup.play, run: randomUUID() };
     this.#hasNewCode = outside.deployed.has(frame.setup.play);
   }
@@ -79,6 +80,7 @@ class Interpreter {
       case "sleep": return task.sleep(millis(((node.ticks ?? 1) + Number(this.#lacks(node))) * setup.tick));
       case "uncancellable": return task.uncancellable(body);
       case "unwind": return task.unwind();
+      case "drop_undos": return this.#dropUndos(node);
       case "continue_as_new": return task.continueAsNew(call.payload);
       case "result_of": return task.resultOf(`${setup.play}p`);
       case "signal_task": return task.signalTask(node.name, target, "a", at, id);
@@ -99,7 +101,7 @@ class Interpreter {
   }
 
   #lacks(node: Node): boolean {
-    return !!node.added && !this.#hasNewCode;
+    return !!(this.#hasNewCode ? node.removed : node.added);
   }
 
   // ---- the world
@@ -161,7 +163,20 @@ class Interpreter {
       request: () => task.request(signalOf(call.signal)),
       vote: () => task.vote(call.node.name, { question: "Go on?", voters: ["nobody"], needed: 1, within: "1s" }, call.id),
     };
-    return { ...call, pending: starts[call.node.call]!() };
+    const started = { ...call, pending: starts[call.node.call]!() };
+    if (call.node.undo) this.#withUndo.push(started);
+    return started;
+  }
+
+  #dropUndos(node: Node): string {
+    if (this.#lacks(node)) return "none";
+    if (!node.handle) {
+      this.task.dropUndos();
+      return "all";
+    }
+    const call = this.#withUndo.at(-node.handle);
+    if (call) this.task.dropUndos(call.pending as ChildHandle<string>);
+    return call?.at ?? "none";
   }
 
   async #get({ node, scope, signal, pending }: Started): Promise<unknown> {

@@ -5,10 +5,10 @@ import { type Interceptor, kind, type Schema, signal } from "../../src/index.js"
 
 export type Block = "with" | "body" | "beside" | "of" | "meanwhile" | "catch" | "finally" | "undo";
 type Flag = "keyed" | "follows" | "expires" | "detached" | "own_id" | "bare" | "tells" | "releases" | "resumes" | "large" | "deaf" | "stays_open"
-  | "parallel" | "settled" | "again" | "blind" | "rethrows" | "temporary" | "at_root" | "added";
+  | "parallel" | "settled" | "again" | "blind" | "rethrows" | "temporary" | "at_root" | "added" | "removed";
 
 export interface Node extends Partial<Record<Block, Node[]>>, Partial<Record<Flag, true>>,
-  Partial<Record<"then" | "guard" | "timeout" | "on" | "answer", string>>, Partial<Record<"dialect" | "retries" | "ticks" | "times", number>> {
+  Partial<Record<"then" | "guard" | "timeout" | "on" | "answer", string>>, Partial<Record<"dialect" | "retries" | "ticks" | "times" | "handle", number>> {
   call: string;
   name: string;
 }
@@ -59,8 +59,10 @@ const text: Schema<string> = {
 };
 export const backoff = { first: "50ms", longest: "50ms" } as const;
 export const signalOf = (name: string) => signal(name, { value: text, reply: text });
-export const kindOf = (name: string) =>
-  kind<Frame, string>(name, { exact: true, retries: 1, backoff, timeout: "1h", errors: [Declined], keepAlive: name.endsWith("-kept") ? 100 : 0 });
+export const kindOf = (name: string) => kind<Frame, string>(name, {
+  exact: true, retries: 1, backoff, timeout: "1h", errors: [Declined], keepAlive: name.endsWith("-kept") ? 100 : 0,
+  ...(name.includes("-grace") && { undoGrace: millis(1500) }),
+});
 
 export const tenants = new AsyncLocalStorage<string>();
 export const tenant = () => tenants.getStore() ?? "nobody";

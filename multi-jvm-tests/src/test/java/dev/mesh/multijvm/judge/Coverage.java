@@ -23,9 +23,14 @@ final class Coverage {
   /** The calls of handles and requests, which programs write as options. */
   private static final Map<Call, List<String>> HANDLES =
       Map.of(
-          Call.STEP, List.of("cancel", "give_up"),
-          Call.CHILD, List.of("cancel", "give_up", "tells", "detached"),
-          Call.REQUEST, List.of("reply", "reject"));
+          Call.STEP,
+          List.of("cancel", "give_up"),
+          Call.CHILD,
+          List.of("cancel", "give_up", "tells", "detached"),
+          Call.DROP_UNDOS,
+          List.of("handle"),
+          Call.REQUEST,
+          List.of("reply", "reject"));
 
   record Pair(Call call, String handle, Place place) {
     String row() {
@@ -63,7 +68,7 @@ final class Coverage {
 
   static List<Pair> pairsOf(Node node) {
     return Stream.of(
-            "",
+            node.has(Option.HANDLE) ? "handle" : "",
             node.text(Option.THEN),
             node.text(Option.ANSWER),
             node.has(Option.TELLS) ? "tells" : "",
@@ -88,6 +93,7 @@ final class Coverage {
             call ->
                 switch (call.node().call()) {
                   case THROW -> true;
+                  case DROP_UNDOS -> run.outcome(call.address()).matches("all|n0.*");
                   case CONTINUE_AS_NEW -> log.lastRun(call.address()).isPresent();
                   default -> !run.isOpen(call) && !run.told.get(call.address()).isFailure();
                 })
@@ -114,10 +120,10 @@ final class Coverage {
   @Override
   public synchronized String toString() {
     StringBuilder table =
-        new StringBuilder("J, P, A, T: reached; ?: missed; -: not legal\n" + " ".repeat(17));
+        new StringBuilder("J, P, A, T: reached; ?: missed; -: not legal\n" + " ".repeat(18));
     Arrays.stream(Place.values()).forEach(it -> table.append("%-10.9s".formatted(it.word())));
     for (Pair row : LEGAL.stream().filter(it -> it.place() == Place.MAIN).toList()) {
-      table.append("%n%-17s".formatted(row.row()));
+      table.append("%n%-18s".formatted(row.row()));
       for (Place place : Place.values()) {
         Pair pair = new Pair(row.call(), row.handle(), place);
         for (Dialect it : Dialect.values()) {

@@ -1,8 +1,10 @@
 package dev.mesh.multijvm.judge;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.multijvm.judge.programs.Dialect;
 import dev.mesh.multijvm.judge.programs.Json;
 import dev.mesh.multijvm.judge.programs.Node;
+import dev.mesh.multijvm.judge.stages.Kits;
 import dev.mesh.multijvm.judge.world.Breach;
 import dev.mesh.multijvm.judge.world.Log;
 import java.io.IOException;
@@ -39,6 +41,13 @@ public record Finding(String name, JsonNode json) {
 
   Node program() {
     return Node.root(json.get("program"));
+  }
+
+  /**
+   * Tells whether to play the program in a kit. Without branches, a wide one would take minutes.
+   */
+  boolean isFor(Dialect dialect) {
+    return Kits.canPlay(program(), dialect) && (dialect.hasBranches() || !json.has("wide"));
   }
 
   /** Returns the dialects in whose kits the program shows its fault. */

@@ -80,7 +80,7 @@ class GrammarTest {
   @Test
   void typeScriptsInterpreterMakesEachPublicCall() throws IOException {
     String types =
-        "(?:ExactContext|RunningStep|StepOptions|StepHandle|ChildHandle|ExactRequest|Listening|Undone)";
+        "(?:(?:Exact|Saga)Context|RunningStep|StepOptions|StepHandle|ChildHandle|ExactRequest|Listening|Undone)";
     assertUses(
         Languages.TYPESCRIPT.resolve("test/judge"),
         "\\.%s\\b|\\b%<s(:| })",

@@ -3,7 +3,6 @@ package dev.mesh.multijvm.judge;
 import dev.mesh.multijvm.judge.oracle.Oracle;
 import dev.mesh.multijvm.judge.programs.Dialect;
 import dev.mesh.multijvm.judge.programs.Generator;
-import dev.mesh.multijvm.judge.programs.Grammar;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Shrinker;
 import dev.mesh.multijvm.judge.stages.Venue;
@@ -34,7 +33,7 @@ final class Judge {
     Log log = venue.play(program, dialect);
     synchronized (log) {
       coverage.add(log);
-      if (log.breaches().isEmpty() && !log.isRough() && !Grammar.hasRace(program)) {
+      if (log.breaches().isEmpty() && Oracle.hasOneEnding(log)) {
         List<String> own = Oracle.ending(log);
         List<String> first = endings.computeIfAbsent(seed, any -> own);
         log.require(first.equals(own), "the endings differ", first + " and " + own);

@@ -138,7 +138,7 @@ class JudgeIT {
       for (Finding finding : Finding.ALL) {
         List<String> failing = new ArrayList<>();
         for (Dialect dialect : Dialect.values()) {
-          if (Kits.canPlay(finding.program(), dialect)) {
+          if (finding.isFor(dialect)) {
             Log log = kits.play(finding.program(), dialect);
             Finding.unexpectedIn(log).forEach(it -> wrong.add(finding.name() + ": " + it));
             if (log.breaches().stream().anyMatch(it -> finding.explains(log, it))) {

@@ -10,6 +10,7 @@ import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.stages.Kits;
 import dev.mesh.multijvm.judge.world.Log;
 import dev.mesh.multijvm.judge.world.Run;
+import dev.mesh.multijvm.judge.world.Stage;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -38,6 +39,36 @@ class OracleTest {
   }
 
   @Test
+  void noticesWrongDrops() {
+    String program =
+        """
+        {"body": [
+          {"call": "step", "name": "n1", "undo": [{"call": "step", "name": "n2", "releases": true}]},
+          {"call": "step", "name": "n3", "undo": [{"call": "step", "name": "n4", "releases": true}]},
+          {"call": "drop_undos", "name": "n5", "handle": 1},
+          {"call": "throw", "name": "n6"}]}
+        """;
+    assertNotices(program, "a dropped undo runs", (log, run) -> tell(run, "n0/n5", "all"));
+    assertNotices(program, "a step is not undone", (log, run) -> tell(run, "n0/n5", "none"));
+  }
+
+  @Test
+  void excusesAnEarlyUndoOnlyWithoutAGraceOrWithItsWarning() {
+    String program =
+        """
+        {%s "body": [{"call": "step", "name": "n1", "during": ["cancel"], "holds": 4, "undo": [
+          {"call": "step", "name": "n2", "releases": true}]}]}
+        """;
+    String sign = "an undo overtakes an interrupted request";
+    assertNotices(program.formatted(""), sign, (log, run) -> log.program.json().put("grace", true));
+    String withGrace = program.formatted("\"grace\": true,");
+    Stage.View silent = new Stage.View("jr", "cancelled", false, false, "", "", List.of(), 0);
+    assertNotices(withGrace, sign, (log, run) -> log.views.put(run.task, silent));
+    assertNotices(
+        withGrace, "a warning has no cause", (log, run) -> log.program.json().remove("grace"));
+  }
+
+  @Test
   void noticesWrongMail() {
     assertNotices("a signal is lost", (log, run) -> run.heard.remove(0));
     assertNotices("a listener misses a signal", (log, run) -> run.heard.remove(1));
@@ -59,8 +90,12 @@ class OracleTest {
   }
 
   private static void assertNotices(String sign, BiConsumer<Log, Run> forgery) {
+    assertNotices(PROGRAM, sign, forgery);
+  }
+
+  private static void assertNotices(String program, String sign, BiConsumer<Log, Run> forgery) {
     try (Kits kits = new Kits()) {
-      Log log = kits.play(Node.root(Json.read(PROGRAM)), Dialect.JAVA);
+      Log log = kits.play(Node.root(Json.read(program)), Dialect.JAVA);
       assertEquals(List.of(), log.breaches());
       forgery.accept(log, log.lastRuns().get(0));
       Oracle.judge(log);

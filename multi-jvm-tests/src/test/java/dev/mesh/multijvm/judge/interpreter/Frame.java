@@ -57,7 +57,7 @@ final class Frame {
   }
 
   boolean lacks(Node node) {
-    return node.has(Option.ADDED) && !hasNewCode;
+    return node.has(hasNewCode ? Option.REMOVED : Option.ADDED);
   }
 
   String address(Node node, Scope scope) {

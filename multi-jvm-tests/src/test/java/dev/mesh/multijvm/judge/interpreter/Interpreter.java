@@ -65,6 +65,7 @@ final class Interpreter {
       case FIRST -> starts.first(node, scope);
       case ALL -> starts.all(node, scope);
       case WINNER -> starts.winner(node, scope);
+      case DROP_UNDOS -> starts.dropUndos(node);
       case UNTIL -> until(node, scope);
       case CONTINUE_AS_NEW -> steps.continueAsNew(frame.payload(at, node));
       case RESULT_OF -> steps.resultOf(frame.idOf("p")).as(String.class).getOrSkip().orElseThrow();

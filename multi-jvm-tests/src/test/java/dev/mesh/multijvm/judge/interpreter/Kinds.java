@@ -21,15 +21,20 @@ public final class Kinds {
   static final Duration BACKOFF = Duration.ofMillis(50);
   static final ThreadLocal<String> TENANT = ThreadLocal.withInitial(() -> "nobody");
 
+  /** Outlasts a short hold of the partner in a kit, and any hold at a peer, but no deadline. */
+  private static final Duration GRACE = Duration.ofMillis(1_500);
+
   private Kinds() {}
 
   public static Kind<JsonNode, String> named(String name) {
-    return Kind.of(name, JsonNode.class, String.class)
-        .exact()
-        .retries(1)
-        .backoff(BACKOFF, BACKOFF)
-        .timeout(RUN_TIME_OUT)
-        .keepAlive(name.endsWith("-kept") ? 100 : 0);
+    Kind<JsonNode, String> kind =
+        Kind.of(name, JsonNode.class, String.class)
+            .exact()
+            .retries(1)
+            .backoff(BACKOFF, BACKOFF)
+            .timeout(RUN_TIME_OUT)
+            .keepAlive(name.endsWith("-kept") ? 100 : 0);
+    return name.contains("-grace") ? kind.undoGrace(GRACE) : kind;
   }
 
   public static Signal<String> signal(String name) {
@@ -76,10 +81,12 @@ public final class Kinds {
             }
           }
         });
-    for (boolean isKept : List.of(false, true)) {
-      workflows.handle(
-          named(Dialect.JAVA.kind(isKept)),
-          (frame, steps) -> new Interpreter(new Frame(frame, steps, outside)).handle());
+    for (boolean hasGrace : List.of(false, true)) {
+      for (boolean isKept : List.of(false, true)) {
+        workflows.handle(
+            named(Dialect.JAVA.kind(hasGrace, isKept)),
+            (frame, steps) -> new Interpreter(new Frame(frame, steps, outside)).handle());
+      }
     }
   }
 }

@@ -36,6 +36,7 @@ final class Starts {
   private final Frame frame;
   private final Steps steps;
   private final Interpreter interpreter;
+  private final List<Started> withUndo = new ArrayList<>();
 
   Starts(Frame frame, Interpreter interpreter) {
     this.frame = frame;
@@ -53,7 +54,7 @@ final class Starts {
           .orElse("timeout");
     } else if (node.is(Call.REQUEST)) {
       return serve(node, scope, steps.request(Kinds.request(signal)));
-    } else if (isPlain && node.is(Call.STEP)) {
+    } else if (isPlain && node.is(Call.STEP) && !frame.setup("handles").asBoolean()) {
       return steps.step(step(node, scope));
     } else if (isPlain && node.is(Call.VOTE)) {
       return steps.vote(node.name(), vote()).isApproved();
@@ -157,7 +158,23 @@ final class Starts {
               calls == null ? steps.startVote(name, vote()) : calls.startVote(name, vote());
           default -> throw new AssertionError(node.call());
         };
-    return new Started(node, at, pending, pending::get);
+    Started call = new Started(node, at, pending, pending::get);
+    if (node.has(Block.UNDO)) {
+      withUndo.add(call);
+    }
+    return call;
+  }
+
+  String dropUndos(Node node) {
+    int index = withUndo.size() - node.number(Option.HANDLE, 0);
+    if (frame.lacks(node) || index < 0) {
+      return "none";
+    } else if (!node.has(Option.HANDLE)) {
+      steps.dropUndos();
+      return "all";
+    }
+    steps.dropUndos(withUndo.get(index).pending());
+    return withUndo.get(index).at();
   }
 
   private String serve(Node node, Scope scope, Request.Taken<String, String> asked)

@@ -24,10 +24,12 @@ final class Books {
   }
 
   private final Log log;
+  private final Drops drops;
   private final Map<String, List<Log.Effect>> effects;
 
   Books(Log log) {
     this.log = log;
+    drops = new Drops(log);
     effects = log.effects.stream().collect(Collectors.groupingBy(it -> it.order().item()));
   }
 
@@ -59,39 +61,53 @@ final class Books {
     List<Log.Effect> bookings = effectsOf(item, false);
     List<Log.Effect> releases = effectsOf(item, true);
     if (log.isRestarted(item)) {
-      boolean isWarned =
-          log.views.values().stream().anyMatch(it -> Excuses.isWarnedOf(it, call.node()));
       log.require(
-          bookings.size() - releases.size() <= 1 || isWarned, "a retry repeats an effect", item);
+          bookings.size() - releases.size() <= 1 || Excuses.isRepeatedKnowingly(log, item),
+          "a retry repeats an effect",
+          item);
       return;
     }
     boolean isCompleted =
         log.lastRun(item).filter(it -> log.viewsOf(it.task).get(0).is("completed")).isPresent();
     boolean hasEffect = isCompleted || !bookings.isEmpty();
     boolean isWarned = Excuses.isWarnedOf(task, call.node());
-    log.require(bookings.size() <= 1 || isWarned, "an effect happens twice", item);
-    log.require(releases.size() <= 1 || isWarned, "an undo happens twice", item);
+    log.require(isOnce(bookings) || isWarned, "an effect happens twice", item);
+    log.require(isOnce(releases) || isWarned, "an undo happens twice", item);
     if (!bookings.isEmpty() && !releases.isEmpty()) {
-      Log.Effect booking = bookings.get(0);
-      Log.Effect release = releases.get(0);
-      log.require(
-          booking.time() < release.time() || isWarned,
-          "an undo overtakes "
-              + (call.node().has(Option.DEAF) ? "running work" : "an interrupted request"),
-          item);
-      log.require(
-          call.node().is(Call.CHILD)
-              || release.order().undone().path("key").asText().equals(booking.order().key()),
-          "an undo gets a wrong key",
-          item);
+      checkUndo(run, task, call, bookings.get(0), releases.get(0));
     }
+    log.require(releases.isEmpty() || !drops.isDropped(run, call), "a dropped undo runs", item);
     Fate fate = fateOf(run, task, call);
     if (fate == Fate.STANDS) {
       log.require(hasEffect, "a " + what + " that stands has no effect", item);
       log.require(releases.isEmpty(), "a " + what + " that stands is undone", item);
     } else if (fate == Fate.UNDONE && hasEffect && hadUndo(run, call) && !log.isWrittenOff(item)) {
-      log.require(!releases.isEmpty() || isWarned, "a " + what + " is not undone", item);
+      boolean mayStay = isWarned || drops.mayBeDropped(run, call) || Excuses.hasTimedOut(log, call);
+      log.require(!releases.isEmpty() || mayStay, "a " + what + " is not undone", item);
     }
+  }
+
+  private boolean isOnce(List<Log.Effect> effects) {
+    return effects.stream().skip(1).allMatch(it -> Excuses.isRunAgain(log, it.order().address()));
+  }
+
+  private void checkUndo(
+      Run run, Stage.View task, Run.Entry call, Log.Effect booking, Log.Effect release) {
+    Node node = call.node();
+    boolean isInOrder = booking.time() < release.time() || Excuses.isWarnedOf(task, node);
+    if (node.has(Option.DEAF) || node.has(Option.BARE)) {
+      log.require(isInOrder, "an undo overtakes running work", call.address());
+    } else {
+      log.require(
+          isInOrder || !hadUndo(run, call) || Excuses.hasNoGraceLeft(log, task, call),
+          "an undo overtakes an interrupted request",
+          call.address());
+    }
+    log.require(
+        node.is(Call.CHILD)
+            || release.order().undone().path("key").asText().equals(booking.order().key()),
+        "an undo gets a wrong key",
+        call.address());
   }
 
   /** An undo that a deploy adds only binds if the call was made with that code. */
@@ -107,7 +123,7 @@ final class Books {
       return run.hasResult(call.address()) ? Fate.STANDS : Fate.OPEN;
     }
     for (Run.Entry unwind : run.entriesOf(Call.UNWIND)) {
-      if (endOf(run, unwind) > call.time()) {
+      if (run.endOfUnwind(unwind) > call.time()) {
         return run.outcome(unwind.address()).equals("ok") ? Fate.UNDONE : Fate.OPEN;
       }
     }
@@ -131,15 +147,6 @@ final class Books {
     return hasFailed || outcome.equals("lost") ? Fate.UNDONE : Fate.STANDS;
   }
 
-  /** An unwind during another one ends with that one. */
-  private static int endOf(Run run, Run.Entry unwind) {
-    return run.told.values().stream()
-        .filter(it -> it.node().is(Call.UNWIND) && it.time() > unwind.time())
-        .mapToInt(Run.Told::time)
-        .findFirst()
-        .orElse(Integer.MAX_VALUE);
-  }
-
   private void checkOrder(Log.Order order) {
     String item = order.item();
     Node node = log.node(order.address());
@@ -155,7 +162,11 @@ final class Books {
       log.require(hasResult, "an undo gets a wrong result", undone);
     } else if (node.text(Option.GUARD).equals("at_most_once")) {
       long starts = log.orders.stream().filter(it -> it.address().equals(item)).count();
-      log.require(starts == 1, "a step starts more than once", item);
+      long asked = log.reruns.stream().filter(it -> Log.isNamed(item, it.from())).count();
+      log.require(
+          starts <= 1 + asked || Excuses.isRunAgain(log, item),
+          "a step starts more than once",
+          item);
     }
     Run last = log.lastRun(order.run().frame).orElseThrow();
     log.require(
@@ -178,6 +189,10 @@ final class Books {
                   it -> it.order().time() > end.time() && !it.order().run().task.equals(run.task));
       boolean isWarned = end.plan().warnings().stream().anyMatch(it -> it.contains(run.task + ":"));
       log.require(!isListed || !goesOn || isWarned, "a skipped undo goes on", call.address());
+      log.require(
+          !isListed || !drops.isKnownAsDropped(call, end.time()),
+          "a dropped undo is listed as skipped",
+          call.address());
     }
   }
 
@@ -192,7 +207,8 @@ final class Books {
     for (Run.Entry block : run.entriesOf(Call.TRY)) {
       for (Node cleanup : block.node().nodes(Block.FINALLY).stream().limit(1).toList()) {
         boolean hasRun = run.told.containsKey(block.addressOf(cleanup));
-        boolean isWarned = task.warnings().stream().anyMatch(it -> it.contains("finally"));
+        boolean isWarned =
+            task.warnings().stream().anyMatch(it -> it.contains(Causes.SKIPPED_CLEAN_UP));
         log.require(
             !cleanup.is(Call.UNCANCELLABLE) || hasRun || isWarned,
             "a clean-up is skipped",
@@ -208,7 +224,7 @@ final class Books {
       if (call.node().is(Call.KEY_STATE) && !call.isFailure() && !call.node().isIn(Place.FINALLY)) {
         int times = Collections.frequency(stored, call.address());
         log.require(
-            times <= 1,
+            times <= 1 || Excuses.isRepeatedKnowingly(log, run.frame),
             log.isRestarted(run.frame)
                 ? "a retry repeats an effect"
                 : "a key's state changes twice",

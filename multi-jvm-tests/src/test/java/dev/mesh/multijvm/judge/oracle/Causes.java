@@ -1,12 +1,15 @@
 package dev.mesh.multijvm.judge.oracle;
 
+import dev.mesh.multijvm.judge.programs.Block;
 import dev.mesh.multijvm.judge.programs.Call;
+import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.world.Log;
 import dev.mesh.multijvm.judge.world.Run;
 import dev.mesh.multijvm.judge.world.Stage;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -14,6 +17,13 @@ import java.util.stream.Stream;
 
 /** Looks for the drawn cause of each failure, cancel and warning. */
 record Causes(Log log) {
+  static final String NEW_CHILD = "starts a new child in place of task";
+  static final String RUNS_AGAIN = "runs again, and may have its effect twice";
+  static final String SKIPPED_CLEAN_UP = "clean-up has not run";
+
+  private static final Pattern PAST_GRACE =
+      Pattern.compile("step '(n\\d+)[^']*' was interrupted after its grace");
+
   /** A pattern of errors or warnings, and the words of which one must be in the program. */
   private static final Map<String, String> CAUSES =
       Map.ofEntries(
@@ -27,10 +37,15 @@ record Causes(Log log) {
               "OutcomeUnknown|is unknown|terminated|suppl(y|ied)",
               "at_most_once undo terminate_root"),
           Map.entry("repeats all steps", "retried undo"),
+          Map.entry(SKIPPED_CLEAN_UP, "finally uncancellable"),
+          Map.entry(SKIPPED_CLEAN_UP + ", if it has one", "with"), // TypeScript cannot tell
+          Map.entry(NEW_CHILD, "keyed own_id"),
+          Map.entry("termination does not stop", "undo"),
           Map.entry("RetryAfter", "later"),
           Map.entry("has gone on without", "child"),
           Map.entry("has not reached", "tells"),
-          Map.entry("by its own id", "keyed own_id"),
+          Map.entry(RUNS_AGAIN + "|without its checkpoint|already has the id", "rerun"),
+          Map.entry("by its own id|so no retry runs it", "keyed own_id"),
           Map.entry("may still|lost", "timeout kill freeze"));
 
   void check() {
@@ -47,10 +62,27 @@ record Causes(Log log) {
           !task.is("failed") || isDrawn.test(task.error()), "a task fails without a cause", task);
       for (String warning : task.warnings()) {
         boolean isOfUnread = task.unread() > 0 && warning.contains("signal");
-        log.require(isOfUnread || isDrawn.test(warning), "a warning has no cause", warning);
+        boolean hasCause =
+            stepPastGrace(warning)
+                .map(this::canOutlastGrace)
+                .orElse(isOfUnread || isDrawn.test(warning));
+        log.require(hasCause, "a warning has no cause", warning);
       }
     }
     log.lastRuns().stream().filter(it -> !Excuses.isTerminated(log, it)).forEach(this::checkEnd);
+  }
+
+  /** Returns the node's name if a warning is that of a grace which has run out. */
+  static Optional<String> stepPastGrace(String warning) {
+    return PAST_GRACE.matcher(warning).results().map(it -> it.group(1)).findFirst();
+  }
+
+  /** In a kit, a step takes only the time that the program lets pass. */
+  private boolean canOutlastGrace(String step) {
+    return log.program.has(Option.GRACE)
+        && log.node(step).has(Block.UNDO)
+        && !(log.isInKit
+            && Collections.disjoint(log.words(), List.of("holds", "deadline", "freeze")));
   }
 
   private void checkEnd(Run run) {

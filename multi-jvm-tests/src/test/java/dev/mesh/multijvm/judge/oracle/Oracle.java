@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.judge.oracle;
 
+import dev.mesh.multijvm.judge.programs.Grammar;
 import dev.mesh.multijvm.judge.world.Log;
 import java.util.List;
 import java.util.stream.Stream;
@@ -9,7 +10,8 @@ import java.util.stream.Stream;
  * the winner of a race.
  *
  * <ol>
- *   <li>A task leaves exactly the effects that its handler was told of: {@link Books}.
+ *   <li>A task leaves exactly the effects that its handler was told of: {@link Books}, {@link
+ *       Drops}.
  *   <li>Each undo follows its effect, and has the same tenant: {@link Books}.
  *   <li>Each accepted signal is heard once and in order, passes on, or is unread: {@link Mail}.
  *   <li>Each run sees what the earlier runs saw: {@link Replays}.
@@ -28,6 +30,11 @@ public final class Oracle {
     new Mail(log).check();
     new Replays(log).check();
     new Causes(log).check();
+  }
+
+  /** Tells whether a play must end as on all other stages. Not each kit can run a task again. */
+  public static boolean hasOneEnding(Log log) {
+    return !log.isRough() && log.reruns.isEmpty() && !Grammar.hasRace(log.program);
   }
 
   /** Returns the effects in their order, and the status of each frame's task. */

@@ -20,6 +20,8 @@ public enum Call implements Word {
   UNTIL(2),
   UNCANCELLABLE(3),
   UNWIND(2),
+  /** Its outcome is "all", "none", or the address of the one call whose undo it drops. */
+  DROP_UNDOS(3),
   CONTINUE_AS_NEW(2),
   /** Starts two singletons, and waits for the one that runs. */
   WINNER(1),

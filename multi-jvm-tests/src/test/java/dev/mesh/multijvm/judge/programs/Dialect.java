@@ -12,7 +12,12 @@ public enum Dialect implements Word {
     return this == ASYNC_PYTHON || this == TYPESCRIPT;
   }
 
-  public String kind(boolean isKeptAlive) {
-    return "judge-" + word() + (isKeptAlive ? "-kept" : "");
+  /** Returns the name of the kind that has the options of a program. */
+  public String kind(Node program) {
+    return kind(program.has(Option.GRACE), program.has(Option.KEEP_ALIVE));
+  }
+
+  public String kind(boolean hasGrace, boolean isKeptAlive) {
+    return "judge-" + word() + (hasGrace ? "-grace" : "") + (isKeptAlive ? "-kept" : "");
   }
 }

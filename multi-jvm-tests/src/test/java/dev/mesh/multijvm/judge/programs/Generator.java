@@ -35,7 +35,7 @@ public final class Generator {
         .flatMap(Arrays::stream)
         .filter(any -> !isOneIn(3))
         .forEach(it -> (isOneIn(4) ? frequent : off).add(it));
-    off.removeAll(Set.of(Call.STEP, Option.DURING, Option.TIMES));
+    off.removeAll(Set.of(Call.STEP, Option.DURING, Option.TIMES, Option.GRACE, Option.HANDLE));
     if (isOneIn(8)) {
       off.addAll(Grammar.RACY);
     }
@@ -94,6 +94,7 @@ public final class Generator {
   private static int rarity(Option option) {
     return switch (option) {
       case ON, TIMES, TICKS, AGAIN, BLIND, PARALLEL, ANSWER, STAYS_OPEN, KEYED, TELLS -> 2;
+      case GRACE, HANDLE -> 2;
       case AFTER, TIMEOUT, DETACHED -> 6;
       case LARGE -> 40;
       default -> 3;

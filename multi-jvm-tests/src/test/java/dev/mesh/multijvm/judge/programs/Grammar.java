@@ -23,6 +23,8 @@ public final class Grammar {
               Place.UNDO,
               Set.of(Call.UNWIND, Call.CONTINUE_AS_NEW)),
           new Ban(
+              "internals/histories.md", "So is `dropUndos`", Place.UNDO, Set.of(Call.DROP_UNDOS)),
+          new Ban(
               "internals/histories.md",
               "`listen` and `until` in an undo",
               Place.UNDO,
@@ -101,6 +103,7 @@ public final class Grammar {
     return !(node.has(Block.UNDO) && (node.has(Option.DETACHED) || guard.equals("repeatable")))
         && !(guard.equals("at_most_once") && node.has(Option.RETRIES))
         && !(node.has(Option.FOLLOWS) && (node.has(Option.KEYED) || node.has(Option.OWN_ID)))
+        && !(node.has(Option.ADDED) && node.has(Option.REMOVED))
         && !(node.has(Option.BARE) && node.has(Block.BODY));
   }
 
@@ -119,7 +122,9 @@ public final class Grammar {
             .filter(it -> it.frame().name().equals(node.frame().name()) && !it.isIn(Place.UNDO))
             .toList();
     if (users.stream().anyMatch(it -> it.has(Option.STAYS_OPEN) || it.has(Option.ADDED))) {
-      return users.size() == 1 && !node.isIn(Place.LOOP, Place.LISTENER);
+      return users.size() == 1
+          && !node.isIn(Place.LISTENER)
+          && node.path().stream().noneMatch(it -> it.is(Call.LOOP));
     }
     return node.path().stream().skip(1).filter(it -> it.is(Call.LISTEN)).noneMatch(sharesName);
   }

@@ -20,6 +20,8 @@ import java.util.stream.IntStream;
 @SuppressWarnings("ImmutableEnumChecker") // its collections are immutable
 public enum Option implements Word {
   KEEP_ALIVE(Set.of(PROGRAM)),
+  /** The kinds have an {@code undoGrace}. */
+  GRACE(Set.of(PROGRAM)),
   /** An interceptor sets the tenant, in place of the handler. */
   INTERCEPTED(Set.of(PROGRAM)),
   /** The kit replays after each step, or makes its dry replay. Both rule out deploys. */
@@ -85,8 +87,12 @@ public enum Option implements Word {
   TEMPORARY(Set.of(Call.THROW)),
   /** The call is aimed at the root, and not at a task that does not exist. */
   AT_ROOT(Set.of(CANCEL_TASK, Call.SIGNAL_TASK)),
-  /** A deploy adds the version, its retirement, the listener, the undo, or a tick of sleep. */
-  ADDED(Set.of(Call.VERSION, Call.RETIRE_VERSION, LISTEN, STEP, CHILD, SLEEP)),
+  /** The call gets the handle of the latest call with an undo, or of the one before that. */
+  HANDLE(Set.of(Call.DROP_UNDOS), 1, 1, 2),
+  /** A deploy adds the call, the undo of a step or a child, or a tick of sleep. */
+  ADDED(Set.of(Call.VERSION, Call.RETIRE_VERSION, Call.DROP_UNDOS, LISTEN, STEP, CHILD, SLEEP)),
+  /** A deploy removes the call. */
+  REMOVED(Set.of(Call.DROP_UNDOS)),
 
   /** The events at the start, during a wait, or while the partner holds the request. */
   DURING(Set.of(PROGRAM, STEP, CHILD, SIGNAL, REQUEST, UNTIL, SLEEP, LISTEN)),

@@ -56,7 +56,7 @@ abstract class JavaCalls implements Stage {
   }
 
   private TaskHandle<String> task(String id) {
-    return workflows.task(Kinds.named(Dialect.JAVA.kind(false)), id);
+    return workflows.task(Kinds.named(Dialect.JAVA.kind(false, false)), id);
   }
 
   @Override
@@ -114,6 +114,17 @@ abstract class JavaCalls implements Stage {
             ? TaskRepair.supplyFailure(call, "drawn absence")
             : TaskRepair.supply(call, MeshJson.write(result));
     call(() -> task(task).repair(repair));
+  }
+
+  @Override
+  public Optional<Rerun> rerun(String task, String call) {
+    TaskRepair.Plan plan = get(() -> task(task).repair(TaskRepair.rerunFrom(call)));
+    return Optional.of(new Rerun(call, plan.warnings()));
+  }
+
+  @Override
+  public void delete(String task) {
+    call(() -> task(task).repair(TaskRepair.delete()));
   }
 
   @Override

@@ -1,10 +1,12 @@
 package dev.mesh.multijvm.judge.world;
 
+import dev.mesh.multijvm.judge.programs.Block;
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Event;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.programs.Place;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,10 +16,17 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Callers {
   private record Mailbox(String task, String signal) {}
 
+  /** A report names at most this many awaited entries. */
+  private static final int WIDE_WAIT = 100;
+
   private final Log log;
   private final Stage stage;
   private final RootTask root;
   private final Set<String> fired = ConcurrentHashMap.newKeySet();
+
+  /** The waits that were seen open before a cancel of their tasks. */
+  private final Set<String> beganInTime = new HashSet<>();
+
   private int letters;
 
   Callers(Log log, Stage stage, RootTask root) {
@@ -79,6 +88,10 @@ final class Callers {
 
   /** Fires the events of the open waits. */
   void fireAtWaits() {
+    liveRuns().stream()
+        .filter(it -> !isStopping(it))
+        .flatMap(it -> openCalls(it).stream())
+        .forEach(it -> beganInTime.add(it.address()));
     for (Run run : liveRuns()) {
       for (Run.Entry wait : openCalls(run)) {
         if (!wait.node().is(Call.STEP) && !wait.node().has(Option.BARE)) {
@@ -95,19 +108,38 @@ final class Callers {
   /** Signals each wait that has no time-out, no signal on its way, and no cancel to end it. */
   void serveWaits() {
     for (Run run : liveRuns()) {
-      boolean isStopping = log.viewsOf(run.task).stream().anyMatch(Stage.View::stopping);
-      for (Run.Entry wait : openCalls(run)) {
-        Node node = wait.node();
+      for (Run.Entry wait : waitsToServe(run)) {
         Mailbox mailbox = new Mailbox(run.task, wait.signal());
-        if (node.is(Call.SIGNAL, Call.REQUEST, Call.UNTIL)
-            && !node.has(Option.TICKS)
-            && (!isStopping || node.isIn(Place.UNCANCELLABLE, Place.UNDO, Place.LISTENER))
-            && !log.views.get(run.task).stuck()
-            && !log.locked(() -> hasUnheard(mailbox))) {
+        if (!log.views.get(run.task).stuck() && !log.locked(() -> hasUnheard(mailbox))) {
           send(mailbox, Event.SIGNAL, 1);
         }
       }
     }
+  }
+
+  /** Of many branches, the last must first wake alone, because a bound would cut that one off. */
+  private List<Run.Entry> waitsToServe(Run run) {
+    boolean isStopping = isStopping(run);
+    List<Run.Entry> waits =
+        openCalls(run).stream()
+            .filter(it -> it.node().is(Call.SIGNAL, Call.REQUEST, Call.UNTIL))
+            .filter(it -> !it.node().has(Option.TICKS) && (!isStopping || mayBeShielded(it)))
+            .toList();
+    boolean isWide =
+        waits.size() >= WIDE_WAIT
+            && log.locked(() -> run.heard.isEmpty() && !run.isEnding())
+            && waits.stream().noneMatch(it -> it.node().isDirectlyIn(Block.OF));
+    return isWide ? waits.subList(waits.size() - 1, waits.size()) : waits;
+  }
+
+  /** A listener inherits the shield of the main flow only after the cancel. */
+  private boolean mayBeShielded(Run.Entry wait) {
+    return wait.node().isIn(Place.UNCANCELLABLE, Place.UNDO)
+        || (wait.node().isIn(Place.LISTENER) && !beganInTime.contains(wait.address()));
+  }
+
+  private boolean isStopping(Run run) {
+    return log.viewsOf(run.task).stream().anyMatch(Stage.View::stopping);
   }
 
   private boolean hasUnheard(Mailbox mailbox) {

@@ -46,11 +46,13 @@ public final class Log {
   public final String play;
 
   public final Node program;
+  public final boolean isInKit;
   public final Map<String, Run> runs = new LinkedHashMap<>();
   public final List<Order> orders = new ArrayList<>();
   public final List<Effect> effects = new ArrayList<>();
   public final List<Letter> letters = new ArrayList<>();
   public final Map<String, Terminated> terminated = new HashMap<>();
+  public final List<Stage.Rerun> reruns = new ArrayList<>();
   public final Map<String, Stage.View> views = new LinkedHashMap<>();
   public final List<Stage.View> stuck = new ArrayList<>();
   public final Map<String, String> keyStates = new HashMap<>();
@@ -58,6 +60,9 @@ public final class Log {
 
   /** The children that were seen unfinished after their parents had signalled them. */
   public final Set<String> toldInTime = new HashSet<>();
+
+  /** The tasks that only keep the past of a rerun readable. */
+  final Set<String> archives = new HashSet<>();
 
   private final Set<Event> events = EnumSet.noneOf(Event.class);
 
@@ -73,6 +78,7 @@ public final class Log {
     mayGoOnAfterDryReplay =
         isInKit && program.has(Option.KEEP_ALIVE) && program.text(Option.KIT).equals("checks");
     this.play = play;
+    this.isInKit = isInKit;
     this.program = program;
     program.tree().forEach(it -> nodes.put(it.name(), it));
   }
@@ -117,16 +123,26 @@ public final class Log {
     events.add(event);
   }
 
+  /** Forgets the runs and the signals of a deleted task. Its effects stay. */
+  synchronized void forget(String task) {
+    write("DELETED " + task);
+    runs.values().removeIf(it -> it.task.equals(task));
+    lastRuns.values().removeIf(it -> it.task.equals(task));
+    orders.removeIf(it -> it.run().task.equals(task));
+    letters.removeIf(it -> it.task().equals(task));
+  }
+
   /** Tells whether a worker may have lost a run. */
   public synchronized boolean isRough() {
     return events.contains(Event.KILL) || events.contains(Event.FREEZE);
   }
 
-  /** Returns the words of the program, the events that have happened, and the dialects of runs. */
+  /** Returns the words of the program, of its events and reruns, and the dialects of runs. */
   public synchronized Set<String> words() {
     Set<String> words = program.words();
     events.forEach(it -> words.add(it.word()));
     runs.values().forEach(it -> words.add(it.dialect.word()));
+    reruns.forEach(any -> words.add("rerun"));
     return words;
   }
 

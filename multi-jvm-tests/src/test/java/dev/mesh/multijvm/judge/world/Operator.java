@@ -1,20 +1,23 @@
 package dev.mesh.multijvm.judge.world;
 
-import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
-import dev.mesh.multijvm.judge.programs.Place;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Does what the error of a stuck task advises. Like a person, the operator reads its words. */
 final class Operator {
   private static final Pattern CALL = Pattern.compile(".*'((?:child:)?n\\d+[^']*)'");
+  private static final Pattern RETRY_CHILD = Pattern.compile("retry its child (\\S+) and then");
+  private static final Pattern BEFORE_REMEDY =
+      Pattern.compile("(?s).*\\(in the undo of |^the undo of .*\\); ");
+  private static final Pattern TAKEN_ID = Pattern.compile("already has the id '([^']+)'");
   private static final int MAX_TRIES = 3;
 
   private final Log log;
@@ -46,52 +49,85 @@ final class Operator {
     log.write("STUCK " + task);
     log.stuck.add(task);
     partner.mend();
-    Matcher call = CALL.matcher(task.error());
-    boolean isUnknown =
-        task.error().matches("(?s).*(OutcomeUnknown|supply|find out).*") && call.find();
-    boolean isMendable = isUnknown || task.error().matches("(?s).*drawn (outage|busy|later).*");
+    String error = task.error();
+    String advice = BEFORE_REMEDY.matcher(error).replaceFirst("");
+    String withoutIds = error.replaceAll("\\b" + log.play + "\\S+", ""); // a rerun has new children
+    int round = tries.merge(task.id() + withoutIds, 1, Integer::sum);
+    boolean isMendable =
+        error.matches("(?s).*(is unknown|already has the id|drawn (outage|busy|later)).*");
     try {
-      if (tries.merge(task.id() + task.error(), 1, Integer::sum) > MAX_TRIES) {
-        log.require(!isMendable, "the advice does not help", task.error());
+      if (round > MAX_TRIES) {
+        log.require(!isMendable, "the advice does not help", error);
         terminate(log, stage, task.id());
-      } else if (isUnknown) {
-        supply(task.id(), call.group(1));
       } else {
-        retryWithChildren(task);
+        find(TAKEN_ID, error).ifPresent(this::delete);
+        follow(advice, task.id(), round);
       }
     } catch (Stage.Refusal refusal) {
-      log.require(
-          !isMendable, "the advice is refused", task.error() + " => " + refusal.getMessage());
+      log.require(false, "the advice is refused", error + " => " + refusal.getMessage());
       terminate(log, stage, task.id());
     }
   }
 
-  private void supply(String task, String call) {
-    String booked =
-        log.locked(() -> List.copyOf(log.effects)).stream()
-            .map(Log.Effect::order)
-            .filter(it -> it.run().task.equals(task) && Log.isNamed(it.address(), call))
-            .map(Log.Order::address)
-            .findFirst()
-            .orElse("");
-    stage.supply(task, call, booked);
+  private void follow(String advice, String task, int round) {
+    String call = find(CALL, advice).orElse("");
+    Optional<String> child = find(RETRY_CHILD, advice);
+    if (child.isPresent()) {
+      if (round == 1 && attempt("RETRIED " + child.get(), () -> stage.retry(child.get()))) {
+        stage.retry(task);
+      } else {
+        rerun(task, call);
+      }
+    } else if (advice.contains("otherwise terminate") && !booked(task, call).isEmpty()) {
+      terminate(log, stage, task);
+    } else if (advice.contains("again from '")) {
+      rerun(task, call);
+    } else if (advice.contains("see that its work is done")) {
+      ordersOf(task, call).forEach(partner::carryOut);
+      stage.supply(task, call, booked(task, call));
+    } else if (advice.matches("(?s).*(is unknown|supply).*") && !call.isEmpty()) {
+      stage.supply(task, call, booked(task, call));
+    } else {
+      stage.retry(task);
+    }
   }
 
-  /** Python's advice says "its failed child" without a name, so the operator looks for that. */
-  private void retryWithChildren(Stage.View task) {
-    for (Run child : log.lastRuns()) {
-      Node node = log.node(child.frame);
-      String label = child.frame.replaceAll(".*/", "");
-      String proxy = task.id() + ":" + label.replaceFirst("i", "~i");
-      String id = log.views.containsKey(proxy) ? proxy : child.task;
-      if (node.isIn(Place.UNDO)
-          && log.lastRun(child.frame.replace("/" + label, "")).orElseThrow().task.equals(task.id())
-          && log.views.get(id).is("failed")
-          && task.error().matches("(?s).*(its failed child|:" + node.name() + "\\b).*")) {
-        stage.retry(id);
-      }
+  private static Optional<String> find(Pattern pattern, String advice) {
+    return pattern.matcher(advice).results().map(it -> it.group(1)).findFirst();
+  }
+
+  private Stream<Log.Order> ordersOf(String task, String call) {
+    return log.locked(() -> List.copyOf(log.orders)).stream()
+        .filter(it -> it.run().task.equals(task) && Log.isNamed(it.address(), call));
+  }
+
+  /** Returns the result of a call that has had its effect, or an empty text. */
+  private String booked(String task, String call) {
+    List<Log.Order> done = log.locked(() -> log.effects.stream().map(Log.Effect::order).toList());
+    return ordersOf(task, call)
+        .filter(done::contains)
+        .map(Log.Order::address)
+        .findFirst()
+        .orElse("");
+  }
+
+  private void delete(String task) {
+    stage.delete(task);
+    log.forget(task);
+  }
+
+  private void rerun(String task, String call) {
+    Optional<Stage.Rerun> plan = stage.rerun(task, call);
+    if (plan.isEmpty()) {
+      terminate(log, stage, task);
+      return;
     }
-    stage.retry(task.id());
+    log.write(plan.get());
+    log.reruns.add(plan.get());
+    stage.views(task + ":earlier.").stream()
+        .map(Stage.View::id)
+        .filter(it -> !log.views.containsKey(it))
+        .forEach(log.archives::add);
   }
 
   private void freeKeys() {

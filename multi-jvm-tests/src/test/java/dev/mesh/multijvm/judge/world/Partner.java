@@ -81,7 +81,7 @@ final class Partner {
     return fails ? failure : "ok";
   }
 
-  private void carryOut(Log.Order order) {
+  void carryOut(Log.Order order) {
     synchronized (log) {
       boolean remembers = log.isRough() || log.node(order.address()).has(Option.TIMEOUT);
       if (!(remembers && undoneKeys.contains(order.key())) && keys.add(order.key())) {

@@ -96,7 +96,8 @@ public final class Play {
 
   /** Reads all views, and returns whether they show tasks at rest. */
   private boolean look() {
-    List<Stage.View> views = stage.views(log.play);
+    List<Stage.View> views =
+        stage.views(log.play).stream().filter(it -> !log.archives.contains(it.id())).toList();
     synchronized (log) {
       boolean isAtRest = stage.pace().skipsTime() || views.equals(lastViews);
       lastViews = views;
@@ -161,12 +162,7 @@ public final class Play {
   }
 
   private boolean isEnding(Stage.View task) {
-    return log.lastRuns().stream()
-        .filter(it -> it.task.equals(task.id()))
-        .anyMatch(
-            it ->
-                it.told.containsKey(it.frame)
-                    || it.entries.values().stream().anyMatch(call -> call.node().isIn(Place.UNDO)));
+    return log.lastRuns().stream().anyMatch(it -> it.task.equals(task.id()) && it.isEnding());
   }
 
   /** A caller who is told to ask again can only get a reply if the task can be retried. */

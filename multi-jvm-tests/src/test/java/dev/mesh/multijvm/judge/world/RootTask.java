@@ -47,16 +47,17 @@ record RootTask(String play, Node program, Dialect dialect, Stage stage) {
   }
 
   private ObjectNode task(ObjectNode frame) {
-    boolean isKept = program.has(Option.KEEP_ALIVE);
+
     ObjectNode setup =
         Json.of("play", play, "root", id())
+            .put("handles", program.words().contains(Option.HANDLE.word()))
             .put("tick", stage.pace().tick().toMillis())
             .put("timeout", stage.pace().stepTimeout().toMillis())
             .put("deadline", deadlineMillis());
     ArrayNode kinds = setup.putArray("kinds");
-    stage.otherDialects().forEach(it -> kinds.add(it.kind(isKept)));
+    stage.otherDialects().forEach(it -> kinds.add(it.kind(program)));
     frame.put("key", play + "k").set("setup", setup);
-    return Json.of("kind", dialect.kind(isKept), "frame", frame)
+    return Json.of("kind", dialect.kind(program), "frame", frame)
         .set("headers", Json.of(program.has(Option.INTERCEPTED) ? "tenant" : "customer", "acme"));
   }
 

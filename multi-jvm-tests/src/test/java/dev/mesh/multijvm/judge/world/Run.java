@@ -6,6 +6,7 @@ import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Dialect;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
+import dev.mesh.multijvm.judge.programs.Place;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -68,6 +69,21 @@ public final class Run {
 
   public boolean isOpen(Entry entry) {
     return !told.containsKey(entry.address());
+  }
+
+  /** Returns the time at which an unwind has ended. One during another ends with that one. */
+  public int endOfUnwind(Entry unwind) {
+    return told.values().stream()
+        .filter(it -> it.node().is(Call.UNWIND) && it.time() > unwind.time())
+        .mapToInt(Told::time)
+        .findFirst()
+        .orElse(Integer.MAX_VALUE);
+  }
+
+  /** Tells whether the handler has ended, or an undo has begun. */
+  public boolean isEnding() {
+    return told.containsKey(frame)
+        || entries.values().stream().anyMatch(it -> it.node().isIn(Place.UNDO));
   }
 
   public boolean hasUndo(Node node) {

@@ -5,6 +5,7 @@ import dev.mesh.multijvm.judge.programs.Dialect;
 import dev.mesh.multijvm.judge.programs.Event;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A test kit or a mesh, as its callers see it. Each call may throw {@link Refusal}. */
@@ -51,6 +52,9 @@ public interface Stage {
     }
   }
 
+  /** The call from which a task runs again, and the warnings of the plan. */
+  record Rerun(String from, List<String> warnings) {}
+
   /** The calls whose undos a termination skips, and the warnings of its plan. */
   record Termination(List<String> skips, List<String> warnings) {}
 
@@ -89,6 +93,16 @@ public interface Stage {
 
   /** Supplies a result, or a failure if the result is empty. */
   void supply(String task, String call, String result);
+
+  /** Runs a task again from a call. Returns nothing on a stage that lacks this repair. */
+  default Optional<Rerun> rerun(String task, String call) {
+    return Optional.empty();
+  }
+
+  /** Frees an id for the child of a rerun. */
+  default void delete(String task) {
+    throw new Refusal("this stage deletes no task");
+  }
 
   Termination terminate(String task);
 
