@@ -83,6 +83,7 @@ function unblocking({ blocked, head }) {
   const confirmSkip = async () => confirmed(`Skip ${head}? It cannot run again afterwards.`) ? await skip(head) && '' : '';
   return el('section', { 'data-key': head }, blocked && el('div.card.alert.is-bad',
     el('p', 'The head has failed, so no later task runs. Fix the cause and run it again, or go on without it.'),
+    el('p.quiet', 'A stuck head cannot be skipped. To go on without it, open the head, and terminate it.'),
     el('div.row', form('Run again', async () => await retry(head) && ''), form('Skip', confirmSkip))));
 }
 

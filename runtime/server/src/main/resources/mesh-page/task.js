@@ -82,7 +82,8 @@ function summary(it, peers) {
     it.stopping && el('p', 'It ends when its work has stopped and is undone.'),
     it.stuck && el('p', 'Its work is neither finished nor undone. Fix the cause and run it again, supply an outcome, or terminate it.'),
     skipped && el('p', el('strong', 'Terminated, and not undone: '), skipped.split(' ').map(showCall).join(', ')),
-    it.permanent && el('p', 'Its handler has said that a retry cannot help.'),
+    it.permanent && !it.stuck && el('p', 'Its handler has said that a retry cannot help.'),
+    it.retryRefusal && el('p', el('strong', 'The mesh refuses a retry: '), output(it.retryRefusal)),
     it.progress && el('p', el('strong', 'Progress: '), output(it.progress)),
     el('dl.facts',
       fact('Kind', el('a', { href: listAddress({ kind: it.kind }) }, it.kind)),
@@ -126,16 +127,18 @@ function actions(it) {
     if (!confirmed(`Cancel ${it.id}? It cannot run again afterwards.`)) return '';
     return await cancel(it.id) ? '' : 'The task has nothing to clean up.';
   };
-  const hasUnwound = it.steps?.some(step => step.name === 'unwind:');
+  const has = name => it.steps?.some(step => step.name === name);
+  const isProxy = has('call:');
+  const hasUndone = has('unwind:') || (has('cancelled:') && !it.stuck);
   return el('div.row.spread',
     isOpen(it) && !it.stopping && form('Cancel', async () => confirmed(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
-    isOpen(it) && it.kind !== VOTE_KIND && form('Send signal', send,
+    isOpen(it) && it.kind !== VOTE_KIND && !isProxy && form('Send signal', send,
       field('Signal', { name: 'name', value: it.awaitedSignals?.[0], required: true }),
       field('Value', { name: 'value', placeholder: 'text or JSON' })),
-    it.status === 'failed' && it.steps?.length > 0 && !hasUnwound && form('Cancel and clean up', undo),
-    it.status === 'failed' && form('Run again', async () => await retry(it.id) && ''),
+    it.status === 'failed' && it.steps?.length > 0 && !hasUndone && !isProxy && form('Cancel and clean up', undo),
+    it.status === 'failed' && !it.retryRefusal && form('Run again', async () => await retry(it.id) && ''),
     it.stuck && supplyForm(it.id),
-    (isOpen(it) || it.stuck) && repairButton('Terminate…', it.id, 'terminate'),
+    (isOpen(it) || it.stuck) && !isProxy && repairButton('Terminate…', it.id, 'terminate'),
     !isOpen(it) && !it.stuck && repairButton('Delete…', it.id, 'delete'));
 }
 

@@ -100,6 +100,11 @@ class PageIT {
   }
 
   @Test
+  void stuckTasks() throws Exception {
+    check(new StuckViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
   void keys() throws Exception {
     check(new KeyViews(browser, shared.mesh().orElseThrow(), shared.url()));
   }

@@ -288,7 +288,7 @@ public final class AlertRules {
         it.key(),
         "key '%s' is blocked: its task '%s' has failed, and no later one runs"
             .formatted(it.key(), it.head()),
-        "fix the cause, and then: mesh retry %1$s; or go on without that task: mesh skip %1$s"
+        "fix the cause, and then: mesh retry %1$s; or, if it is stuck, end it: mesh terminate %1$s; or else go on without that task: mesh skip %1$s"
             .formatted(ShellWords.operand(it.head())));
   }
 

@@ -8,7 +8,8 @@ import java.time.Instant;
  *
  * @param error the beginning of the error, without colours
  * @param group the id of the task's {@link FailureGroup}
- * @param isPermanent whether the handler has said that a retry cannot help
+ * @param isPermanent whether the handler has said that a retry cannot help. It has not for a stuck
+ *     task
  * @param hasKey whether the task has a key, which rules out a retry once the task has passed it on
  */
 public record FailedTask(
@@ -26,7 +27,7 @@ public record FailedTask(
         task.view().kind(),
         task.times().ended().orElse(task.times().submitted()),
         task.view().error().orElse(""),
-        task.isPermanentFailure(),
+        task.isPermanentFailure() && !task.view().isStuck(),
         task.metadata().turns().key().isPresent());
   }
 

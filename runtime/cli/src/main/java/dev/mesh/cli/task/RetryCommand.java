@@ -15,6 +15,7 @@ import dev.mesh.task.json.StepFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,6 +33,9 @@ import picocli.CommandLine.Spec;
 public final class RetryCommand implements Callable<Integer> {
   private static final String STORED_FAILURE =
       "mesh: step %2$s of task %1$s does not run again, because the handler has gone on from its failure; to run it again, use 'mesh repair rerun %1$s --from %2$s'";
+
+  private static final Set<EntryKind> UNDO_MARKS =
+      Set.of(EntryKind.UNWIND, EntryKind.UNWIND_CALL, EntryKind.UNDONE);
 
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;
@@ -153,13 +157,18 @@ public final class RetryCommand implements Callable<Integer> {
   }
 
   /**
-   * Names the latest step whose failure a retry keeps, because a fix of it would have no effect.
+   * Names the latest step whose failure a retry keeps, because a fix of it would have no effect. No
+   * rerun can go on from a failure that undos have followed.
    */
   private void reportStoredFailure(TaskView task) {
     task.output().steps().stream()
         .map(TaskView.Step::name)
-        .filter(it -> it.matches(EntryKind.FAILED.entry("[^:]+")))
+        .filter(
+            it ->
+                it.matches(EntryKind.FAILED.entry("[^:]+"))
+                    || UNDO_MARKS.contains(EntryKind.of(it)))
         .reduce((earlier, later) -> later)
+        .filter(EntryKind.FAILED::matches)
         .map(it -> EntryKind.FAILED.subjectOf(it))
         .map(step -> STORED_FAILURE.formatted(task.id(), step))
         .ifPresent(mesh.console()::report);

@@ -92,12 +92,21 @@ public final class SerialCommand implements Runnable {
         : String.join("\n", table.lines()) + (more > 0 ? "\nand %d more".formatted(more) : "");
   }
 
-  private static String textOf(KeyStatus key) {
+  private String remedyFor(String head) {
+    return mesh.tasks().get(head).value().isStuck()
+        ? " (stuck: retry it, or terminate it)"
+        : " (failed: retry it, or skip it)";
+  }
+
+  private String textOf(KeyStatus key) {
     List<String> lines = new ArrayList<>();
     lines.add(
         "head:    "
             + key.head().orElse("none")
-            + (key.blocked() ? " (failed: retry it, or skip it)" : ""));
+            + key.head()
+                .filter(any -> key.blocked() && !mesh.json())
+                .map(this::remedyFor)
+                .orElse(""));
     lines.add("waiting: " + key.waiting());
     key.next().forEach(it -> lines.add("         " + it));
     key.expires().ifPresent(it -> lines.add("expires: " + it));

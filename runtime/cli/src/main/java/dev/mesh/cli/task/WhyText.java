@@ -9,6 +9,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
 import dev.mesh.client.operator.TaskBids;
 import dev.mesh.protocols.ShellWords;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.Refusal;
@@ -16,11 +17,14 @@ import java.util.Optional;
 
 /** Prints the answer to {@code mesh task --why}: one line about the task, and then its bids. */
 final class WhyText {
+  private static final String CANCEL = "let the undos begin          mesh cancel %s";
+  private static final String RERUN =
+      "repeat a call of an undo     mesh repair rerun %s --from CALL";
   private static final String WAYS_OUT =
       """
       The task's work is neither finished nor undone. The ways out:
         fix the cause, and go on     mesh retry %1$s
-        let the undos begin          mesh cancel %1$s
+        %2$s
         say how a call has ended     mesh repair supply %1$s CALL --result JSON (or --failure MESSAGE)
         end it, and undo nothing     mesh terminate %1$s""";
 
@@ -29,7 +33,11 @@ final class WhyText {
   static void print(ClientOptions mesh, Reply<TaskView> task) {
     mesh.printUnlessJson(TaskText.explain(mesh, task.value()));
     if (task.value().isStuck() && !mesh.json()) {
-      mesh.console().report(WAYS_OUT.formatted(ShellWords.operand(task.value().id())));
+      String id = ShellWords.operand(task.value().id());
+      mesh.console()
+          .report(
+              WAYS_OUT.formatted(
+                  id, isUndoing(task.value()) ? RERUN.formatted(id) : CANCEL.formatted(id)));
     }
     if (!mesh.json()) {
       reportUnread(mesh, task.value());
@@ -44,6 +52,11 @@ final class WhyText {
               }
             });
     mesh.printIfJson(task.json());
+  }
+
+  /** Returns whether the ending has begun, after which a cancel changes nothing. */
+  private static boolean isUndoing(TaskView task) {
+    return task.output().steps().stream().anyMatch(it -> EntryKind.UNWIND.matches(it.name()));
   }
 
   private static void reportUnread(ClientOptions mesh, TaskView task) {
