@@ -58,6 +58,7 @@ async function propose(id, repair) {
   const send = more => post({ force, ...more });
   async function carryOut({ reason }) {
     await send({ check: plan.check, reason: reason.trim() || undefined });
+    dialog.close();
     location.assign(action === 'delete' ? '#/tasks' : taskAddress(plan.task));
   }
   const dialog = el('dialog.card', { onclose: () => dialog.remove(), 'aria-label': 'Preview of the repair' },

@@ -1,13 +1,16 @@
 package dev.mesh.multijvm.page;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mesh.Mesh;
 import dev.mesh.multijvm.support.Browser;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import java.io.IOException;
+import java.util.List;
 
 /** Takes each way out that the view of a stuck task offers. */
 final class StuckViews extends Views {
@@ -46,20 +49,22 @@ final class StuckViews extends Views {
     assertLacks("a retry cannot help");
     browser.press("Terminate…");
     confirm("Terminated, and not undone");
-    delete();
 
     openStuck("bike-2");
     browser.enter("result", "null");
     browser.enter("entry", "lock");
     confirm(UNDONE);
-    delete();
 
     openStuck("bike-3");
     isJammed = false;
     browser.press("Run again");
     browser.awaitText(UNDONE);
     assertFalse(browser.text().lines().anyMatch("Run again"::equals));
-    delete();
+
+    // Other views count the failed tasks.
+    browser.open("about:blank");
+    List.of("bike-2", "bike-3")
+        .forEach(it -> mesh.workflows().task(RENT, it).repair(TaskRepair.delete()));
   }
 
   private void openStuck(String id) {
@@ -76,12 +81,6 @@ final class StuckViews extends Views {
     browser.awaitText("Change nothing");
     browser.press("Confirm");
     browser.awaitText(outcome);
-  }
-
-  /** Other views count the failed tasks. */
-  private void delete() {
-    browser.awaitText("Delete…");
-    browser.press("Delete…");
-    confirm("Show all stuck tasks");
+    await().pollInSameThread().until(() -> !browser.text().contains("Change nothing"));
   }
 }
