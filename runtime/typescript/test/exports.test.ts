@@ -151,3 +151,21 @@ test("other files are refused", async () => {
   }
   await assert.rejects(new WorkflowKit().replay(join(folder, "missing")), /ENOENT/);
 });
+
+test("a replay goes on behind an added undo, and finds a signal at the end of a wide wait", async () => {
+  const history = { "mesh.exact": "true", pay: "1", "unwind:1": "", mail: "1", "note:": "signal:go" };
+  const { claim, ...rest } = task("wide", history, ["go"]) as { claim: Claimed };
+  write({ claim: { ...claim, level: 5 }, ...rest });
+  const replay = (last: string) => {
+    const kit = new WorkflowKit();
+    kit.worker.handle(kind("order", { exact: true }), async (_, it) => {
+      await it.step("pay", () => 1, { undo: () => it.step("refund", () => 1) });
+      await it.unwind();
+      await it.step("mail", () => 1);
+      await Promise.all(Array.from({ length: 200 }, (_, index) => it.signal(index < 199 ? `other${index}` : last)));
+    });
+    return kit.replay(file);
+  };
+  assert.equal((await replay("go")).passed, 1);
+  await assert.rejects(replay("ok"), /waits for the signal 'go'/);
+});

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { kind, NoReply, type RunningStep, type SagaContext, type SagaHandler, Worker } from "../src/index.js";
 import type { WorkflowKit } from "../src/testing/index.js";
-import { atPeer, direct, unique } from "./peer.js";
+import { atPeer, direct, through, unique, until } from "./peer.js";
 import { book, decline, ledgerAt, order, part, testInKit, undone } from "./saga-kit.js";
 
 const patient = kind("order", { exact: true, undoGrace: "1h" });
@@ -86,6 +86,22 @@ for (const [what, rest, expected] of [
     assert.deepEqual([log, (await kit.client.task("o:seat").describe()).status], [expected, expected.length ? "completed" : "cancelled"]);
   });
 }
+
+test("a child that is cancelled before its first entry stays open at a peer, and its first step is aborted", atPeer, async (t) => {
+  const [trip, fly] = [kind(unique(), { exact: true }), kind(unique(), { exact: true })];
+  const [id, log] = [unique(), []];
+  let checks = 0;
+  const [client] = await through(t, (line) => void (line.includes("?ids=") && checks++));
+  const worker = new Worker(client).handle(fly, async (_, task) => {
+    await direct.task(id).cancel();
+    checks = 0;
+    await until(() => checks > 1); // the worker has seen that the task is stopping
+    return task.step("book", ({ signal }) => once(signal, "abort").then(() => "4A"));
+  }).handle(trip, async (_, task) => [await task.child("seat", fly, 1, undone(task, log, "seat")), await task.sleep("1d")]).start();
+  t.after(() => worker.stop());
+  await assert.rejects(direct.run(trip, 1, { id }), /cancelled/);
+  assert.deepEqual(log, ["seat"]);
+});
 
 // -- work that stands
 

@@ -121,7 +121,7 @@ export class Scheduler {
       const task = [...ledger.open].find((it) => this.handlerOf(it.kind) && !ledger.obstacle(it));
       if (task) {
         work += WORK_OF_A_RUN + task.history.size;
-        if (work > MAX_WORK) fail(`task '${task.id}' runs again and again; test an endless workflow with runFor()`);
+        if (work > MAX_WORK) fail(`task '${task.id}' runs again and again; test an endless workflow with runFor(), and one with many hundreds of waits at a real peer`);
         await this.#run(task);
         return true;
       }

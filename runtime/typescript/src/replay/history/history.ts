@@ -140,7 +140,7 @@ export class History {
 
   /** Reads the events that have happened during this run. */
   async refresh(): Promise<void> {
-    this.hasReadCancel = this.host.run.orders?.isCancelled === true;
+    this.hasReadCancel ||= this.lacksCancel;
     while (this.addPage(await this.host.ask(() => this.host.run.read(this.raw.length))));
   }
 
@@ -196,9 +196,10 @@ export class History {
     return this.host.mode.marksHistory && (this.hasRequestedExact || this.has(EXACT));
   }
 
-  /** Whether the mesh has told of a cancel that the run has yet to read. */
+  /** Whether the mesh has told of a cancel that the run has yet to read. The cancel of a child with an undo gets its entry only behind `mesh.exact`. */
   get lacksCancel(): boolean {
-    return this.host.run.orders?.isCancelled === true && this.host.mode.isExact && !this.hasReadCancel && !this.has(CANCEL.entry);
+    const { isBegunStored, mode, run } = this.host;
+    return run.orders?.isCancelled === true && mode.isExact && isBegunStored && !this.hasReadCancel && !this.has(CANCEL.entry);
   }
 
   /** Whether no earlier run has come further than this one. */

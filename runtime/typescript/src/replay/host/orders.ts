@@ -1,6 +1,6 @@
 /** The news that a worker has for a run while that run works. Only an exact run follows them. */
 export class Orders {
-  /** Whether the mesh has said that the history has `cancel:`. */
+  /** Whether the mesh has said that the task is stopping. */
   isCancelled = false;
   /** Whether the worker stops, so that the run begins no more steps. */
   isHandingOver = false;
@@ -8,7 +8,6 @@ export class Orders {
   onCancel: (() => void) | undefined;
 
   noteCancel(): void {
-    if (this.isCancelled) return;
     this.isCancelled = true;
     this.onCancel?.();
   }
