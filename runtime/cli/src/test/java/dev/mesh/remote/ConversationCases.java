@@ -63,6 +63,24 @@ abstract class ConversationCases extends RemoteFixture {
   }
 
   @Test
+  void theCallerOfAnUndoneTaskLearnsThatNoReplyWillCome() {
+    Request<Integer, Integer> pay = Request.of("pay", Integer.class, Integer.class);
+    Kind<Void, Integer> till = Kind.of("undone-till", Void.class, Integer.class).exact().retries(0);
+    try (Workflows workflows = RemoteWorkflows.at(url())) {
+      workflows.handle(
+          till,
+          (none, steps) -> {
+            steps.request(pay);
+            steps.step(Step.of("book", Integer.class, () -> 1).undo(was -> {}));
+            throw new IllegalStateException("declined");
+          });
+      TaskHandle<Integer> task = workflows.start(till.task(null));
+
+      assertThrows(TasksException.NoReply.class, () -> task.request(pay, 7, "r1"));
+    }
+  }
+
+  @Test
   void theTimeToLiveOfAnExactKindSparesTheStateOfAnother() {
     Kind<Integer, Integer> book = Kind.of("ttl-book", Integer.class, Integer.class);
     Kind<Integer, Integer> ping = Kind.of("ttl-ping", Integer.class, Integer.class).exact();

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.history.Continuation;
@@ -24,6 +25,7 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
@@ -100,6 +102,7 @@ public final class EndingSimulation {
       move();
       check();
     }
+    checkIndexOfStops();
     isCalm = true;
     for (int round = 0; !unfinished().isEmpty(); round++) {
       assertTrue(
@@ -111,6 +114,21 @@ public final class EndingSimulation {
       check();
     }
     return mesh.tasks().stream().map(it -> it.record().toBytes()).toList().hashCode();
+  }
+
+  private void checkIndexOfStops() {
+    if (Behaviour.HISTORY_RESERVE.isAt(mesh.level)) {
+      for (TaskRow task : mesh.tasks()) {
+        boolean isStopping =
+            mesh.tasks().stream()
+                .anyMatch(it -> it.id().equals(task.id()) && it.record().isStopping());
+        Answer.AtRisk risks = (Answer.AtRisk) mesh.call(task.id(), ListCall.GetRisks::new);
+        assertEquals(
+            isStopping,
+            risks.stopping().stream().anyMatch(it -> it.id().equals(task.id())),
+            task.id());
+      }
+    }
   }
 
   private List<TaskRow> unfinished() {
