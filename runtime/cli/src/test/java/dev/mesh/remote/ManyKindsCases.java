@@ -117,6 +117,15 @@ abstract class ManyKindsCases extends RemoteFixture {
   }
 
   @Test
+  void exactKindsAreDeclaredAtOnceWithoutAThreadForEach() {
+    start(proxy.url());
+
+    until(() -> proxy.requests.stream().anyMatch(it -> it.contains(kind(A) + "/exact")));
+
+    assertEquals(List.of(), threads("mesh-worker-[0-9]+"));
+  }
+
+  @Test
   void idleKindsShareOneThreadAndCloseSingly() {
     start(url());
     until(() -> threads("mesh-worker-claims").size() == 1);

@@ -59,7 +59,7 @@ final class Claims {
     boolean isFirst = handlers.isEmpty();
     boolean isNew = handlers.put(kind, handler) == null;
     if (handler instanceof KindHandler<?, ?> typed && typed.kind().isExact()) {
-      pool.execute(() -> declarations.declareExactEarly(kind));
+      shared.declarer.execute(() -> declarations.declareExactEarly(kind));
     }
     if (isFirst) {
       startLoop();

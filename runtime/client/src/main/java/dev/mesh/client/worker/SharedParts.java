@@ -7,8 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -29,6 +32,17 @@ final class SharedParts {
   final String instance;
   final Sessions sessions;
   final Strays strays;
+
+  /** Declares new kinds one after the other, on a thread that ends when it is idle. */
+  final ExecutorService declarer =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          1,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          RemoteWorker.daemons("mesh-worker-kinds-"),
+          new ThreadPoolExecutor.DiscardPolicy());
 
   private final Map<Claims, NestedWaits> workers = new ConcurrentHashMap<>();
   private final Map<Integer, IdleKinds> idleBySlots = new ConcurrentHashMap<>();
@@ -73,6 +87,7 @@ final class SharedParts {
     if (workers.isEmpty()) {
       sessions.closeAll();
       checks.shutdownNow();
+      declarer.shutdownNow();
     }
   }
 
