@@ -340,8 +340,7 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
   }).report;
   assert.ok(report);
   await run.store(report.steps);
-  // This library cannot see whether a failed listener skips a clean-up, so it always warns.
-  return { trace: trace.filter((it) => !it.includes("clean-up has not run")), end: lineOfEnd(report) };
+  return { trace, end: lineOfEnd(report) };
 }
 
 const files = readdirSync(SUITE).filter((it) => it.endsWith(".json"));

@@ -133,7 +133,7 @@ export class Listeners {
 
   /** No `finally` can run without its `catch`, which must not see a listener's failure. So the run cannot know whether there is a clean-up. */
   warnOfSkippedCleanUp(): void {
-    if (!this.failure) return;
+    if (!this.failure || !this.flow.host.isAtLevel5) return;
     this.flow.values.warnings.add(
       `a listener of '${this.failure.signal}' has failed, so the handler's clean-up has not run, if it has one; catch the failure inside the listener, or give the work an undo`,
     );
