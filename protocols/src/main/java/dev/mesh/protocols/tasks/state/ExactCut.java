@@ -55,8 +55,7 @@ record ExactCut(TaskRecord task, Cut cut) {
   List<String> unprotected() {
     History whole = task.history();
     return cut.again().stream()
-        .filter(
-            it -> EntryKind.of(it).isChild() ? whole.has(it) : Undos.startsAtMostOnce(whole, it))
+        .filter(it -> EntryKind.of(it).isChild() || Undos.startsAtMostOnce(whole, it))
         .toList();
   }
 

@@ -64,6 +64,7 @@ final class Hazards {
           Stream.of(
                   ofCut(),
                   present(workingStep(), sameId(), detachedChild(), leftovers.below(task, cut)),
+                  takenIds(),
                   Audience.ofRerun(state, task))
               .flatMap(List::stream)
               .toList();
@@ -150,8 +151,34 @@ final class Hazards {
         .filter(it -> !cut.history().has(EntryKind.FAILED.entry(it)))
         .findFirst()
         .map(
-            "step '%s' has done a part of its work, and starts again without its checkpoint; undo that part by hand, too, or retry the task, which resumes the step"
-                ::formatted);
+            it ->
+                "step '%s' has done a part of its work, and starts again without its checkpoint; undo that part by hand, too%s"
+                    .formatted(
+                        it, staysFailed(it) ? "" : ", or retry the task, which resumes the step"));
+  }
+
+  private boolean staysFailed(String step) {
+    return state.has(Behaviour.TRUE_ADVICE) && task.history().has(EntryKind.FAILED.entry(step));
+  }
+
+  /** Names the children whose own ids their replacements need. */
+  private List<String> takenIds() {
+    return task.history().entries().stream()
+        .skip(cut.position())
+        .filter(
+            it ->
+                exact.isPresent()
+                    && state.has(Behaviour.TRUE_ADVICE)
+                    && Started.Child.isStoredIn(it))
+        .limit(RepairPlanner.MAX_NAMED)
+        .flatMap(it -> state.tasks.findRecord(Started.Child.of(it).id()).stream())
+        .flatMap(it -> it.content().readQueueing().called().stream())
+        .flatMap(it -> it.queueing().ownId().stream())
+        .map(
+            it ->
+                "a new child cannot get the id '%s' while the earlier child is kept; delete that task first"
+                    .formatted(it.id()))
+        .toList();
   }
 
   private Optional<String> workingStep() {

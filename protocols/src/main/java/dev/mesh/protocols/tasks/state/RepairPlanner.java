@@ -319,7 +319,7 @@ public final class RepairPlanner {
           exact.unprotected().stream()
               .limit(MAX_NAMED)
               .map(
-                  "'%s' runs again, and may have its effect twice; take its first effect back by hand"
+                  "'%s' runs again, and may have its effect twice; take back by hand what its first run has left"
                       ::formatted)
               .toList());
     }

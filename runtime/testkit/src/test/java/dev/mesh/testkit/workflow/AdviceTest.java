@@ -148,6 +148,24 @@ class AdviceTest extends KitFixture {
   }
 
   @Test
+  void aPlanOffersNoRetryForTheCheckpointOfAStoredFailure() {
+    expire(
+        steps ->
+            reporting(
+                steps,
+                Step.resumable(
+                    "refund",
+                    String.class,
+                    checkpoint -> {
+                      checkpoint.save(1);
+                      throw new IOException("the bank is down");
+                    })));
+    assertLinesMatch(
+        List.of(".*without its checkpoint; undo that part by hand, too"),
+        sale.planRepair(TaskRepair.rerunFrom("refund")).warnings());
+  }
+
+  @Test
   void aRerunInsideUnwindKeepsTheCancel() {
     start(
         (none, steps) -> {
@@ -194,11 +212,16 @@ class AdviceTest extends KitFixture {
   private void expireWithChild(String form) {
     var keyed = form.contains("key") ? BACK.task(null).key("account") : BACK.task(null);
     var child = form.contains("id") ? keyed.id("own") : keyed;
-    expire(steps -> steps.start("back", child).get());
+    expire(
+        steps ->
+            (form.equals("detached")
+                    ? steps.startDetached("back", child)
+                    : steps.start("back", child))
+                .get());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"plain", "key", "id", "key and id"})
+  @ValueSource(strings = {"plain", "key", "id", "key and id", "detached"})
   void aRetryOfTheNamedChildRunsTheRealOne(String form) {
     expireWithChild(form);
     assertAdvice(RETRY_CHILD);
@@ -219,7 +242,10 @@ class AdviceTest extends KitFixture {
                         .undo(was -> steps.step("void", () -> bookings.remove(was.key())))));
     expireWithChild(form);
     assertAdvice(RETRY_CHILD);
+    String plan = sale.planRepair(TaskRepair.rerunFrom("back")).warnings().toString();
+    assertContains("'child:back' runs again", plan);
     if (ownId != null) {
+      assertContains("cannot get the id '%s'".formatted(ownId), plan);
       retry("t:back");
       assertContains(
           "delete that task, and run its parent again", kit.view("t:back").warnings().get(0));

@@ -27,12 +27,25 @@ record UndoAdvice(RunHistory history, StartedCalls started, StartedCall undone, 
         own.stream()
             .filter(it -> sources.contains(it.name))
             .findFirst()
+            .or(() -> detachedAmong(sources))
             .or(() -> lastFailed(own).filter(it -> !isStored(it)))
             .map(this::remedyFor)
             .orElse(
                 RETRY
                     + "; if the cause is the stored outcome of a call, run this task again from that call");
     return " (in the undo of %s; %s)".formatted(undone.name, remedy);
+  }
+
+  /** The run keeps no call for a child that the handler has detached. */
+  private Optional<StartedCall> detachedAmong(List<String> sources) {
+    return sources.stream()
+        .filter(it -> EntryKind.of(it).isChild() && !isStarted(it))
+        .findFirst()
+        .map(it -> new StartedCall.Child(it, /* isShielded= */ true));
+  }
+
+  private boolean isStarted(String call) {
+    return started.all().stream().anyMatch(it -> it.name.equals(call));
   }
 
   private Optional<StartedCall> lastFailed(List<StartedCall> calls) {
@@ -77,6 +90,6 @@ record UndoAdvice(RunHistory history, StartedCalls started, StartedCall undone, 
   private String nameOf(StartedCall call) {
     String brief =
         EntryKind.CHILD.matches(call.name) ? EntryKind.CHILD.subjectOf(call.name) : call.name;
-    return started.all().stream().anyMatch(it -> it.name.equals(brief)) ? call.name : brief;
+    return isStarted(brief) ? call.name : brief;
   }
 }
