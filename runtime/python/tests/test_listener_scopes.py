@@ -90,6 +90,17 @@ class InKit(Case):
         self.task.signal("add", "south")
         self.check("completed", "nobody nobody")
 
+    def test_a_signal_behind_the_cancel_does_not_beat_the_last_time_out(self) -> None:
+        async def order(task: Any) -> None:
+            with contextlib.suppress(TimeoutError):
+                await got(task.signal("late", 1))
+            self.task.cancel()
+            self.task.signal("late", id="once")
+
+        self.kit.checks = False
+        self.start(order)
+        self.check("completed", "", "1 unread signals")
+
     def test_the_last_of_1000_listeners_wakes_its_task(self) -> None:
         async def order(task: Any) -> list[int]:
             heard: list[int] = []

@@ -345,6 +345,26 @@ class AtPeer(PeerCase):
         self.cancel(task)
         await asyncio.Event().wait()
 
+    def test_a_child_without_entries_completes_or_gets_the_cancel_in_its_first_step(self) -> None:
+        async def wait() -> None:
+            await asyncio.Event().wait()
+
+        async def fly(task: Any) -> None:
+            self.client.cancel(task.id.partition(":")[0])
+            until(lambda: self.client.get(task.id).get("stopping"))
+            task._flow.run.confirm()
+            if has_step:
+                await got(task.step("wait", wait))
+
+        async def trip(task: Any) -> None:
+            await got(task.child("seat", flight, undo=self.undo(task, "seat")))
+            await got(task.signal("never"))
+
+        flight = self.deploy(fly, "fly")
+        for has_step in (False, True):
+            self.start(trip)
+            self.check("cancelled", "" if has_step else "-seat")
+
     def test_a_try_ends_within_its_grace(self) -> None:
         async def pay(task: Any) -> None:
             self.cancel(task)

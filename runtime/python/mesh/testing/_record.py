@@ -339,7 +339,7 @@ class _Record:
     def take_late_signal(self) -> bool:
         """Lets a signal win against the time-out on which the run has ended. Returns whether there is one."""
         note = self._wait_note()
-        if note.lapsed and note.lapsed not in self.history:
+        if note.lapsed and note.lapsed not in self.history and not self.stops_as:
             for name in self.history:
                 if name in note.awaited[1:] and not self._is_aside(name):
                     self.store(note.lapsed, name.encode())

@@ -111,6 +111,7 @@ class _Run:
         self._keeper = keeper
         self._is_lost = False
         self._is_cancelling = False
+        self._is_told_of_cancel = False
         self._process = os.getpid()
         self._lock = threading.Lock()
         self._users = 1  # the handler, and each parallel step that works
@@ -151,8 +152,9 @@ class _Run:
         return self._is_lost or self._is_cancelling
 
     def note_stopping(self) -> None:
-        was_stopping, self.is_stopping = self.is_stopping, True
-        if not was_stopping and (on_stopping := self.on_stopping):
+        """Passes each word on until the mesh knows of steps, because it puts off the cancel of a child till then."""
+        was_told, self._is_told_of_cancel, self.is_stopping = self._is_told_of_cancel, self.is_begun_stored, True
+        if not was_told and (on_stopping := self.on_stopping):
             on_stopping()
 
     def _heed(self, answer: Any) -> Any:
