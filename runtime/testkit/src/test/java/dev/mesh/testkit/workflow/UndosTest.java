@@ -114,6 +114,24 @@ class UndosTest extends SagaFixture {
   }
 
   @Test
+  void aCancelIsReplayedPastTheFailureOfAnUnwoundStep() {
+    start(
+        EXACT,
+        (it, steps) -> {
+          var room = steps.start(failing("room", 0));
+          steps.unwind();
+          try {
+            return room.get();
+          } catch (Cancelled e) {
+            return steps.step(booking(steps, "tent", 0)) + steps.signal(GO);
+          }
+        });
+
+    assertEquals(TaskStatus.CANCELLED, cancel());
+    assertEffects("tent", "untent");
+  }
+
+  @Test
   void aChildUndoesItselfBeforeItsFailedParentDoes() {
     kit.workflows()
         .handle(FLIGHT, (it, steps) -> steps.step(booking(steps, "seat", 0)) + steps.signal(GO));

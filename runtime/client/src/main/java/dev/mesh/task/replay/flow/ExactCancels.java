@@ -6,6 +6,7 @@ import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.host.RunTexts;
+import dev.mesh.task.steps.Cancelled;
 import java.util.List;
 import java.util.Optional;
 
@@ -50,14 +51,23 @@ public record ExactCancels(
       Awaitable awaited, Optional<Integer> result, Optional<Integer> failure) {
     if (started.isUnknown(awaited)) {
       return result.or(() -> failure);
-    } else if (awaited instanceof StepWork) {
-      return result;
+    } else if (awaited instanceof StepWork step) {
+      return result.or(() -> failure.filter(any -> wasUnwoundEarlier(step)));
     }
     // The cancel came before any later event, and has caused the later failures of children.
     int cancel = history.positionOf(EntryKind.CANCEL.entry());
     return result
         .filter(it -> EntryKind.of(awaited.entry()).isChild() || it < cancel)
         .or(() -> failure.filter(it -> it < cancel));
+  }
+
+  /**
+   * The failure that {@code unwind} gives a step is never stored, but earlier runs have gone on
+   * from it.
+   */
+  private boolean wasUnwoundEarlier(StepWork step) {
+    return step.failure.filter(it -> it.thrown() instanceof Cancelled).isPresent()
+        && (!history.isReplayed() || history.waitAhead.distantEntry().isPresent());
   }
 
   /**
