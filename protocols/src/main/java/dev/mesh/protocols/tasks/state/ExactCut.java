@@ -44,21 +44,6 @@ record ExactCut(TaskRecord task, Cut cut) {
         && Undos.startOfCurrent(task.history()) <= cut.position();
   }
 
-  /**
-   * Returns whether the first call that runs again has no result, and so may have had its effect.
-   */
-  boolean isFromFailure() {
-    return cut.again().stream().limit(1).anyMatch(it -> Cut.isWork(it) && !task.history().has(it));
-  }
-
-  /** Returns the calls that run again, and whose second effect no idempotency key prevents. */
-  List<String> unprotected() {
-    History whole = task.history();
-    return cut.again().stream()
-        .filter(it -> EntryKind.of(it).isChild() || Undos.startsAtMostOnce(whole, it))
-        .toList();
-  }
-
   /** Says why the kept work may be undone, as the rest of a sentence about the task. */
   Optional<String> objection() {
     History whole = task.history();

@@ -72,14 +72,8 @@ public final class RepairPlanner {
    * @param cut the history with which the task or its copy goes on, and the open children to cancel
    * @param failed the failed children that are cut off, and that a retry of many must leave out
    * @param compensating the open children that are cut off, and that the next run waits for
-   * @param keepsSeed whether the steps that run again keep their idempotency keys
    */
-  public record Planned(
-      RepairPlan plan,
-      Cut cut,
-      List<String> failed,
-      List<String> compensating,
-      boolean keepsSeed) {}
+  public record Planned(RepairPlan plan, Cut cut, List<String> failed, List<String> compensating) {}
 
   private final LedgerState state;
   private final String id;
@@ -88,7 +82,6 @@ public final class RepairPlanner {
   private final List<String> skips = new ArrayList<>();
   private final List<String> failed = new ArrayList<>();
   private final List<String> compensating = new ArrayList<>();
-  private boolean keepsSeed;
 
   private RepairPlanner(LedgerState state, String id, Repair repair) {
     this.state = state;
@@ -313,10 +306,10 @@ public final class RepairPlanner {
           "undoes its work at that point, which no copy may do; copy it from an earlier call");
       return copied(history, !Undos.pending(history).isEmpty());
     }
-    keepsSeed = exact.resumesUndo(state) && exact.isFromFailure();
-    if (keepsSeed) {
+    if (exact.resumesUndo(state)) {
       warnings.addAll(
-          exact.unprotected().stream()
+          exact.cut().again().stream()
+              .filter(Cut::isWork)
               .limit(MAX_NAMED)
               .map(
                   "'%s' runs again, and may have its effect twice; take back by hand what its first run has left"
@@ -480,7 +473,6 @@ public final class RepairPlanner {
             skipped),
         cut,
         failed,
-        compensating,
-        keepsSeed);
+        compensating);
   }
 }

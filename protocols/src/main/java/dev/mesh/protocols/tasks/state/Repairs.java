@@ -209,7 +209,7 @@ final class Repairs {
     } else if (!old.isOpen()) {
       restart(old);
     }
-    cut(id, planned, notes);
+    cut(id, planned.cut(), notes);
     if (isCareful()) {
       notification.ifPresent(it -> state.followers.notifyAgain(id, it));
       state.holds.awaitEarlierRun(
@@ -230,8 +230,7 @@ final class Repairs {
         .orElse(cut);
   }
 
-  private void cut(String id, RepairPlanner.Planned planned, List<String> notes) {
-    Cut cut = planned.cut();
+  private void cut(String id, Cut cut, List<String> notes) {
     TaskRow task = state.find(id).orElseThrow();
     TaskRow next = withoutAddedTags(fenced(task)).with(withKeyOf(task, cut.history()));
     next = next.with(withStopOfHistory(next.record()));
@@ -242,11 +241,9 @@ final class Repairs {
     // a clean-up.
     next = task.record().history().hasBegun() ? next.continued() : next;
     next = state.workflows.retried(next);
-    if (!planned.keepsSeed()) {
-      next =
-          next.with(
-              state.workflows.seeded(next.record(), task.record().seed().rerun(id, entry.wall())));
-    }
+    next =
+        next.with(
+            state.workflows.seeded(next.record(), task.record().seed().rerun(id, entry.wall())));
     for (String note : notes) {
       next = noted(next, note);
     }

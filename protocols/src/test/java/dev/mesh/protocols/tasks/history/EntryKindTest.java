@@ -54,6 +54,7 @@ class EntryKindTest {
           EntryKind.CLEARED,
           EntryKind.ARRIVAL,
           EntryKind.EARLY,
+          EntryKind.REPEATS,
           EntryKind.WHOLE_QUEUE,
           EntryKind.CLEANUP,
           EntryKind.AWAITED,

@@ -105,6 +105,16 @@ class AdviceTest extends KitFixture {
     kit.runFor(HOUR);
   }
 
+  /** A rerun has new idempotency keys, so the operator heeds its plan. */
+  private void rerunRefund() {
+    TaskRepair rerun = TaskRepair.rerunFrom("refund");
+    assertContains(
+        "'refund' runs again, and may have its effect twice; take back by hand",
+        sale.planRepair(rerun).warnings().get(0));
+    bookings.clear();
+    sale.repair(rerun);
+  }
+
   private static void reporting(Steps steps, Step<String> step) throws Exception {
     try {
       steps.step(step);
@@ -140,10 +150,10 @@ class AdviceTest extends KitFixture {
   }
 
   @Test
-  void aRerunFromAStoredFailureKeepsTheIdempotencyKeys() {
+  void aRerunGoesOnFromAStoredFailure() {
     expire(steps -> reporting(steps, refund(steps)));
     assertAdvice("fix the cause, and run this task again from 'refund'");
-    assertEquals(List.of(), sale.repair(TaskRepair.rerunFrom("refund")).warnings());
+    rerunRefund();
     assertBalanced(TaskStatus.EXPIRED);
   }
 
@@ -161,7 +171,10 @@ class AdviceTest extends KitFixture {
                       throw new IOException("the bank is down");
                     })));
     assertLinesMatch(
-        List.of(".*without its checkpoint; undo that part by hand, too"),
+        List.of(
+            ".*without its checkpoint; undo that part by hand, too",
+            "'refund' runs again.*",
+            "'report' runs again.*"),
         sale.planRepair(TaskRepair.rerunFrom("refund")).warnings());
   }
 
@@ -176,7 +189,7 @@ class AdviceTest extends KitFixture {
     sale.cancel();
     kit.runFor(HOUR);
     assertAdvice("fix the cause, and run this task again from 'refund'");
-    sale.repair(TaskRepair.rerunFrom("refund"));
+    rerunRefund();
     assertBalanced(TaskStatus.CANCELLED);
   }
 
@@ -189,8 +202,7 @@ class AdviceTest extends KitFixture {
     assertContains(
         "gets stuck again",
         sale.planRepair(TaskRepair.supply("refund", bytes("null"))).warnings().get(0));
-    assertContains(
-        "'refund' runs again", sale.repair(TaskRepair.rerunFrom("refund")).warnings().get(0));
+    rerunRefund();
     assertBalanced(TaskStatus.EXPIRED);
   }
 
