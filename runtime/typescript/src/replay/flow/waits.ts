@@ -175,7 +175,7 @@ export class FirstWait implements Wait<number> {
     flow.checkPlace(winner);
     for (const it of this.sources) {
       if (it instanceof Step && it.isGivenUp) flow.steps.want(it); // as the run did that has waited here
-      it.isWanted = it === winner && !(it instanceof ChildTask && it.isStopped);
+      it.isWanted = it === winner && !(it instanceof ChildTask && it.isStopped && flow.host.isAtLevel5);
     }
     winner.isKnown = true;
     return this.sources.indexOf(winner);
