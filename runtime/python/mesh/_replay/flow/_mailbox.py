@@ -187,7 +187,7 @@ class _Mailbox:
     def _sheds_shield(self, listener: _Listener) -> bool:
         """Returns whether a new call of a listener is outside the uncancellable() of the waits that it pauses."""
         position, signal = self._history.position, listener.next._entry()
-        is_after_cancel = self._cancels.is_seen or 0 <= position(_EntryKind.CANCEL.entry()) < position(signal)
+        is_after_cancel = 0 <= position(_EntryKind.CANCEL.entry()) < position(signal)
         return (self._weakest_scope().is_shielded and not (listener.is_shielded or is_after_cancel)
                 and self._run.has(_Feature.LISTENER_SCOPES))
 

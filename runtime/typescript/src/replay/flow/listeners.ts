@@ -101,11 +101,11 @@ export class Listeners {
     return signal;
   }
 
-  /** A listener shares the shield of the paused waits only if it was opened inside one, or serves a clean-up. */
+  /** A listener shares the shield of the paused waits only if it was opened inside one, or its signal follows the cancel. */
   private leavesShield({ isShielded, next }: Listener): boolean {
-    const { cancels, history, host } = this.flow;
+    const { history, host } = this.flow;
     const followsCancel = history.has(CANCEL.entry) && history.position(CANCEL.entry) < history.position(next.entry);
-    return host.isAtLevel5 && !isShielded && !cancels.isSeen && !followsCancel;
+    return host.isAtLevel5 && !isShielded && !followsCancel;
   }
 
   begin(listener: Listener, { entry, signal }: NextSignal, request: unknown, paused: Open[]): void {

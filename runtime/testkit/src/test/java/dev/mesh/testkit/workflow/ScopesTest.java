@@ -110,6 +110,25 @@ class ScopesTest extends SagaFixture {
     assertEffects("ship", "took-one", "heard-two");
   }
 
+  @Test
+  void aFailedListenerWarnsOfTheShieldThatItCuts() {
+    start(
+            EXACT,
+            (it, steps) -> {
+              steps.listen(
+                  ADD,
+                  item -> {
+                    throw new PermanentFailure("declined");
+                  });
+              steps.uncancellable(() -> steps.sleep(HOUR));
+              return "";
+            })
+        .signal(ADD, "monday");
+
+    assertContains("declined", error("t"));
+    assertContains("listener of 'add'", kit.view("t").warnings().toString());
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aFailedListenerWarnsOnlyOfASkippedCleanup(boolean cleansUp) {

@@ -76,6 +76,9 @@ public final class Listeners {
   /** The name of the listener that has failed the handler. */
   private Optional<String> failed = Optional.empty();
 
+  /** Whether that failure has ended a block of {@code uncancellable} early. */
+  private boolean hasCutShield;
+
   public Listeners(
       RunHistory history,
       CallGate gate,
@@ -220,19 +223,21 @@ public final class Listeners {
     }
   }
 
-  /** The shield of a wait covers only a listener that was opened in one, or serves a clean-up. */
+  /**
+   * The shield of a wait covers only a listener that was opened in one, and the signals after a
+   * cancel.
+   */
   private boolean leavesShield(Open listener) {
     return cancels.isShielded()
         && !listener.isShielded
-        && !cancels.isSeen()
         && (!cancels.hasCancel()
             || positionOf(listener) < history.positionOf(EntryKind.CANCEL.entry()))
         && Behaviour.LISTENER_SCOPES.isAt(host.level());
   }
 
-  /** Warns if the main flow has tried to make a call after the failure of a listener. */
+  /** Warns if the failure of a listener has kept the main flow from calls that it had to make. */
   public void warnOfSkippedCleanup() {
-    if (failed.isPresent() && gate.hasTurnedAway()) {
+    if (failed.isPresent() && (hasCutShield || gate.hasTurnedAway())) {
       warnings.add(
           "a listener of '%s' has failed, so the handler's clean-up has not run; catch the failure inside the listener, or give the work an undo"
               .formatted(failed.get()));
@@ -256,6 +261,7 @@ public final class Listeners {
       end.checkGoesOn();
       if (!cancels.isThrownBy(failure)) {
         failed = Optional.of(heard.signal().name());
+        hasCutShield = cancels.isShielded();
         throw end.fail(StoredFailures.unwrap(failure));
       }
     } finally {
