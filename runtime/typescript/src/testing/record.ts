@@ -361,7 +361,7 @@ export class TaskRecord {
   /** Lets a signal win against the time-out on which the run has ended. Returns whether there is one. */
   takeLateSignal(): boolean {
     const { lapsed, awaited: [, ...signals] } = this.note;
-    if (!lapsed || this.history.has(lapsed)) return false;
+    if (!lapsed || this.history.has(lapsed) || this.isStopping) return false;
     const winner = [...this.history.keys()].find((it) => signals.includes(it) && !this.history.has(ASIDE.of(it)));
     if (winner) this.store(lapsed, winner);
     return Boolean(winner);

@@ -185,15 +185,21 @@ final class Books {
           end.plan().skips().stream().anyMatch(it -> Log.isNamed(call.address(), it));
       boolean goesOn =
           effectsOf(call.address(), true).stream()
-              .anyMatch(
-                  it -> it.order().time() > end.time() && !it.order().run().task.equals(run.task));
-      boolean isWarned = end.plan().warnings().stream().anyMatch(it -> it.contains(run.task + ":"));
-      log.require(!isListed || !goesOn || isWarned, "a skipped undo goes on", call.address());
+              .map(Log.Effect::order)
+              .filter(it -> it.time() > end.time() && !it.run().task.equals(run.task))
+              .anyMatch(it -> !warnsOf(end.plan(), run, it.run()));
+      log.require(!isListed || !goesOn, "a skipped undo goes on", call.address());
       log.require(
           !isListed || !drops.isKnownAsDropped(call, end.time()),
           "a dropped undo is listed as skipped",
           call.address());
     }
+  }
+
+  /** A plan may name a child by its own id, or by that of its proxy. */
+  private boolean warnsOf(Stage.Termination plan, Run parent, Run child) {
+    String proxy = parent.task + ":" + log.node(child.frame).name();
+    return plan.warnings().stream().anyMatch(it -> it.contains(child.task) || it.contains(proxy));
   }
 
   /** A clean-up that begins with {@code uncancellable} must run before its task ends. */

@@ -41,10 +41,12 @@ record Causes(Log log) {
           Map.entry(SKIPPED_CLEAN_UP + ", if it has one", "with"), // TypeScript cannot tell
           Map.entry(NEW_CHILD, "keyed own_id"),
           Map.entry("termination does not stop", "undo"),
+          Map.entry("more warnings did not fit", "times"),
           Map.entry("RetryAfter", "later"),
           Map.entry("has gone on without", "child"),
           Map.entry("has not reached", "tells"),
-          Map.entry(RUNS_AGAIN + "|without its checkpoint|already has the id", "rerun"),
+          Map.entry(RUNS_AGAIN + "|without its checkpoint|cannot get the id", "rerun"),
+          Map.entry("already has the id", "rerun retried"),
           Map.entry("by its own id|so no retry runs it", "keyed own_id"),
           Map.entry("may still|lost", "timeout kill freeze"));
 

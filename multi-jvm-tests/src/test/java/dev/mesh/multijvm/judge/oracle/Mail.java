@@ -7,6 +7,7 @@ import dev.mesh.multijvm.judge.programs.Place;
 import dev.mesh.multijvm.judge.world.Log;
 import dev.mesh.multijvm.judge.world.Run;
 import dev.mesh.multijvm.judge.world.Stage;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -40,6 +41,7 @@ record Mail(Log log) {
     for (Run run : runs) {
       checkTimeOuts(run, letters, heard);
       checkListeners(run, letters, heard);
+      checkShields(run, letters);
     }
     checkCount(runs.get(0), letters, heard.keySet());
   }
@@ -157,6 +159,41 @@ record Mail(Log log) {
                   it ->
                       log.require(heard.containsKey(it.value()), "a listener misses a signal", it));
         }
+      }
+    }
+  }
+
+  /**
+   * The listener of a signal from before the cancel inherits no shield, so it starts no work once
+   * the run has got that cancel. The log has the time only of a caller's cancel of the root.
+   */
+  private void checkShields(Run run, List<Log.Letter> letters) {
+    List<String> otherCancels = List.of("expires", "at_root", "unwind", "continue_as_new");
+    if (!run.frame.equals("n0") || !Collections.disjoint(log.program.words(), otherCancels)) {
+      return;
+    }
+    Set<String> early =
+        letters.stream()
+            .filter(it -> log.isBefore(it.time(), Event.CANCEL, Event.CANCEL_ROOT))
+            .map(Log.Letter::value)
+            .collect(Collectors.toSet());
+    int cancelled =
+        run.told.values().stream()
+            .filter(it -> it.outcome().equals("!cancelled"))
+            .mapToInt(Run.Told::time)
+            .min()
+            .orElse(Integer.MAX_VALUE);
+    int firstLate =
+        run.heard.stream()
+            .filter(it -> !early.contains(it.value()))
+            .mapToInt(Run.Heard::time)
+            .min()
+            .orElse(Integer.MAX_VALUE);
+    for (Run.Entry call : run.entriesOf(Call.STEP, Call.CHILD)) {
+      if (call.time() > cancelled
+          && call.time() < firstLate
+          && !call.node().isIn(Place.UNCANCELLABLE, Place.UNDO)) {
+        log.require(!run.hasResult(call.address()), "work starts after the cancel", call.address());
       }
     }
   }

@@ -179,7 +179,8 @@ final class Callers {
     String why = refusal.getMessage();
     log.write("REFUSED " + why);
     boolean isLate =
-        why.matches("(?s).*(completed|failed|cancelled|expired|ended|end of|stop|stuck).*");
+        why.matches(
+            "(?s).*(completed|failed|cancelled|expired|ended|end of|stop|stuck|:cleanup' is open).*");
     log.require(isLate, "a caller is refused", why);
   }
 

@@ -7,7 +7,7 @@ import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumSet;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -64,9 +64,11 @@ public final class Log {
   /** The tasks that only keep the past of a rerun readable. */
   final Set<String> archives = new HashSet<>();
 
-  private final Set<Event> events = EnumSet.noneOf(Event.class);
+  /** The time at which each event has first happened. */
+  private final Map<Event, Integer> events = new EnumMap<>(Event.class);
 
   private final Map<String, Breach> breaches = new LinkedHashMap<>();
+  private final Set<String> deletedFrames = new HashSet<>();
   private final Map<String, Node> nodes = new HashMap<>();
   private final Map<String, Run> lastRuns = new LinkedHashMap<>();
   private final List<Object> lines = new ArrayList<>();
@@ -119,13 +121,20 @@ public final class Log {
   }
 
   public synchronized void happen(Event event) {
-    write(event);
-    events.add(event);
+    events.putIfAbsent(event, write(event));
+  }
+
+  /** Tells whether a time lies before all of these events, which need not have happened. */
+  public synchronized boolean isBefore(int time, Event... later) {
+    return Stream.of(later).allMatch(it -> time < events.getOrDefault(it, Integer.MAX_VALUE));
   }
 
   /** Forgets the runs and the signals of a deleted task. Its effects stay. */
   synchronized void forget(String task) {
     write("DELETED " + task);
+    runs.values().stream()
+        .filter(it -> it.task.equals(task))
+        .forEach(it -> deletedFrames.add(it.frame));
     runs.values().removeIf(it -> it.task.equals(task));
     lastRuns.values().removeIf(it -> it.task.equals(task));
     orders.removeIf(it -> it.run().task.equals(task));
@@ -134,13 +143,13 @@ public final class Log {
 
   /** Tells whether a worker may have lost a run. */
   public synchronized boolean isRough() {
-    return events.contains(Event.KILL) || events.contains(Event.FREEZE);
+    return events.containsKey(Event.KILL) || events.containsKey(Event.FREEZE);
   }
 
   /** Returns the words of the program, of its events and reruns, and the dialects of runs. */
   public synchronized Set<String> words() {
     Set<String> words = program.words();
-    events.forEach(it -> words.add(it.word()));
+    events.keySet().forEach(it -> words.add(it.word()));
     runs.values().forEach(it -> words.add(it.dialect.word()));
     reruns.forEach(any -> words.add("rerun"));
     return words;
@@ -174,6 +183,9 @@ public final class Log {
 
   /** Tells whether a retry has started a new task for this frame or for one above it. */
   public synchronized boolean isRestarted(String frame) {
+    if (deletedFrames.stream().anyMatch(it -> (frame + "/").startsWith(it + "/"))) {
+      return true;
+    }
     return (program.has(Option.RETRIED) || !stuck.isEmpty())
         && runs.values().stream()
             .anyMatch(
