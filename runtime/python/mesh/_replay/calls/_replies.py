@@ -64,12 +64,16 @@ async def _store_answer(flow: _Flow, kind: _EntryKind, signal: str, data: bytes)
     flow.run.require(_Feature.NOTES, f"the handler replies to '{signal}'")
     if any(it.entry(signal) in flow.names.used for it in (_EntryKind.REPLY, _EntryKind.REJECTED)):
         raise flow.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
-    await flow.settle_before(entry)
+    # A listener has acted on its request, so no cancel keeps the answer back.
+    is_in_listener = bool(flow.mailbox.running) and flow.scope.heard == flow.mailbox.running
+    is_shielded = is_in_listener and flow.run.has(_Feature.LISTENER_SCOPES)
+    if not is_shielded:
+        await flow.settle_before(entry)
     flow.cancels.replay(entry, flow.scope)
     flow.history.meet(entry)
     is_new = entry not in flow.history
     if is_new:
-        flow.begin_new(entry)
+        (flow.cross_border if is_shielded else flow.begin_new)(entry)
         flow.history.add_state()  # the caller may read it right after the reply
         flow.history.store(entry, data)
     flow.names.used.add(entry)

@@ -75,21 +75,25 @@ function reject(door: Door, signal: string, reason: string): Promise<void> {
 }
 
 function answer({ flow, turns }: Door, kind: EntryKind, signal: string, data: () => Soon<Data>): Promise<void> {
-  if (!beginAnswer(flow, kind.of(signal), signal)) return turns.chore(() => undefined);
+  // A listener has acted on its request, so no cancel keeps the answer back.
+  const isShielded = turns.listeners.isInside && flow.host.isAtLevel5;
+  if (!beginAnswer(flow, kind.of(signal), signal, isShielded)) return turns.chore(() => undefined);
   flow.history.store(kind.of(signal), data());
   return turns.chore(() => flow.history.flush());
 }
 
 /** Returns whether an answer is new, so that the caller has to store it. */
-function beginAnswer(flow: Flow, entry: string, signal: string): boolean {
+function beginAnswer(flow: Flow, entry: string, signal: string, isShielded: boolean): boolean {
   flow.host.requireNotes(`the handler replies to '${signal}'`);
   if (flow.replies.has(signal)) throw flow.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
-  if (flow.host.mode.isExact) flow.cancels.checkMayStart();
+  const wasLeftOut = !flow.history.has(entry) && !flow.history.isReplayed; // below level 5, by the sticky cancel
+  if (flow.host.mode.isExact && (!isShielded || wasLeftOut)) flow.cancels.checkMayStart();
   flow.cancels.replay(entry);
   flow.history.meet(entry);
   const isNew = !flow.history.has(entry);
   if (isNew) {
-    flow.beginNew(entry);
+    if (isShielded) flow.cross(entry);
+    else flow.beginNew(entry);
     flow.history.addState(); // the caller may read it right after the reply
   }
   flow.replies.add(signal);

@@ -334,7 +334,12 @@ public final class Flow {
     cancels.replay(entry);
     history.replay(entry);
     if (!history.has(entry)) {
-      border.cross(entry);
+      if (scopes.isInListener() && Behaviour.LISTENER_SCOPES.isAt(host.level())) {
+        border.enter(
+            Border.asksFor(entry)); // the listener has acted, so no cancel keeps its answer back
+      } else {
+        border.cross(entry);
+      }
       history.reply(entry, value);
     }
   }

@@ -29,13 +29,17 @@ public final class Scopes {
     }
   }
 
+  boolean isInListener() {
+    return current.role == Scope.Role.LISTENER;
+  }
+
   public boolean isInUndo() {
     return current.role == Scope.Role.UNDO;
   }
 
   /** Returns whether a listener runs while the main flow waits inside {@code uncancellable}. */
   boolean isBesideShield() {
-    return current.role == Scope.Role.LISTENER && main.isShielded();
+    return isInListener() && main.isShielded();
   }
 
   /** Refuses a call inside an undo. The words follow "the handler". */
@@ -49,7 +53,7 @@ public final class Scopes {
   /** Refuses a call inside an undo or a listener. */
   public void checkInMainFlow(String what) {
     checkOutsideUndo(what);
-    if (current.role == Scope.Role.LISTENER) {
+    if (isInListener()) {
       throw end.refuseAndLeave(
           "the handler %s inside a listener; let the listener set a variable, for which the main flow waits with until()"
               .formatted(what));
