@@ -11,6 +11,8 @@ export interface KitRun {
   readonly execution: Execution;
   /** The last report, once it has had its check; undefined for a kind without checks. */
   readonly checked?: Promise<Report | undefined>;
+  /** Keeps the next claim from resuming the run, whose last report was refused. */
+  readonly forget?: () => void;
 }
 
 /** A kept run in its wait. */
@@ -56,7 +58,7 @@ export class Checks {
       }
       return { ...end, steps: end.steps.filter((it) => it !== cached) };
     };
-    return { execution, checked: execution.report.then((it) => it && checked(it)) };
+    return { execution, checked: execution.report.then((it) => it && checked(it)), forget: () => void this.#stays.delete(claimed.id) };
   }
 
   /** Ends the kept runs. */

@@ -154,6 +154,7 @@ export class Scheduler {
       running.execution = run?.execution;
       const report = await (run?.checked ?? run?.execution.report);
       if (report && this.#takes(running, report.steps, report)) this.ledger.endRun(task, report);
+      else run?.forget?.();
       if (task.awaitsOperator) console.warn(`mesh: task '${task.id}' has failed:`, running.execution?.thrown ?? task.error);
       if (task.cleanup) await untilIdle(running);
       this.#running = undefined;
