@@ -152,16 +152,24 @@ final class Clerk<N extends Number> {
             ask,
             request -> {
               answer(request);
-              performAll(chore.body());
-              expect();
+              performInListener(chore);
             })
         : steps.listen(
             signal,
             value -> {
               receive(signal, value);
-              performAll(chore.body());
-              expect();
+              performInListener(chore);
             });
+  }
+
+  private void performInListener(Chore listener) throws Exception {
+    try {
+      performAll(listener.body());
+    } catch (Office.GivenUp e) {
+      register.failedListeners.add(listener.name());
+      throw e;
+    }
+    expect();
   }
 
   private void expect() {

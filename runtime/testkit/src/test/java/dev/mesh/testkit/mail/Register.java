@@ -54,6 +54,9 @@ public final class Register {
   final Set<String> booked = new TreeSet<>();
   final Set<String> kept = new TreeSet<>();
 
+  /** The names of the listeners that have failed. */
+  final List<String> failedListeners = new ArrayList<>();
+
   /** The names that can wake the handler's latest wait without a time-out. */
   Set<String> awaited = Set.of();
 
@@ -185,5 +188,11 @@ public final class Register {
   @Override
   public String toString() {
     return String.join("\n", journal);
+  }
+
+  public boolean isEarned(String warning) {
+    return isOfLostTry(warning)
+        || failedListeners.stream()
+            .anyMatch(it -> warning.startsWith("a listener of '" + it + "'"));
   }
 }

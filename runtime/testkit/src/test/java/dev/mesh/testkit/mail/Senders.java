@@ -199,7 +199,7 @@ public final class Senders {
                 unread.add(letter);
               });
       boolean isCompleted = desk.status() == TaskStatus.COMPLETED;
-      long warnings = desk.warnings().stream().filter(it -> !register.isOfLostTry(it)).count();
+      long warnings = desk.warnings().stream().filter(it -> !register.isEarned(it)).count();
       int earned = isCompleted && desk.unreadCount() > 0 ? 1 : 0;
       // The mesh may not know that a task without any call is exact.
       register.require(

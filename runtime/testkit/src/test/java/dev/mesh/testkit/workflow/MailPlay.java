@@ -199,7 +199,7 @@ final class MailPlay extends KillingLedger implements Office.Faults {
       if (command instanceof StepCommand.Store it) {
         String value = it.value().asUtf8();
         register.require(
-            !it.name().equals("note:warnings") || value.lines().allMatch(register::isOfLostTry),
+            !it.name().equals("note:warnings") || value.lines().allMatch(register::isEarned),
             "a run warns",
             value);
         register.require(
