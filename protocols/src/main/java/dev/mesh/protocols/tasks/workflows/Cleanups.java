@@ -226,13 +226,12 @@ public final class Cleanups {
    * @param report has a note if steps of the run may still work
    */
   public void reportedLate(String id, long token, List<StepCommand> report) {
-    if (entry.has(Behaviour.SETTLED_CHILDREN) && UseOfSteps.isDeniedBy(report)) {
-      return; // the leader has written this report before it knew of the stop
-    }
+    // The leader may have written a report without steps before it knew of the stop.
+    boolean hasSteps = !(entry.has(Behaviour.SETTLED_CHILDREN) && UseOfSteps.isDeniedBy(report));
     boolean goesOn = report.stream().anyMatch(StepCommand::isNote);
     boolean isExact = entry.has(Behaviour.EXACT_KINDS) && report.contains(StepCommand.Store.EXACT);
     StepCommand.Store mark = isExact ? StepCommand.Store.EXACT : StepCommand.Store.BEGUN;
-    Optional<TaskRow> kept = tasks.find(id).filter(it -> hasToken(it.record(), token));
+    Optional<TaskRow> kept = tasks.find(id).filter(it -> hasSteps && hasToken(it.record(), token));
     kept.filter(it -> it.record().isOpen())
         .ifPresent(it -> tasks.replace(it, rules.workflows.begun(it, mark)));
     kept.filter(
@@ -248,7 +247,7 @@ public final class Cleanups {
         .filter(it -> !goesOn && rules.holds.on(it.id()).isEmpty())
         .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
         .ifPresent(it -> tasks.replace(it, startingAt(it, 0)));
-    ended.filter(this::lacksCleanup).ifPresent(it -> submitLate(it, token));
+    ended.filter(it -> hasSteps && lacksCleanup(it)).ifPresent(it -> submitLate(it, token));
     if (isExact && ended.isPresent()) {
       findOpen(id).flatMap(tasks::find).ifPresent(this::markExact);
     }
