@@ -4,13 +4,14 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
 /** Tells from a report whether its handler uses steps, and so needs a clean-up after a stop. */
 public final class UseOfSteps {
   private static final Set<EntryKind> PLAIN_NOTES =
-      Set.of(
+      EnumSet.of(
           EntryKind.CHUNK,
           EntryKind.TAG,
           EntryKind.UNTAG,
@@ -19,7 +20,7 @@ public final class UseOfSteps {
           EntryKind.STACK);
 
   private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
-      Set.of(EntryKind.FAILURE, EntryKind.WORKING);
+      EnumSet.of(EntryKind.FAILURE, EntryKind.WORKING);
 
   private UseOfSteps() {}
 

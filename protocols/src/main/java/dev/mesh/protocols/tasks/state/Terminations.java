@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.workflows.OwnIds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -109,7 +110,7 @@ final class Terminations {
     if (!state.has(Behaviour.TRUE_ADVICE)) {
       return List.of();
     }
-    Set<String> skipped = Set.copyOf(Undos.pending(history));
+    Set<String> skipped = new LinkedHashSet<>(Undos.pending(history));
     int undo = Undos.startOfCurrent(history);
     return history.entries().stream()
         .filter(it -> Started.Child.isStoredIn(it) && Started.Child.of(it).isDetached())
