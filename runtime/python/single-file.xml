@@ -18,11 +18,11 @@
           _run_values.py"/>
       <filelist dir="mesh/_replay/flow" files="_names.py _scopes.py _pending.py _signals.py _variables.py _deadlines.py
           _executors.py _tries.py _graces.py _lost.py _steps.py _caught.py _cancellation.py _turns.py _mailbox.py
-          _host.py _settling.py _flow.py _failed_attempts.py _undo_advice.py"/>
+          _host.py _settling.py _flow.py _failed_attempts.py _decisions.py _undo_advice.py"/>
       <filelist dir="mesh/_replay/calls" files="_undos.py _step_calls.py _joins.py _timers.py _versions.py
           _child_handles.py _votes.py _listening.py _logging.py
           _children.py _replies.py _chunks.py _checkpoints.py _key_state.py _endings.py _continuation.py _base_task.py
-          _other_tasks.py _task.py _awaiting.py _async_task.py"/>
+          _other_tasks.py _task.py _awaiting.py _async_task.py _job.py"/>
       <filelist dir="mesh/_replay/loop" files="_event_loop.py _loop_tasks.py _loop_timers.py _race_losers.py
           _exact_host.py _exact_driver.py"/>
       <filelist dir="mesh/_release05" files="_origins.py _fingerprints.py _namesakes.py _guessed_names.py _branches.py

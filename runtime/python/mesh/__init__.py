@@ -48,6 +48,7 @@ from ._http._transport import OutcomeUnknown
 from ._replay.calls._async_task import AsyncChild, AsyncRequest, AsyncStep, AsyncTask
 from ._replay.calls._awaiting import AsyncPending
 from ._replay.calls._child_handles import Child
+from ._replay.calls._job import Job
 from ._replay.calls._listening import Listening
 from ._replay.calls._replies import Request
 from ._replay.calls._task import Handler as Handler, Task, Work as Work
@@ -58,8 +59,8 @@ from ._replay.host._leases import _LeaseProcess as _LeaseProcess
 from ._workers._worker import Worker
 
 __all__ = ["AsyncChild", "AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncStep",
-           "AsyncTask", "Cancelled", "Change", "Child", "Client", "Entry", "Handle", "Interceptor", "Kind", "Listening",
-           "Lock", "LockLost", "Memory", "MeshError", "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown",
-           "OutgoingSignal", "Pass", "Pending", "PermanentFailure", "Rejected", "Request", "RetryAfter", "Signal",
-           "Step", "StepStopped", "StreamEvent", "Task", "TaskRun", "Undone", "Verdict", "VersionMismatch", "Worker",
-           "WrongVersion", "register_class"]
+           "AsyncTask", "Cancelled", "Change", "Child", "Client", "Entry", "Handle", "Interceptor", "Job", "Kind",
+           "Listening", "Lock", "LockLost", "Memory", "MeshError", "NewTask", "NoReply", "NotCompleted",
+           "OutcomeUnknown", "OutgoingSignal", "Pass", "Pending", "PermanentFailure", "Rejected", "Request",
+           "RetryAfter", "Signal", "Step", "StepStopped", "StreamEvent", "Task", "TaskRun", "Undone", "Verdict",
+           "VersionMismatch", "Worker", "WrongVersion", "register_class"]

@@ -27,12 +27,12 @@ MODULES, KIT = ({name: it for name, it in TREES.items() if name.startswith(prefi
 ORDER = [f"{it.attrib['dir']}/{file.removesuffix('.py')}"
          for it in ElementTree.parse(ROOT / "single-file.xml").iter("filelist")
          for file in it.attrib["files"].split()][1:]
-KIT_ORDER = [f"mesh/testing/{it}" for it in ("_letters", "_record", "_keys", "_ledger", "_endings", "_replays",
-                                             "_scheduler", "_mailbox", "_door", "_unread", "_exports", "_clocks",
-                                             "_new_process", "_kit", "pytest_plugin", "__init__")]
+KIT_ORDER = [f"mesh/testing/{it}" for it in ("_letters", "_record", "_keys", "_ledger", "_endings", "_fixes",
+                                             "_replays", "_scheduler", "_mailbox", "_door", "_unread", "_exports",
+                                             "_clocks", "_new_process", "_kit", "pytest_plugin", "__init__")]
 EXACT_ENDING = ["_execution", "_exact_endings", "calls/_endings", "calls/_undos", "calls/_continuation",
                 "calls/_key_state", "flow/_flow", "flow/_scopes", "flow/_cancellation", "flow/_settling", "flow/_lost",
-                "flow/_failed_attempts"]
+                "flow/_failed_attempts", "flow/_decisions"]
 # The modules by which release 0.5 names classes in stored failures and pickles.
 HOMES = {"_async_task": "AsyncRequest AsyncTask", "_awaiting": "AsyncPending", "_client": "AsyncClient Client",
          "_errors": "_Left", "_handles": "AsyncHandle Handle", "_json_forms": "_OrderedFrozenSet _OrderedSet",

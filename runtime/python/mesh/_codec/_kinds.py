@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Generic, Iterable, NamedTuple, TypeVar, Union, overload
+from typing import TYPE_CHECKING, Any, Generic, Iterable, NamedTuple, TypedDict, TypeVar, Union, overload
 
 from .._core._errors import _flat_name
 from .._core._values import Seconds, T, _millis, _pauses_of, _seconds
 from ._losses import _log_once
 
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
 P = TypeVar("P")
 R = TypeVar("R")
+_Result = TypeVar("_Result")
 _ErrorClasses = Union[type[Exception], Iterable[type[Exception]]]
 
 _VALID_NAME = re.compile(r"[A-Za-z0-9._-]{1,100}")
@@ -51,10 +55,42 @@ class _Policy(NamedTuple):
         return " ".join(map(str, self))
 
 
+class _Unnamed(int):
+    """A number of retries that the library has chosen. Only retries that the user names can decide a task's end."""
+
+
+_DEFAULT_RETRIES = _Unnamed(10)
+
+
+class _PresetOptions(TypedDict, total=False):
+    retries: int
+    backoff: tuple[Seconds, Seconds]
+    do_not_retry: _ErrorClasses
+    timeout: Seconds | None
+    retention: Seconds | None
+    concurrency: int | None
+
+
+class _WorkflowOptions(_PresetOptions, total=False):
+    keep_alive: int
+    only_state: bool
+    undo_grace: Seconds | None
+
+
+class _JobOptions(_PresetOptions, total=False):
+    wait_for_fix: bool
+
+
+def _check_preset(preset: str, name: str, options: Iterable[str], known: Iterable[str]) -> None:
+    if unknown := sorted({*options} - {*known}):
+        raise TypeError(f"the {preset} '{name}' has no option '{unknown[0]}'; choose from {', '.join(sorted(known))}")
+
+
 class Kind(Generic[P, R]):
     """A kind of tasks: its name, the types of its payloads and results, and its policy.
 
-        ORDER = mesh.Kind("order", Order, Receipt, exact=True, retries=5)
+        ORDER = mesh.Kind.workflow("order", Order, Receipt)
+        MAIL = mesh.Kind.job("mail", str, None, retries=5)
 
     The policy is that of the handler's kind, whoever has submitted the task. Cancels are sticky.
 
@@ -73,12 +109,15 @@ class Kind(Generic[P, R]):
         of a key in a row and report them together, and may run a task again whose result the mesh has dropped
     undo_grace: in an exact kind, how long a running try with an undo works on before a cancel, an ending or unwind()
         interrupts it; at most 1 hour
+    wait_for_fix: in an exact kind, whether only a decision ends a task: a permanent or final failure, retries that you
+        have named, a cancel or a deadline. After any other failure, the task stays open and is tried again slowly
     """
 
     __module__ = _flat_name(__name__)
     exact = False  # for a pickle of release 0.5
     do_not_retry: tuple[type[Exception], ...] = ()  # the same
     undo_grace: Seconds | None = None  # for a pickle of release 0.6
+    wait_for_fix = _is_job = _names_retries = False  # the same
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
@@ -86,7 +125,7 @@ class Kind(Generic[P, R]):
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
                  keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
                  do_not_retry: type[Exception] | Iterable[type[Exception]] = ...,
-                 undo_grace: Seconds | None = ...) -> None: ...
+                 undo_grace: Seconds | None = ..., wait_for_fix: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
@@ -94,7 +133,7 @@ class Kind(Generic[P, R]):
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
                  keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
                  do_not_retry: type[Exception] | Iterable[type[Exception]] = ...,
-                 undo_grace: Seconds | None = ...) -> None: ...
+                 undo_grace: Seconds | None = ..., wait_for_fix: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
@@ -102,16 +141,16 @@ class Kind(Generic[P, R]):
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
                  keep_alive: int = ..., only_state: bool = ..., exact: bool = ...,
                  do_not_retry: type[Exception] | Iterable[type[Exception]] = ...,
-                 undo_grace: Seconds | None = ...) -> None: ...
+                 undo_grace: Seconds | None = ..., wait_for_fix: bool = ...) -> None: ...
 
-    def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
+    def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = _DEFAULT_RETRIES,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
                  retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
                  keep_alive: int = 0, only_state: bool = False, exact: bool = False,
                  do_not_retry: type[Exception] | Iterable[type[Exception]] = (),
-                 undo_grace: Seconds | None = None) -> None:
+                 undo_grace: Seconds | None = None, wait_for_fix: bool = False) -> None:
         first, longest = map(_millis, _pauses_of(f"kind '{name}'", backoff))
-        if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
+        if not (type(retries) in (int, _Unnamed) and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
                              " and pauses of 1 ms or more with the shorter one first")
         if timeout is not None and _millis(timeout) == 0:
@@ -126,10 +165,12 @@ class Kind(Generic[P, R]):
             raise ValueError(f"kind '{name}' has an undo_grace, which needs an exact kind; give it exact=True")
         if undo_grace is not None and not 0 <= _seconds(undo_grace) <= 3_600:
             raise ValueError(f"kind '{name}' has the undo_grace {undo_grace}; choose 0 to 1 hour")
+        if wait_for_fix and not exact:
+            raise ValueError(f"kind '{name}' has wait_for_fix, which needs an exact kind; use Kind.workflow()")
         self.name = _valid_name(name)
         self.payload: Any = payload
         self.result: Any = result
-        self.retries = retries
+        self.retries = int(retries)
         self.backoff = backoff
         self.do_not_retry = _error_classes(f"kind '{name}'", do_not_retry)
         self.timeout = timeout
@@ -140,7 +181,51 @@ class Kind(Generic[P, R]):
         self.keep_alive = keep_alive
         self.only_state = only_state
         self.undo_grace = undo_grace
+        self.wait_for_fix = wait_for_fix
+        self._names_retries = not isinstance(retries, _Unnamed)
         self._policy = _Policy(retries, _millis(timeout or 0), first, longest).text()
+
+    @overload
+    @staticmethod
+    def workflow(name: str, payload: type[T], result: type[_Result],
+                 **options: Unpack[_WorkflowOptions]) -> Kind[T, _Result]: ...
+
+    @overload
+    @staticmethod
+    def workflow(name: str, payload: type[T], result: None, **options: Unpack[_WorkflowOptions]) -> Kind[T, None]: ...
+
+    @overload
+    @staticmethod
+    def workflow(name: str, payload: Any = ..., result: Any = ...,
+                 **options: Unpack[_WorkflowOptions]) -> Kind[Any, Any]: ...
+
+    @staticmethod
+    def workflow(name: str, payload: Any = Any, result: Any = Any, **options: Any) -> Kind[Any, Any]:
+        """Returns an exact kind that waits for a fix, and has an undo_grace of 30 seconds."""
+        _check_preset("workflow", name, options, _WorkflowOptions.__optional_keys__)
+        return Kind(name, payload, result, exact=True, wait_for_fix=True, **{"undo_grace": 30, **options})
+
+    @overload
+    @staticmethod
+    def job(name: str, payload: type[T], result: type[_Result],
+            **options: Unpack[_JobOptions]) -> Kind[T, _Result]: ...
+
+    @overload
+    @staticmethod
+    def job(name: str, payload: type[T], result: None, **options: Unpack[_JobOptions]) -> Kind[T, None]: ...
+
+    @overload
+    @staticmethod
+    def job(name: str, payload: Any = ..., result: Any = ...,
+            **options: Unpack[_JobOptions]) -> Kind[Any, Any]: ...
+
+    @staticmethod
+    def job(name: str, payload: Any = Any, result: Any = Any, **options: Any) -> Kind[Any, Any]:
+        """Returns an exact kind whose whole handler is one step. That handler gets a Job, and is ordinary code."""
+        _check_preset("job", name, options, _JobOptions.__optional_keys__)
+        kind = Kind(name, payload, result, exact=True, **options)
+        kind._is_job = True
+        return kind
 
     def __repr__(self) -> str:
         return f"Kind({self.name!r})"

@@ -123,6 +123,21 @@ class _Left(BaseException):
     __module__ = _flat_name(__name__)
 
 
+def _as_refusal(error: Exception) -> Exception:
+    """Marks a failure as the library's own, and not the user's word. Stored copies keep the mark."""
+    vars(error)["_mesh_refusal"] = True
+    return error
+
+
+def _refusal(why: str) -> Exception:
+    """Returns a PermanentFailure that does not end a task that waits for a fix."""
+    return _as_refusal(PermanentFailure(why))
+
+
+def _is_refusal(error: BaseException) -> bool:
+    return "_mesh_refusal" in vars(error)
+
+
 def _text_of(value: Any) -> str:
     try:
         return str(value)[:_MAX_TEXT]

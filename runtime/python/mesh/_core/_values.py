@@ -12,7 +12,7 @@ from datetime import timedelta
 from decimal import Decimal
 from typing import Any, Callable, Iterator, TypeVar, Union
 
-from ._errors import PermanentFailure
+from ._errors import _refusal
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -49,14 +49,14 @@ def _checked(what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: i
         raise _explaining_json(what, error) from None
 
 
-def _explaining_json(what: str, error: Exception) -> PermanentFailure:
-    return PermanentFailure(f"{what} is not JSON ({error}); use dicts, lists, texts, numbers or dataclasses")
+def _explaining_json(what: str, error: Exception) -> Exception:
+    return _refusal(f"{what} is not JSON ({error}); use dicts, lists, texts, numbers or dataclasses")
 
 
 def _check_size(what: str, data: bytes, max_bytes: int) -> bytes:
     if len(data) > max_bytes:
-        raise PermanentFailure(f"{what} has {len(data)} bytes, more than {max_bytes}; store it"
-                               " elsewhere and pass its name")
+        raise _refusal(f"{what} has {len(data)} bytes, more than {max_bytes}; store it"
+                       " elsewhere and pass its name")
     return data
 
 

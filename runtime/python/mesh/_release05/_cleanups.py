@@ -35,7 +35,7 @@ class _InexactFailure(_AttemptFailure):
         policy = self.flow.rules.policy
         may_retry = policy.retries > 0 if policy else _EntryKind.STACK.entry() in self.history
         for step in failed if may_retry else ():
-            if step.names_no_retries:
+            if step.names_retries and not step.retries:
                 self.flow.values.warn(f"step '{step.name}' has 0 retries, but each retry of its task runs it again;"
                                       " give it final_failure=True or at_most_once=True")
 

@@ -62,7 +62,7 @@ class _OlderTasks(_Cleanups):
         await self._await_shielded()
         await self._undo(is_for_return=False)
         self.flow.check_replayed(None)
-        self.flow.steps.thrown = error
+        self._run.thrown = error
         raise self._run.leave({"error": text, "permanent": True})
 
     def _final_text(self, error: BaseException) -> str | None:

@@ -17,7 +17,7 @@ from .._core._modes import _finish
 from .._core._values import Json, _bytes_of, _field
 from .._core._waiting import _bell_for, _start_task
 from .._http._large import _needs_reference
-from .._stored._entries import _batch_entry, _EntryKind
+from .._stored._entries import _batch_entry, _EntryKind, _kind_of
 from .host._run import _Run, _storing
 
 _BATCH_NOTE = _storing(_EntryKind.BATCH.entry()).body
@@ -127,7 +127,8 @@ class _Batch:
 
     def _add(self, ticket: str, end: Json, state: bytes) -> bytes | None:
         """Returns the state that a task leaves; None if the task does not count, because it has done more or less."""
-        own = {it["name"]: it for it in end["steps"] if it["name"] != _EntryKind.POLICY.entry()}
+        own = {it["name"]: it for it in end["steps"]
+               if _kind_of(it["name"]) not in (_EntryKind.POLICY, _EntryKind.FIX)}
         changed = own.pop(_EntryKind.NEXT_KEY_STATE.entry(), None)
         if own or not _has_result(end):
             return None

@@ -5,14 +5,16 @@ from __future__ import annotations
 from typing import Any, Awaitable, Callable
 
 from .._codec._packing import _Place
-from .._core._errors import _is_cancel, _Left
+from .._core._errors import WrongVersion, _is_cancel, _Left
 from .._core._values import Json, _field
 from .._core._waiting import _awaited_outcome, _Outcome
 from .._stored._entries import _EntryKind
 from .._stored._entry_values import _Reason
+from .._stored._old_releases import _Feature
 from .calls._endings import _Endings, _HandlerCall
 from .calls._key_state import _KeyState
 from .calls._undos import _call_and_mark_undo, _due_undos, _run_last_undos, _run_undos, _unwind
+from .flow._decisions import _Decisions
 from .flow._failed_attempts import _AttemptFailure
 from .flow._flow import _STOPPED, _Flow
 from .flow._pending import _Effect
@@ -25,7 +27,8 @@ class _ExactEndings(_Endings):
     """Decides the reason of an ending, and takes its steps. _Settling and calls/_undos.py do the work."""
 
     def __init__(self, flow: _Flow) -> None:
-        super().__init__(flow, _KeyState(flow.history, flow.values), _AttemptFailure(flow))
+        failure = _Decisions(flow) if flow.run.waits_for_fix else _AttemptFailure(flow)
+        super().__init__(flow, _KeyState(flow.history, flow.values), failure)
         flow.store_key_state = self.key_state.store
         self._settled: bytes | None = None  # the value of the request SETTLED, once nothing is left
         self._has_begun = False
@@ -89,7 +92,7 @@ class _ExactEndings(_Endings):
                 await flow.drain()
                 raise flow.steps.get_stuck(f"{text}. Then supply that outcome, or terminate this task", error)
         if end := await self._end_for(reason):
-            flow.steps.thrown = error
+            run.thrown = error
             raise run.leave(end)
 
     def _stored_reason(self) -> _Reason | None:
@@ -108,7 +111,7 @@ class _ExactEndings(_Endings):
             self._begin(reason)
             await flow.settle(reason.is_return)
         if due := _due_undos(flow, reason.is_return):
-            await _run_last_undos(flow, due, _call_and_mark_undo)
+            await _run_last_undos(flow, due, self._undo)
         is_unwound = _EntryKind.UNWIND.entry() in self._history or bool(due)
         if is_unwound or not reason.is_failure:
             flow.check_replayed(None)
@@ -126,12 +129,30 @@ class _ExactEndings(_Endings):
             history.meet_ending()
         elif _due_undos(flow, reason.is_return) or any(map(self._needs_unwinding, flow.steps.effects)):
             flow.check_replayed(None)
+            if reason.is_failure and self._must_note_decision():
+                history.unsent.add(_storing(_EntryKind.DECIDED.entry()))
             history.store(entry, reason.encode())
         elif reason.is_failure and history.is_replayed():
             flow.store_key_state()
             flow.stays_retryable = True
         else:
             flow.check_replayed(None)
+
+    def _must_note_decision(self) -> bool:
+        run = self._run
+        return run.waits_for_fix and run.has(_Feature.FIX_MARKS) and _EntryKind.UNWIND.entry() not in self._history
+
+    async def _undo(self, flow: _Flow, effect: _Effect[Any]) -> None:
+        """Runs one undo. After a defect, it fails only the attempt."""
+        try:
+            await _call_and_mark_undo(flow, effect)
+        except (_Left, GeneratorExit, WrongVersion):
+            raise
+        except BaseException as error:
+            if self._is_decided() or not self.failure.outlasts_undo(error):
+                raise
+            end = self.failure.report(error)
+            raise self._run.leave({**end, "error": f"{end['error']} (in the undo of {effect._name})"}) from error
 
     def _needs_unwinding(self, effect: _Effect[Any]) -> bool:
         """Returns whether an open call has to be cancelled, or may still come to need its undo."""
@@ -150,7 +171,7 @@ class _ExactEndings(_Endings):
             self._history.store(entry)
         await flow.host.perform(flow.settle())
         flow.steps.give_up_all(self._history.position(entry))
-        await _run_undos(flow, _due_undos(flow), _call_and_mark_undo)
+        await _run_undos(flow, _due_undos(flow), self._undo)
 
     async def continue_as_new(self, leave: Callable[[], Awaitable[_Left]]) -> _Left:
         async def leave_after_calls() -> _Left:
@@ -175,8 +196,11 @@ class _ExactEndings(_Endings):
 
     def add_to_failure(self, end: Json) -> None:
         self.flow.steps.lost.leave_behind()
-        if end.get("permanent") or (self.failure.is_last_attempt() and "wrongVersion" not in end):
+        if is_final := end.get("permanent") or (self.failure.is_last_attempt() and "wrongVersion" not in end):
             self.key_state.store()
+        self._run.fails_task = is_final or self.failure.is_last
 
     def last_requests(self) -> list[Json]:
-        return [] if self._settled is None else [_storing(_EntryKind.SETTLED.entry(), self._settled).body]
+        decided = [_storing(_EntryKind.DECIDED.entry())] if self._run.fails_task and self._must_note_decision() else []
+        settled = [] if self._settled is None else [_storing(_EntryKind.SETTLED.entry(), self._settled)]
+        return [it.body for it in decided + settled]

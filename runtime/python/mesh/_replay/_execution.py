@@ -28,13 +28,12 @@ class _AroundRun(_Around):
 
         super().__init__(flow.interceptors.runs, task, on_end=note_end)
         self._run = run = flow.run
-        self._steps = flow.steps
 
     def close(self, error: BaseException | None) -> None:
         end = {} if self._run.is_lost else self._run.end
         if end and "error" in end:
             kind = WrongVersion if end.get("wrongVersion") else PermanentFailure if end.get("permanent") else Exception
-            error = self._steps.thrown if isinstance(self._steps.thrown, Exception) else kind(end["error"])
+            error = self._run.thrown if isinstance(self._run.thrown, Exception) else kind(end["error"])
         elif end is not None:
             error = _Left()
         super().close(error)
@@ -93,8 +92,7 @@ class _Execution:
     async def _last_report(self, is_own_end: bool) -> Json | None:
         run, unsent, decided = self.run, self.history.unsent, self.run.end
         if not is_own_end and not run.is_lost and run.end and "error" in run.end:
-            steps = self.flow.steps
-            steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", steps.thrown)
+            self.flow.steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", run.thrown)
         with contextlib.suppress(_Left):
             if run.end is _GIVEN_BACK:
                 await unsent.flush()
@@ -153,7 +151,7 @@ class _Execution:
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._failure.add_notes(self._kind._policy)
         if "error" in end:
-            self.flow.steps.stacks.show(self.flow.steps.thrown)
+            self.flow.steps.stacks.show(self.run.thrown)
             self._endings.add_to_failure(end)
         history.add_tags()
         history.add_state()

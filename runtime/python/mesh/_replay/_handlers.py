@@ -20,13 +20,16 @@ from .._release05._guessed_names import _GuessedNames
 from .._release05._older_tasks import _OlderTasks
 from .._release05._origins import _match_by_resemblance
 from .._release05._start_order import _fix_start_order
-from .._stored._old_releases import _Feature, _warn_of_ignored_policy, _warn_of_inexact_runs
+from .._stored._entries import _EntryKind
+from .._stored._entry_values import _FixMark
+from .._stored._old_releases import _Feature, _warn_of_ignored_policy, _warn_of_inexact_runs, _warn_of_missing_wait
 from ._batches import _BATCH_NOTE, _Batch, _has_result
 from ._exact_endings import _ExactEndings
 from ._execution import _Execution
 from .calls._async_task import AsyncTask
 from .calls._checkpoints import _Checkpoints
 from .calls._endings import _Endings
+from .calls._job import Job, _handler_of_job
 from .calls._task import Task
 from .flow._cancellation import _ExactCancellation
 from .flow._flow import _Flow
@@ -35,11 +38,12 @@ from .flow._tries import _value_of
 from .history._history import _History
 from .history._rules import _rules_for
 from .host._kept import _Home
-from .host._run import _Run
+from .host._run import _Run, _storing
 from .host._run_mode import _RunMode
 from .loop._exact_driver import _ExactDriver
 
 _TASK_HINTS = (Task, AsyncTask, "mesh.Task", "mesh.AsyncTask")
+_JOB_HINTS = (Job, "mesh.Job")
 
 
 def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[inspect.Parameter]:
@@ -47,6 +51,16 @@ def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[ins
         return [it for it in _signature_of(function, follows_wrapped).parameters.values()
                 if it.kind <= it.VAR_POSITIONAL]
     return []
+
+
+def _check_parameters(kind: Kind[Any, Any], hints: list[Any]) -> None:
+    if kind._is_job:
+        if any(it in _TASK_HINTS for it in hints[:2]) or any(it in _JOB_HINTS for it in hints[1:2]):
+            raise TypeError(f"kind '{kind.name}' is a job, without steps; write def handle(job: mesh.Job, payload)")
+    elif any(it in _JOB_HINTS for it in hints[:2]):
+        raise TypeError(f"the handler of kind '{kind.name}' takes a mesh.Job; declare that kind with Kind.job()")
+    elif kind.exact and any(it in _TASK_HINTS for it in hints[1:2]):
+        raise TypeError(f"the handler of kind '{kind.name}' takes its task second; write def handle(task, payload)")
 
 
 class _Handler:
@@ -69,8 +83,10 @@ class _Handler:
         needed = [it.name for it in parameters[:2] if it.kind is not it.VAR_POSITIONAL
                   and (it.default is it.empty or (expects_payload and it.annotation is not it.empty))]
         self._takes_payload = len(needed) > 1
-        if kind and kind.exact and any(it.annotation in _TASK_HINTS for it in inner[1:2]):
-            raise TypeError(f"the handler of kind '{kind.name}' takes its task second; write def handle(task, payload)")
+        if kind:
+            _check_parameters(kind, [it.annotation for it in inner])
+        if kind and kind._is_job:
+            self._function = _handler_of_job(function, kind, self.is_async)
         self._payload = kind.payload if kind else Any
         if self._takes_payload and self._payload is Any:
             self._payload = _hint_of(function, needed[1])
@@ -87,6 +103,7 @@ class _Handler:
             await history.load(home.cache if home and run.has(_Feature.CACHES) else None)
         run.mode = self._mode_for(history)
         if history.is_loaded:
+            self._follow_fix_mark(history)
             self._warn_of_old_mesh(run)
         endings = self._put_together(history)
         call = self._call_async if self.is_async else self._call_plain
@@ -101,6 +118,18 @@ class _Handler:
         if self.serves_exact_kind:
             return _RunMode.EXACT if history.admits_exact_run() else _RunMode.OLDER_TASK
         return _RunMode.TYPED if self.rules.policy else _RunMode.UNTYPED
+
+    def _follow_fix_mark(self, history: _History) -> None:
+        """Decides whether the run waits for a fix, and tells the mesh with the first report."""
+        run, kind, entry = history.run, self.rules.policy, _EntryKind.FIX.entry()
+        if not (kind and (kind.wait_for_fix or entry in history)):
+            return
+        stored = _FixMark.parse(history.text(entry))
+        mark = _FixMark("kind" if kind.wait_for_fix and run.mode.is_exact else stored.source, kind._names_retries)
+        if mark.source and mark != stored and run.has(_Feature.FIX_MARKS):
+            history.unsent.add_rider(_storing(entry, mark.encode()))
+        if run.mode.is_exact and mark.waits:
+            run.waits_for_fix, run.counts_attempts = True, mark.is_counted or "ownRetries" in run.claimed
 
     def _put_together(self, history: _History) -> _Endings:
         """Makes the parts of a run for its mode."""
@@ -121,6 +150,8 @@ class _Handler:
             _warn_of_ignored_policy(kind)
         if kind and kind.exact and not run.has(_Feature.EXACT_RUNS):
             _warn_of_inexact_runs(kind)
+        if kind and run.waits_for_fix and not run.has(_Feature.FIX_MARKS):
+            _warn_of_missing_wait(kind)
 
     def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
         return (task, task.payload) if self._takes_payload else (task,)

@@ -61,6 +61,7 @@ class _EntryKind(enum.Enum):
     STACK = "note:stack", _REPLACING
     CALLS = "note:calls", _REPLACING
     CHECKPOINTS = "note:checkpoints", _REPLACING
+    FIX = "note:fix", _REPLACING  # a _FixMark
 
     # Requests that add no entry.
     TAG = "note:tag:"
@@ -70,6 +71,7 @@ class _EntryKind(enum.Enum):
     UNDO = "note:undo"
     WORKING = "note:working"
     LAST_ATTEMPT = "note:last"
+    DECIDED = "note:decided"
     SETTLED = "note:settled"
     UNCANCELLABLE = "note:uncancellable"
     BATCH = "note:batch"

@@ -25,6 +25,25 @@ class _Announcement(NamedTuple):
         return (self.key + " undo" * self.has_undo + " once" * self.is_at_most_once).encode()
 
 
+class _FixMark(NamedTuple):
+    """The value of FIX."""
+
+    source: str  # "kind" or "parent"; empty for a task without the mark
+    is_counted: bool = False  # whether the handler's kind names its retries
+
+    @staticmethod
+    def parse(text: str) -> _FixMark:
+        source, *rest = text.split(" ")
+        return _FixMark(source, "counted" in rest)
+
+    @property
+    def waits(self) -> bool:
+        return self.source == "kind" or (self.source == "parent" and not self.is_counted)
+
+    def encode(self) -> bytes:
+        return (self.source + " counted" * self.is_counted).encode()
+
+
 class _StartedChild(NamedTuple):
     """The value of a child's START."""
 

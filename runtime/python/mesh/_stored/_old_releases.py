@@ -67,11 +67,12 @@ class _Feature(enum.Enum):
     LISTENER_SCOPES = enum.auto()  # lets a listener inherit the shield of the waits that it pauses
     SETTLED_CHILDREN = enum.auto()  # lets a run begin before the mesh knows that its kind is exact
     WIDE_WAITS = enum.auto()  # waits for the first 100 events, with a warning
+    FIX_MARKS = enum.auto()  # warns that a task cannot wait for a fix, and lets it fail without its undos
 
 
 _OF_LEVEL_5 = frozenset(_Feature)
 _OF_LEVEL_4 = _OF_LEVEL_5 - {_Feature.STANDING_WORK, _Feature.LISTENER_SCOPES, _Feature.SETTLED_CHILDREN,
-                             _Feature.WIDE_WAITS}
+                             _Feature.WIDE_WAITS, _Feature.FIX_MARKS}
 _OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS,
                              _Feature.EMPTY_RESULTS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
@@ -107,6 +108,17 @@ def _warn_of_inexact_runs(kind: Kind[Any, Any]) -> None:
         _warned_of_inexact_runs.add(kind)
         _log.warning("the kind '%s' is exact, but the mesh is below feature level 4, so its tasks follow the rules of a"
                      " kind of 0.5 and ignore each id; finish the upgrade", kind.name)
+
+
+_warned_of_fixes: weakref.WeakSet[Kind[Any, Any]] = weakref.WeakSet()
+
+
+def _warn_of_missing_wait(kind: Kind[Any, Any]) -> None:
+    """Warns once for each kind."""
+    if kind not in _warned_of_fixes:
+        _warned_of_fixes.add(kind)
+        _log.warning("the tasks of kind '%s' cannot wait for a fix below feature level 5, so after their retries they"
+                     " fail or are stuck, without being undone; finish the upgrade", kind.name)
 
 
 # -- programs of release 0.4

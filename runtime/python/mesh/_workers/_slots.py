@@ -15,7 +15,7 @@ from .._clients._client import Client
 from .._clients._task_calls import _own_worker
 from .._core._background import _start_thread, _Threads
 from .._core._blocks import _block
-from .._core._errors import PermanentFailure, _log
+from .._core._errors import _log, _refusal
 from .._core._modes import _finish
 from .._core._values import Json
 from .._core._waiting import _call_on, _start_task
@@ -211,8 +211,8 @@ class _Slots:
         needs_run = awaited["id"] == run.id or (is_open and key is not None and key == awaited.get("serialKey"))
         with self._lock:
             if needs_run or (is_lent and self._lent == self.MAX_LENT):
-                raise PermanentFailure(f"a handler blocks on task '{awaited['id']}', which may need its slot or its"
-                                       " key; start that task with child(), and wait with get()")
+                raise _refusal(f"a handler blocks on task '{awaited['id']}', which may need its slot or its"
+                               " key; start that task with child(), and wait with get()")
             if is_lent and self._has_threads and self._lent == self._spare_threads:
                 self._add_thread()
                 self._spare_threads += 1

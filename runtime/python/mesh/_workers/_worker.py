@@ -114,8 +114,8 @@ class Worker:
                sticky_cancel: bool | None = None) -> Callable[[_Function], _Function]:
         """Registers the decorated function for a kind of tasks. What it returns is the result.
 
-        A plain function gets a Task, and an async one an AsyncTask. A second parameter gets the payload,
-        as the type that the Kind or else the annotation names.
+        A plain function gets a Task, and an async one an AsyncTask; for a Kind.job(), both get a Job. A second
+        parameter gets the payload, as the type that the Kind or else the annotation names.
 
         sticky_cancel: whether each new call outside uncancellable() raises Cancelled, and not only the first;
             true for a Kind
@@ -334,11 +334,13 @@ class Worker:
             of_end = (_EntryKind.NEXT_KEY_STATE, _EntryKind.CACHED, _EntryKind.BATCH, _EntryKind.BATCHED,
                       _EntryKind.SETTLED)
             valid = [it for it in _before_children(end["steps"]) if _kind_of(it["name"]) not in of_end]
-            if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
+            refusal = run.refusal(str(error))
+            is_repeated = all(map(end.get, refusal.keys() - {"error"})) and valid == end["steps"]
+            if error.status not in (400, 413) or is_repeated:
                 raise
             # A child or the result is invalid. The steps that have finished before it are kept.
             self._cache.take(run.id)
-            await self._report(run, {"error": str(error), "permanent": True, "steps": valid})
+            await self._report(run, {**refusal, "steps": valid})
 
     def _keep_leases(self, stopped: threading.Event) -> None:
         known: dict[_Run, _Slots] = {}

@@ -11,6 +11,8 @@ from typing import Any, Iterator
 
 import mesh
 
+from .._core._errors import _refusal
+
 Stored = dict[str, Any]  # the result of a step
 
 _MAX_NAME = 80  # leaves room for a suffix within the mesh's 100 characters
@@ -54,7 +56,7 @@ class Call:
         Raises PermanentFailure in a guardrail of the input, and in an agent that runs inside a step.
         """
         if not self._key:
-            raise mesh.PermanentFailure(
+            raise _refusal(
                 f"'{self.name}' is a guardrail of the input, or runs an agent inside its step, so there is no key for"
                 " idempotency; use in_handler, and in a guardrail take the key from task.uuid()")
         return self._key

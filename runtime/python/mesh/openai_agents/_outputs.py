@@ -14,8 +14,7 @@ from typing import Any
 import agents
 import pydantic
 
-import mesh
-
+from .._core._errors import _refusal
 from ._calls import Stored
 
 SCALARS = (type(None), bool, int, str, decimal.Decimal, uuid.UUID, datetime.date, datetime.datetime)
@@ -47,9 +46,9 @@ class _Text(str):
     def __getattr__(self, name: str) -> Any:
         if name not in self._lost_fields:
             raise AttributeError(name)
-        raise mesh.PermanentFailure(f"the result of step '{self._step}' has no '{name}', since only its text could be"
-                                    " stored; return a dataclass or a Pydantic model that is defined at the top of a"
-                                    " module and fits its annotations")
+        raise _refusal(f"the result of step '{self._step}' has no '{name}', since only its text could be"
+                       " stored; return a dataclass or a Pydantic model that is defined at the top of a"
+                       " module and fits its annotations")
 
 
 def comes_back(output: Any) -> bool:

@@ -159,7 +159,8 @@ class _ExportedRun(_DryRun):
     def _check_failure(self, end: Json) -> _Finding | None:
         """Lets a handler fail as it has failed before, once it has met the whole history."""
         why, history = str(end["error"]) or "the handler fails", self._task._flow.history if self._task else None
-        if end.get("wrongVersion") or not (history and history.is_replayed()):
+        is_defect = not (self.counts_attempts or self.fails_task)
+        if is_defect or end.get("wrongVersion") or not (history and history.is_replayed()):
             return _Finding(True, why)
         has_failed = any(it["name"] == _EntryKind.RETRIED.entry() for it in self.claimed.get("steps", [])[-1:])
         earlier, raised = _exceptions_in(history.text(_EntryKind.STACK.entry())), _exceptions_in(self._stack)

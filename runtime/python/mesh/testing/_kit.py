@@ -27,8 +27,8 @@ from .._stored._entry_values import _CacheNote
 from .._stored._old_releases import _Compat
 from ._clocks import _later_clock, _shift
 from ._door import _Door
-from ._endings import _EndingLedger
 from ._exports import ReplayResult, _replay_export
+from ._fixes import _FixLedger
 from ._new_process import _Recording, _replay_in_new_process
 from ._record import _unmodelled
 from ._scheduler import _Scheduler
@@ -49,6 +49,7 @@ class WorkflowKit:
 
     Tasks run while `client` or `async_client` waits for a result, a reply or a chunk. Such a wait raises
     AssertionError if it can never end. Whatever the kit does not model raises NotImplementedError.
+    A task that begins to wait for a fix raises AssertionError, too, and is tried again when the clock moves on.
     `worker` takes handlers, and needs no start. Async handlers run on an event loop in the background.
 
     replay_every_step: runs each handler again from its top after every step, and fails if it goes another way
@@ -66,7 +67,7 @@ class WorkflowKit:
         self._has_checked = False
         self._exempt: set[tuple[str, str]] = set()
         self._recordings: dict[str, _Recording] = {}  # of the latest run of each task
-        self._ledger = _EndingLedger(_Compat.of_environment().is_0_4)
+        self._ledger = _FixLedger(_Compat.of_environment().is_0_4)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
         door = _Door(self._ledger, self._scheduler, self._is_exact_kind)
         self.client: Client = _KitClient(door)

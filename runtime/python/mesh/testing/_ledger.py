@@ -177,7 +177,8 @@ class _Ledger:
             name, value = request["name"], _bytes_of(request, "value")
             kind = _kind_of(name)
             if _EntryKind.START.entry(name) in task.history or kind in (
-                    _EntryKind.WORKING, _EntryKind.LAST_ATTEMPT, _EntryKind.UNCANCELLABLE, _EntryKind.SETTLED):
+                    _EntryKind.WORKING, _EntryKind.LAST_ATTEMPT, _EntryKind.UNCANCELLABLE, _EntryKind.SETTLED,
+                    _EntryKind.DECIDED):
                 continue
             if "task" in request:
                 self._start_child(task, request)
@@ -214,7 +215,7 @@ class _Ledger:
     def end_run(self, task: _Record, end: Json) -> None:
         token, task.token = task.token, 0
         if excess := _excess_of(task, counts_marks=not task.has_exact_mark()):
-            self.fail(task, f"its history is full, with {excess}; continue as new in time", is_permanent=True)
+            self.refuse(task, f"its history is full, with {excess}; continue as new in time")
         elif "waitFor" in end:
             task.wait_for(end["waitFor"])
             self._end_deadlock(task)
@@ -251,6 +252,10 @@ class _Ledger:
                   " task had passed its key on, or its parent hears only of the cancel; compare that state with the"
                   " effects of the task")
         return False
+
+    def refuse(self, task: _Record, error: str) -> None:
+        """Ends a run whose report the mesh cannot take."""
+        self.fail(task, error, is_permanent=True)
 
     def fail(self, task: _Record, error: str, is_permanent: bool = False, may_retry: bool = True) -> None:
         retries, _, first, longest = task.policy()

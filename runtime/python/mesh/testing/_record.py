@@ -26,6 +26,7 @@ from .._stored._entry_values import (
     _Announcement,
     _encode_sent,
     _encode_warnings,
+    _FixMark,
     _parse_checkpoints,
     _parse_warnings,
     _StartedChild,
@@ -244,10 +245,17 @@ class _Record:
     def warn(self, warning: str) -> None:
         self.store(_EntryKind.WARNINGS.entry(), _encode_warnings([*self.warnings(), warning]))
 
+    def fix_mark(self) -> _FixMark:
+        return _FixMark.parse(self.history.get(_EntryKind.FIX.entry(), b"").decode())
+
+    def has_own_retries(self) -> bool:
+        return bool(self.retries) or "backoff" in self.fields
+
     def attempts(self) -> Json:
         """Returns the fields of a claim by which a run knows its last attempt, and whether it can time out."""
-        own = {"ownRetries": self.retries} if self.retries or "backoff" in self.fields else {}
-        return {"failures": self.failures, "needsPolicy": bool(self.timeout and not own), **own}
+        own = {"ownRetries": self.retries} if self.has_own_retries() else {}
+        pauses = {"ownPauses": self.backoff} if "backoff" in self.fields else {}
+        return {"failures": self.failures, "needsPolicy": bool(self.timeout and not own), **own, **pauses}
 
     def tag(self, name: str, value: str) -> None:
         _check_name("the name of a tag", name)
@@ -265,7 +273,7 @@ class _Record:
     def policy(self) -> _Policy:
         """Returns the kind's policy, in which the task's own values come first."""
         retries, timeout, *backoff = _Policy.parse(self.history.get(_EntryKind.POLICY.entry(), b"").decode())
-        if self.retries or "backoff" in self.fields:
+        if self.has_own_retries():
             retries, backoff = self.retries, self.backoff
         return _Policy(retries, self.timeout or timeout, *backoff)
 
@@ -275,6 +283,8 @@ class _Record:
                          "taskHeaders": {**self.headers, **(fields.get("taskHeaders") or {})},
                          "tags": {**self.tags, **(fields.get("tags") or {})}}, now)
         child.parent, child.entry, child.is_attached = self, request["name"], not request.get("detached")
+        if self.fix_mark().waits and (child.is_attached or request.get("owned")) and not child.has_own_retries():
+            child.store(_EntryKind.FIX.entry(), _FixMark("parent").encode())
         started = _StartedChild(child.id, request["check"], child.is_attached)
         self.store(_EntryKind.START.entry(child.entry), started.encode())
         self.children.append(child)
@@ -391,7 +401,8 @@ class _Record:
         self.seed = uuid.uuid4().hex
         self.keyed_results.clear()
         for entry, value in old.items():
-            if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry(), _EXACT_STEP, _EntryKind.CANCEL.entry()):
+            if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry(), _EXACT_STEP, _EntryKind.CANCEL.entry(),
+                         _EntryKind.FIX.entry()):
                 self.history[entry] = value
             elif entry in senders and _EntryKind.ASIDE.entry(entry) in old:
                 places = (f"parked:{_signal_in(entry)}:{it}" for it in itertools.count(1))

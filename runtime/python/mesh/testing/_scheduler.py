@@ -10,7 +10,8 @@ from .._core._blocks import _block
 from .._core._errors import MeshError
 from .._core._values import Json, Seconds, _seconds
 from .._replay.host._run import _Run
-from ._ledger import _conflict, _Ledger
+from ._fixes import _FixLedger
+from ._ledger import _conflict
 from ._record import _Record, _unmodelled
 from ._replays import _Replays
 
@@ -22,7 +23,7 @@ _MAX_KEPT = 5  # each kept run lies on the stack
 class _Scheduler:
     """kinds: returns those that have a handler. execute: runs a claimed task, and returns its last report."""
 
-    def __init__(self, ledger: _Ledger, kinds: Callable[[], Container[str]], execute: Callable[[Json], Json | None],
+    def __init__(self, ledger: _FixLedger, kinds: Callable[[], Container[str]], execute: Callable[[Json], Json | None],
                  replays_every_step: bool) -> None:
         self.fault: BaseException | None = None  # raised after the run, because a handler could catch it
         self.running: _Record | None = None
@@ -37,6 +38,7 @@ class _Scheduler:
         self._end = math.inf  # of the test's present wait
         self._is_over: Callable[[], object] = bool
         self._kept: list[_Record] = []
+        self._defect: AssertionError | None = None  # raised when all kept runs have ended
         self._run_limit = math.inf  # in real seconds
 
     @_block
@@ -124,7 +126,8 @@ class _Scheduler:
         run, self.running = self.run, None
         self._kept.append(task)
         try:
-            while not (task.end or self._is_over()) and len(self._kept) <= _MAX_KEPT:
+            while len(self._kept) <= _MAX_KEPT and not (
+                    task.end or self._ledger.defective or self._defect or self._is_over()):
                 if (due := self._next_due()) is task:
                     self._claim(task, is_replayed=not (run and run.undoes_many))
                     return True
@@ -163,7 +166,17 @@ class _Scheduler:
                     raise self.fault
         finally:
             ended.set()
-            self.running = self.fault = None
+            defective = self._ledger.defective
+            self.running = self.fault = self._ledger.defective = None
+        self._raise_defect(defective)
+
+    def _raise_defect(self, task: _Record | None) -> None:
+        if task:
+            self._defect = AssertionError(f"task '{task.id}' waits for a fix: {task.error}")
+            self._defect.__cause__ = self.run.thrown if self.run else None
+        if self._defect and not self._kept:
+            defect, self._defect = self._defect, None
+            raise defect
 
     def report(self, task: _Record, body: Json) -> Json:
         if not self._takes(task, body["token"], body["steps"], None):
@@ -179,7 +192,7 @@ class _Scheduler:
             try:
                 self._ledger.carry_out(task, self._replays.follow(requests, end) if self._replays else requests)
             except MeshError as error:
-                self._ledger.fail(task, str(error), is_permanent=True)
+                self._ledger.refuse(task, str(error))
             except (AssertionError, NotImplementedError) as error:
                 self.fault = error
         elif task is self.running:

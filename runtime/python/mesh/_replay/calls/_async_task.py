@@ -192,6 +192,8 @@ class AsyncTask(_BaseTask):
 
     def refuse(self, why: str) -> NoReturn:
         """Fails the task like Task.refuse()."""
+        if self._flow.run.waits_for_fix:
+            self._plain.refuse(why)
         raise self._driver.refuse(why)
 
     def emit(self, chunk: str | bytes) -> Awaitable[None]:

@@ -8,7 +8,7 @@ from typing import Any
 from ..._codec._additions import _changes_value, _split_additions
 from ..._codec._packing import _Place
 from ..._codec._tagger import _Undeclared
-from ..._core._errors import PermanentFailure, WrongVersion, _Left
+from ..._core._errors import WrongVersion, _Left, _refusal
 from ..._stored._entries import _EntryKind
 from ..._stored._entry_values import _encode_checkpoints, _parse_checkpoints
 from ..._stored._old_releases import _Feature
@@ -71,8 +71,8 @@ class _Checkpoints:
             by_step = {**self._of_open_steps(), step: data.decode(errors="surrogateescape")}
             note = _encode_checkpoints(by_step)
             if len(note) > self.MAX_BYTES:
-                raise PermanentFailure(f"with that of step '{step}', the checkpoints have {len(note)} bytes, more than"
-                                       f" {self.MAX_BYTES}; save only a position")
+                raise _refusal(f"with that of step '{step}', the checkpoints have {len(note)} bytes, more than"
+                               f" {self.MAX_BYTES}; save only a position")
             self._by_step = by_step
             if history.run.has(_Feature.NOTES):
                 history.unsent.add_result(_EntryKind.CHECKPOINTS.entry(), note, needs_additions=needs_additions)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any, Callable
 
-from ..._codec._kinds import Kind, Signal
-from ..._core._errors import MeshError, PermanentFailure
+from ..._codec._kinds import Kind, Signal, _Unnamed
+from ..._core._errors import MeshError, _refusal
 from ..._core._values import Json
 from ..._http._routes import _in_camel_case, _path
 from ..flow._names import _CallId
@@ -17,7 +17,7 @@ from ._step_calls import _start_step, _StepOptions
 class _OtherTask:
     """One such step. Its work uses the worker's Client, and each of its tries gives the same result."""
 
-    RETRIES = 1000  # for a mesh that is unavailable; a refusal is permanent
+    RETRIES = _Unnamed(1000)  # for a mesh that is unavailable; a refusal is permanent
 
     def __init__(self, own: _BaseTask, step: str, call_id: _CallId, task_id: str) -> None:
         self._own = own
@@ -84,7 +84,7 @@ class _OtherTask:
             except (MeshError, TypeError, ValueError) as error:
                 if isinstance(error, MeshError) and error.is_passing:
                     raise
-                raise PermanentFailure(f"step '{self._step}' is refused for task '{task_id}': {error}") from error
+                raise _refusal(f"step '{self._step}' is refused for task '{task_id}': {error}") from error
 
         with self._own._flow.call() as flow:
             if not (isinstance(self._id, str) and self._id):

@@ -11,7 +11,7 @@ from typing import Any, Awaitable, Callable, TypedDict, Union
 
 from ..._codec._classes import _UNSET
 from ..._codec._hints import _function_in, _signature_of
-from ..._codec._kinds import Kind, _error_classes, _ErrorClasses
+from ..._codec._kinds import Kind, _error_classes, _ErrorClasses, _Unnamed
 from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
 from ..._stored._old_releases import _Feature, _LooseAnnotation
@@ -164,7 +164,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.heartbeat_timeout, step.do_not_retry = heartbeat_timeout, do_not_retry + flow.rules.do_not_retry
     if is_final:
         step.is_final, step.is_at_most_once = is_final, is_at_most_once
-    step.names_no_retries = options.get("retries") == 0
+    step.names_retries = not isinstance(options.get("retries"), (_Unnamed, type(None)))
     if flow.scope.is_shielded:
         step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS) and not flow.run.mode.is_exact
     if repeatable:

@@ -67,7 +67,7 @@ class Task(_BaseTask):
 
     def refuse(self, why: str) -> NoReturn:
         """Ends the run at once, and fails the task for good. No code can catch that. Steps may call this, too."""
-        raise self._flow.run.refuse(why)
+        raise self._flow.run.fail_for_good(why)
 
     def emit(self, chunk: str | bytes) -> None:
         """Adds up to 64 KiB to the stream that Client.stream() reads. Blocks while too much is unsent.

@@ -25,6 +25,10 @@ from ._flow import _Flow
 from ._tries import _Step
 
 
+def _is_retried(end: Json) -> bool:
+    return "error" in end and not (end.get("permanent") or end.get("wrongVersion"))
+
+
 class _AttemptFailure:
     """The failure of one run's attempt, if it comes to one."""
 
@@ -35,34 +39,41 @@ class _AttemptFailure:
         self.run = flow.run
         self.history = flow.history
         self.has_undone = False
+        self.is_last = False  # whether it has told the mesh that a retry would be in vain
 
     async def end_with(self, error: BaseException) -> Json:
         """Returns the report for the handler's exception, after the working steps. Raises _Left for another end."""
         self._keep_final_failures()
         self.run.check_goes_on()
-        chain = _with_causes(error)
-        failed = self._steps_behind(chain)
+        failed = self._steps_behind(_with_causes(error))
         self.flow.steps.stacks.log(f"task '{self.run.id}' has failed", error, failed[0].name if failed else "")
         if self.run.is_forked():
             raise _Left() from error
         await self.flow.drain()
         self.run.check_goes_on()
-        end, self.flow.steps.thrown = self._failed(error, failed, self._undo), error
-        may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
+        return self.report(error)
+
+    def report(self, error: BaseException) -> Json:
+        """Returns the report for an exception, and adds the requests that prepare the next attempt."""
+        chain = _with_causes(error)
+        failed, is_refused = self._steps_behind(chain), self._is_refused(error)
+        end, self.run.thrown = self._failed(error, failed, self._undo), error
+        may_keep = self.run.has(_Feature.KEPT_FAILURES) and (is_refused or _is_retried(end))
         self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
         self.run.check_goes_on()
         if end.get("permanent") and self._must_block_key(chain):
             end["permanent"] = False
             self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
-        elif not (end.get("permanent") or end.get("wrongVersion")):
+        elif _is_retried(end):
             self._prepare_retry(chain, failed)
         return end
 
     def _prepare_retry(self, chain: list[BaseException], failed: list[_Step]) -> bool:
         """Returns False if it has told the mesh that a retry would be in vain."""
-        if is_last := self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS):
+        self.is_last = self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS)
+        if self.is_last:
             self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
-        return not is_last
+        return not self.is_last
 
     def verdict(self, error: BaseException) -> Json:
         """Returns the report for an exception, without regard to the task's key. Changes nothing."""
@@ -84,9 +95,17 @@ class _AttemptFailure:
         claimed, kind = self.run.claimed, self.flow.rules.policy
         return bool(kind and claimed.get("failures", 0) >= claimed.get("ownRetries", kind.retries))
 
+    def outlasts_undo(self, error: BaseException) -> bool:
+        """Returns whether the task is tried again after this exception of an undo; else it is stuck."""
+        return False
+
+    def _is_refused(self, error: BaseException) -> bool:
+        """Returns whether an exception is permanent only by the library's word, and the task waits for a fix."""
+        return False
+
     def add_notes(self, policy: str) -> None:
         """Adds the kind's retries and the exception to a failure."""
-        unsent, thrown = self.history.unsent, self.flow.steps.thrown
+        unsent, thrown = self.history.unsent, self.run.thrown
         unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
         for form in self._forms_of(thrown) if isinstance(thrown, Exception) else ():
             if len(note := _FailureNote(self.run.token, form).encode()) <= self.MAX_FAILURE_BYTES:
@@ -99,9 +118,10 @@ class _AttemptFailure:
     def _keep_final_failures(self) -> None:
         """Keeps permanent failures of steps as after an exception of the handler, if a call has failed the attempt."""
         run, end = self.run, self.run.end or {}
-        is_retried = "error" in end and not (run.is_lost or end.get("permanent") or end.get("wrongVersion"))
+        is_retried = not run.is_lost and (run.is_refused or _is_retried(end))
         if is_retried and run.has_run_step and run.has(_Feature.KEPT_FAILURES):
-            self.flow.steps.keep_final_failures()
+            chain = [] if run.thrown is None else _with_causes(run.thrown)
+            self.flow.steps.keep_final_failures(but=self._steps_behind(chain))
 
     def _steps_behind(self, chain: list[BaseException]) -> list[_Step]:
         """Returns the steps whose failures are among some exceptions."""
@@ -115,7 +135,9 @@ class _AttemptFailure:
                 and not self.history.has_exact_mark() and any(isinstance(it, OutcomeUnknown) for it in chain))
 
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
-        """Returns whether each retry would only meet the same failed child."""
+        """Returns whether each retry would only meet the same failed child, or a job has used up its tries."""
+        if (kind := self.flow.rules.policy) and kind._is_job:
+            return bool(self._steps_behind(chain))
         return any(map(self.flow.failures.is_of_child, chain)) and not self.flow.knows_attempt
 
     def _is_final_cancel(self, error: BaseException) -> bool:
@@ -123,7 +145,7 @@ class _AttemptFailure:
 
     def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
         chain = _with_causes(error)
-        again = [name for name, stored in self.flow.failures.stored.items() if any(it is stored for it in chain)]
+        again = self._stored_calls(chain)
         if again and not self.history.is_replayed():  # other code has caught this failure, and gone on
             return {"error": self.history.left_out("fails"), "wrongVersion": True}
         error = next((it for it in _members_of(error) if isinstance(it, (WrongVersion, PermanentFailure))), error)
@@ -131,11 +153,18 @@ class _AttemptFailure:
             return {"error": _text_of(error), "wrongVersion": True}
         if isinstance(error, PermanentFailure):
             return {"error": _text_of(error), "permanent": True}
-        is_final = any(it.is_final or any(map(it.never_retries, chain)) for it in failed) or any(
-            isinstance(it, self.flow.rules.do_not_retry) for it in (error, *_members_of(error)))
-        if is_final or self._is_final_cancel(error):
+        if self._is_permanent(error, failed):
             return {"error": _describe(error), "permanent": True}
         return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
+
+    def _is_permanent(self, error: BaseException, failed: list[_Step]) -> bool:
+        chain, rules = _with_causes(error), self.flow.rules
+        return (any(it.is_final or any(map(it.never_retries, chain)) for it in failed)
+                or any(map(rules.is_permanent, (error, *_members_of(error)))) or self._is_final_cancel(error))
+
+    def _stored_calls(self, chain: list[BaseException]) -> list[str]:
+        """Returns the calls whose stored failures are among some exceptions."""
+        return [name for name, stored in self.flow.failures.stored.items() if any(it is stored for it in chain)]
 
     def _undoable(self, names: list[str]) -> tuple[str, list[str]] | None:
         """Returns the first of some failed steps and the entries since, if the handler has done nothing but pause."""

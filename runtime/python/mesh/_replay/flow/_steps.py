@@ -43,7 +43,6 @@ class _Steps:
         self.all: list[_Step] = []
         self.effects: list[_Effect[Any]] = []  # the steps, and in an exact kind the owned children, in their order
         self.lost = _LostTries(history)
-        self.thrown: BaseException | None = None  # the exception with which the run ends
         self.blocking: _Step | None = None  # works on the handler's thread, in a wait that a cancel ends
         self.running: dict[_Step, None] = {}
         self.goes_ahead = False  # whether the only running step is repeatable, and needs no commit before its work
@@ -150,9 +149,9 @@ class _Steps:
 
     def get_stuck(self, why: str, error: BaseException | None = None) -> _Left:
         """Fails the task for good and without an ending. Returns what to raise."""
-        self.thrown = error
+        self.run.thrown = error
         self.drop_unseen_failures(lambda failure: False)
-        return self.run.refuse(why)
+        return self.run.fail_for_good(why)
 
     def _unseen_failure(self, step: _Step) -> _Entry | None:
         entry = self.history.entries.get(step.unseen_entry())
@@ -184,10 +183,10 @@ class _Steps:
             if not step.is_at_most_once and (counts_try or bool(kept) != bool(self._unseen_failure(step))):
                 self._store_unseen(step, kept)
 
-    def keep_final_failures(self) -> None:
+    def keep_final_failures(self, but: list[_Step]) -> None:
         for step in self.all:
             if step.failure and step.has_permanent_failure() and not (
-                    self.is_settled(step) or self._unseen_failure(step)):
+                    step in but or self.is_settled(step) or self._unseen_failure(step)):
                 self._store_unseen(step, step.failure.frozen)
 
     def want(self, step: _Step) -> None:

@@ -64,7 +64,7 @@ class _Step(_Effect[Any], _StepHandle[Any]):
     is_final = False  # whether its last failure counts as permanent
     is_at_most_once = False
     is_repeatable = False  # only in an exact run, and outside uncancellable()
-    names_no_retries = False  # whether the 0 retries are its own
+    names_retries = False  # whether the user has given this step its retries
     ignores_cancel = False  # whether it is now(), uuid() or random() in an exact run
     may_end_late = False  # whether its result still reaches the clean-up after a stop
     is_given_up = False  # whether it neither starts nor is retried, until it is wanted again

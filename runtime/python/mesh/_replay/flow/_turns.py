@@ -433,7 +433,8 @@ class _Turns:
         """Notes where the handler stands. The very first steps, and one that goes ahead, do not wait for that."""
         run, history = self._run, self._history
         has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
-        if (run.has_run_step or history.entries or has_long_payload or must_wait) and not self.steps.goes_ahead:
+        has_entries = len(history.entries) > (_EntryKind.FIX.entry() in history)
+        if (run.has_run_step or has_entries or has_long_payload or must_wait) and not self.steps.goes_ahead:
             if not (run.has_run_step or run.is_begun_stored or self._run.mode.is_exact):
                 history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
             history.note(self.steps.working())

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from ..._codec._kinds import Kind
+from ..._core._errors import PermanentFailure
 from ..._core._values import Seconds, _millis
 
 
@@ -25,6 +26,9 @@ class _HandlerRules(NamedTuple):
     @property
     def do_not_retry(self) -> tuple[type[Exception], ...]:
         return self.policy.do_not_retry if self.policy else ()
+
+    def is_permanent(self, error: BaseException) -> bool:
+        return isinstance(error, (PermanentFailure, *self.do_not_retry))
 
     @property
     def undo_grace_millis(self) -> int:

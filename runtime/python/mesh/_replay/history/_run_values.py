@@ -21,7 +21,7 @@ from ..._codec._simple import _is_simple
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _Converter
 from ..._codec._unknown_fields import _log_kept_fields, _PartMatcher, _UnknownFields
-from ..._core._errors import PermanentFailure
+from ..._core._errors import PermanentFailure, _refusal
 from ..._core._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
 from ..._stored._failures import _freeze
 from ..._stored._old_releases import _Feature
@@ -97,7 +97,7 @@ class _RunValues:
         try:
             return packed.accept(place, refuses, self.warn)
         except ValueError as error:
-            raise PermanentFailure(str(error)) from None
+            raise _refusal(str(error)) from None
 
     def _place_of_key_state(self) -> str:
         """Names each state of a run differently, because generated defaults are kept by their place."""

@@ -81,7 +81,12 @@ class _Run:
         self.token: int = claimed["token"]
         self.payload = _bytes_of(claimed, "payload")  # or its reference
         self.mode = _RunMode.UNTYPED  # until its history is loaded
+        self.waits_for_fix = False
+        self.counts_attempts = True  # False if it waits for a fix, and neither its kind nor its task names retries
         self.end: Json | None = None
+        self.thrown: BaseException | None = None  # the exception with which it ends
+        self.is_refused = False  # whether it ends with a refusal that a fix may lift
+        self.fails_task = False  # whether it is exact, and its last report fails more than the attempt
         self.has_returned = False
         self.is_parked = False  # whether it has reported a wait, and has no later claim
         self.undoes_many = False  # whether its latest wait is in an undo, and it has started many calls
@@ -509,7 +514,16 @@ class _Run:
         return self.leave({"error": why, "wrongVersion": True})
 
     def refuse(self, why: str) -> _Left:
-        """Fails the task for good, because the handler does what cannot work."""
-        if not (self.end and self.end.get("permanent")):
-            self.end = {"error": why, "permanent": True}
+        """Ends the run, because the handler does what cannot work. The task fails for good, or waits for a fix."""
+        return self._override_end(self.refusal(why))
+
+    def refusal(self, why: str) -> Json:
+        return {"error": why, "wrongVersion" if self.waits_for_fix else "permanent": True}
+
+    def fail_for_good(self, why: str) -> _Left:
+        return self._override_end({"error": why, "permanent": True})
+
+    def _override_end(self, end: Json) -> _Left:
+        if not (self.end and (self.is_refused or self.end.get("permanent"))):
+            self.end, self.is_refused = end, "wrongVersion" in end
         return self.left()

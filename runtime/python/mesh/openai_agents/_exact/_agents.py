@@ -7,8 +7,7 @@ from typing import Any
 
 import agents
 
-import mesh
-
+from ..._core._errors import _refusal
 from ._guardrails import GuardrailView
 from ._models import ModelView
 from ._places import current_place, handler_place
@@ -88,6 +87,6 @@ def _check_views(*arguments: Any) -> None:
     """Fails the task before a call that each replay would repeat, if the SDK has found a way around the views."""
     for it in arguments:
         if isinstance(it, (agents.Agent, agents.FunctionTool)) and not isinstance(it, View):
-            raise mesh.PermanentFailure(
+            raise _refusal(
                 f"openai-agents {agents.__version__} would call '{it.name}' outside a step; resume a run from its"
                 " result.to_state(), and install a version that the extra 'openai-agents-exact' of this package names")

@@ -12,6 +12,7 @@ from openai.types import responses
 
 import mesh
 
+from ..._core._errors import _as_refusal
 from .._calls import Stored
 from .._responses import events_of, pause_in, read_answer, read_stream
 from ._control import Carrier, control_flow_in
@@ -20,6 +21,7 @@ from ._tools import is_handler_code
 from ._views import View
 
 _PARAMETERS = ("system_instructions", "input", "model_settings", "tools")
+_WRONG_SETUP = (401, 402, 403, 404)  # the key, the account or the model is at fault, and not this one request
 _SHORTEST_SECRET = 16  # local providers take keys like "x"
 
 
@@ -76,7 +78,7 @@ async def _take_turn(place: Place, ask: Callable[[], Awaitable[Stored]],
     run.turn += 1
     try:
         stored = await place.part(f"{run.turn}-model").step(
-            work, checked_inputs={"instructions": request["system_instructions"]}, final_failure=True,
+            work, checked_inputs={"instructions": request["system_instructions"]}, do_not_retry=Refused,
             **place.block.model_options)
     except Carrier as carrier:
         raise carrier.error from carrier
@@ -127,6 +129,8 @@ def _for_step(error: Exception) -> Exception:
     carrier: Carrier
     if isinstance(error, agents.UserError) or (0 < status < 500 and status not in (408, 409, 429)):
         carrier = Refused(text)
+        if isinstance(error, agents.UserError) or status in _WRONG_SETUP:
+            _as_refusal(carrier)
     elif pause is not None:
         carrier = Throttled(text, pause)
     else:

@@ -11,6 +11,7 @@ import agents
 
 import mesh
 
+from ..._core._errors import _refusal
 from .._calls import CallNames
 from .._chain import ChainedRunner
 from ._agents import AgentView, HooksView
@@ -46,8 +47,8 @@ class _Runner(ChainedRunner):
         if not (place := current_place.get()):
             return self.earlier.run_streamed(starting_agent, input, **options)
         if handler_place() and not has_views(input):
-            raise mesh.PermanentFailure(f"the streamed run of '{starting_agent.name}' has a state from JSON, whose"
-                                        " calls would be no steps; pass result.to_state() itself, or use Runner.run()")
+            raise _refusal(f"the streamed run of '{starting_agent.name}' has a state from JSON, whose"
+                           " calls would be no steps; pass result.to_state() itself, or use Runner.run()")
         with _run_in(place, starting_agent):  # the asyncio task of the run inherits it
             return _StreamView(self.earlier.run_streamed(AgentView.of(starting_agent), input, **_viewed(options)))
 
@@ -64,8 +65,8 @@ def _viewed(options: dict[str, Any]) -> dict[str, Any]:
     config = agents.RunConfig(**given) if isinstance(given, dict) else copy.copy(given)
     if place := handler_place():
         if getattr(config, "sandbox", None):
-            raise mesh.PermanentFailure(f"the run '{place.name}' has a sandbox, which no replay can restore; run its"
-                                        " agent inside a step or a function tool")
+            raise _refusal(f"the run '{place.name}' has a sandbox, which no replay can restore; run its"
+                           " agent inside a step or a function tool")
         if isinstance(session, agents.SQLiteSession) and str(session.db_path) == ":memory:":
             place.block.task.warn("a SQLiteSession keeps its items in memory, where a replay does not add them again;"
                                   " give it a file, or pass result.to_input_list() as the next input")

@@ -6,8 +6,7 @@ from typing import Any
 
 import agents
 
-import mesh
-
+from ..._core._errors import _refusal
 from ._views import View
 
 
@@ -26,6 +25,6 @@ async def with_views(agent: Any, state: Any) -> Any:
     stored = state.to_json(context_serializer=keep, include_tracing_api_key=True)
     state = await agents.RunState.from_json(agent, stored, context_override=contexts[0] if contexts else None)
     if not has_views(state):
-        raise mesh.PermanentFailure(f"the run of '{agent.name}' has a state from JSON, whose calls would be no steps"
-                                    f" with openai-agents {agents.__version__}; pass result.to_state() itself")
+        raise _refusal(f"the run of '{agent.name}' has a state from JSON, whose calls would be no steps"
+                       f" with openai-agents {agents.__version__}; pass result.to_state() itself")
     return state

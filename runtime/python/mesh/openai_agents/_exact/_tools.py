@@ -11,6 +11,7 @@ import agents
 
 import mesh
 
+from ..._core._errors import _as_refusal, _refusal
 from .._calls import Stored
 from .._marks import is_in_handler, step_options_of
 from .._outputs import output_in, stored_form
@@ -40,12 +41,12 @@ def check_tool(tool: Any) -> None:
         return
     if not handler_place():
         if is_in_handler(tool) or step_options_of(tool) or getattr(tool, "needs_approval", False):
-            raise mesh.PermanentFailure(
+            raise _refusal(
                 f"the tool '{tool.name}' has in_handler, as_step or needs_approval, but its agent runs inside a step of"
                 f" '{place.name}'; run that agent in handler code, as with in_handler(agent.as_tool(...))")
     elif isinstance(tool, agents.ComputerTool):
-        raise mesh.PermanentFailure(f"the run '{place.name}' has a ComputerTool, whose screen no replay can restore;"
-                                    " run its agent inside a step or a function tool")
+        raise _refusal(f"the run '{place.name}' has a ComputerTool, whose screen no replay can restore;"
+                       " run its agent inside a step or a function tool")
 
 
 def view_of_tool(tool: Any) -> Any:
@@ -112,14 +113,20 @@ async def _invoke(tool: agents.FunctionTool, context: Any, arguments: str) -> tu
 async def _step(call: Place, tool: agents.FunctionTool, context: Any, arguments: str) -> Any:
     options = step_options_of(tool)
     listed = options.pop("do_not_retry", None) or ()
-    final = (mesh.OutcomeUnknown, agents.ToolTimeoutError, *([listed] if isinstance(listed, type) else listed))
+    listed = (listed,) if isinstance(listed, type) else tuple(listed)
+    final = (mesh.OutcomeUnknown, agents.ToolTimeoutError, *listed)
     if undo := options.get("undo"):
         options["undo"] = functools.partial(_undo, call.part("undo"), undo)
     needs_object = bool(undo or tool.tool_output_guardrails or context.agent.tool_use_behavior != "run_llm_again")
 
     async def work() -> Stored:
         own = copy.copy(context)  # the SDK leaves notes in it, which a replay would lack
-        output, failure = await _invoke(tool, own, arguments)
+        try:
+            output, failure = await _invoke(tool, own, arguments)
+        except agents.ToolTimeoutError as error:
+            if not (isinstance(error, listed) or options.get("final_failure") or options.get("retries") is not None):
+                _as_refusal(error)  # only this adapter calls it final
+            raise
         if not failure:
             return stored_form(output, context.tool_call, needs_object)
         if options.get("retries") and call.block.task.try_number() <= options["retries"]:

@@ -1,0 +1,280 @@
+"""Tests which failures let a task wait for a fix and which ones end it, with plain and with async handlers."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import pickle
+import unittest
+from typing import Any
+
+import mesh
+from mesh.testing import WorkflowKit
+from test_handlers import fail
+from test_undos import Case, got, spy
+
+
+class FixCase(Case):
+    is_fixed = False
+
+    def deploy(self, handler: Any, name: str = "order", make: Any = mesh.Kind.workflow, **options: Any) -> Any:
+        worker, kind = mesh.Worker(self.kit.client), make(name, **options)
+        worker.handle(kind)(self.styled(handler))
+        self.kit.use(worker)
+        return kind
+
+    def order(self, rest: Any, fields: Any = (), **options: Any) -> None:
+        """Starts a task that pays, and then runs the rest."""
+        async def order(task: Any) -> Any:
+            await got(self.book(task, "pay"))
+            return await got(rest(task))
+
+        self.task = self.kit.client.start(self.deploy(order, **options), **dict(fields))
+
+    def partner(self, *_: object) -> None:
+        if not self.is_fixed:
+            raise OSError("down")
+
+    def waits(self, error: str, task_id: str = "") -> Any:
+        """Returns the cause of the kit's error."""
+        with self.assertRaisesRegex(AssertionError, f"{task_id or self.task.id}' waits for a fix: .*{error}") as caught:
+            self.task.result()
+        self.assertEqual("queued", self.task.get()["status"])
+        return caught.exception.__cause__
+
+    def check_fix(self, status: str = "completed", effects: str = "+pay") -> None:
+        self.is_fixed = True
+        self.check(status, effects)
+
+    def each(self, **cases: Any) -> Any:
+        for name, case in cases.items():
+            self.setUp()
+            self.is_fixed = False
+            yield self.subTest(name), case
+
+    def requests(self, run: Any) -> list[str]:
+        with spy(type(self.kit._ledger), "carry_out") as carry_out:
+            run()
+        return [it["name"] for call in carry_out.call_args_list for it in call.args[2]]
+
+
+EXACT = functools.partial(mesh.Kind, exact=True)
+
+
+class Plain(FixCase):
+    def test_a_defect_uses_no_count_and_no_history(self) -> None:
+        async def in_except(task: Any) -> None:
+            try:
+                await got(task.step("ship", fail, KeyError(), retries=0))
+            except KeyError:
+                self.partner()
+
+        async def after_pause(task: Any) -> None:
+            try:
+                await got(task.step("ship", self.partner))
+            except OSError:
+                await got(task.sleep(1))
+                raise
+
+        async def in_listener(task: Any) -> None:
+            task.listen("go", self.partner)
+            await got(task.sleep(1000))
+
+        for named, rest in self.each(typo=self.partner, outage=lambda task: task.step("ship", self.partner),
+                                     in_except=in_except, after_pause=after_pause, in_listener=in_listener):
+            with named:
+                self.order(rest, backoff=(1, 2))
+                if rest is in_listener:
+                    self.task.signal("go")
+                self.assertIsInstance(self.waits("OSError: down$"), OSError)
+                record = self.kit._ledger.find(self.task.id)
+                size = len(record.history)
+                for _ in range(12):
+                    self.waits("down")
+                self.assertEqual((0, size), (record.failures, len(record.history)))
+                self.check_fix()
+
+    def test_a_refusal_waits_also_with_named_retries(self) -> None:
+        def value() -> Any:
+            return 1 if self.is_fixed else object()
+
+        for options in ({}, {"retries": 0}):
+            for named, rest in self.each(
+                    result=lambda task: value(), step=lambda task: task.step("ship", value, retries=1),
+                    checkpoint=lambda task: task.step("ship", lambda: task.save_checkpoint(value()), retries=1),
+                    name=lambda task: task.step("ship" if self.is_fixed else "pay", str),
+                    other_task=lambda task: task.signal_task("tell", "other", "go", value()),
+                    child=lambda task: None if self.is_fixed else task.child("ship", "ship", retries=101),
+                    version=lambda task: None if self.is_fixed else fail(mesh.WrongVersion("old"))):
+                with named:
+                    self.order(rest, **options)
+                    self.waits("")
+                    self.waits("")
+                    self.check_fix()
+
+    def test_a_refusal_repeats_no_final_step(self) -> None:
+        async def rest(task: Any) -> Any:
+            try:
+                await got(task.step("ship", lambda: fail(KeyError(self.effects.append("try"))), final_failure=True))
+            except KeyError:
+                return 1 if self.is_fixed else object()
+
+        self.order(rest)
+        self.waits("the result")
+        self.check_fix(effects="+pay try")
+
+    def test_a_decision_undoes_the_task_and_tells_the_mesh_first(self) -> None:
+        def step(**options: Any) -> Any:
+            return lambda task: task.step("ship", self.partner, **options)
+
+        async def adopts_refusal(task: Any) -> None:
+            try:
+                await got(task.step("ship", lambda: task.save_checkpoint(object())))
+            except mesh.PermanentFailure as error:
+                raise mesh.PermanentFailure("mine") from error
+
+        for named, (rest, options) in self.each(
+                permanent=(lambda task: fail(mesh.PermanentFailure("no")), {}), adopted=(adopts_refusal, {}),
+                listed=(self.partner, {"do_not_retry": OSError}), kind=(self.partner, {"retries": 10}),
+                task=(self.partner, {"fields": {"retries": 0}}), step=(step(retries=10), {}),
+                final=(step(final_failure=True), {}), once=(step(at_most_once=True), {})):
+            with named:
+                self.order(rest, **options)
+                names = [it for it in self.requests(self.await_end) if it in ("note:fix", "note:decided", "unwind:")]
+                self.assertEqual(["note:fix", "note:decided", "unwind:"], names)
+                self.check("failed", "+pay -pay")
+
+    def test_a_decision_without_undos_is_in_the_last_report(self) -> None:
+        async def order(task: Any) -> None:
+            await got(task.step("ship", self.partner, retries=0))
+
+        self.task = self.kit.client.start(self.deploy(order))
+        self.assertEqual(["note:decided", "note:settled"], self.requests(self.await_end)[-2:])
+        self.kit.client.retry(self.task.id)
+        self.check_fix(effects="")
+
+    def test_the_handlers_own_refuse_is_a_decision(self) -> None:
+        self.order(lambda task: task.refuse("no"))
+        self.assertEqual("note:decided", self.requests(self.await_end)[-1])
+        self.check("stuck", "+pay")
+
+    def test_a_stored_failure_ends_the_task_after_a_cancel_or_an_unwind(self) -> None:
+        async def rest(task: Any) -> None:
+            try:
+                await got(task.step("ship", fail, OSError("down")))
+            except OSError:
+                await got(task.step("tell", str))
+                if self.is_fixed:
+                    await got(task.unwind())
+                raise
+
+        for named, unwinds in self.each(cancel=False, unwind=True):
+            with named:
+                self.order(rest)
+                self.waits("each try replays this failure of 'ship'")
+                self.is_fixed = unwinds
+                if not unwinds:
+                    self.task.cancel()
+                self.check("failed", "+pay -pay")
+
+    def test_a_cancel_waits_for_the_fix_too(self) -> None:
+        self.order(lambda task: self.partner() or task.signal("go"))
+        self.waits("down")
+        self.task.cancel()
+        self.waits("down")
+        self.check_fix("cancelled", "+pay -pay")
+
+    def test_an_undo_waits_unless_it_decides(self) -> None:
+        async def rest(unwinds: bool, retries: Any, task: Any) -> None:
+            await got(task.step("ship", str, undo=lambda was: task.step("recall", self.partner, retries=retries)))
+            if unwinds:
+                await got(task.unwind())
+            raise mesh.PermanentFailure("no")
+
+        for named, unwinds in self.each(ending=False, unwind=True):
+            with named:
+                self.order(functools.partial(rest, unwinds, None))
+                self.assertIsInstance(self.waits("down .in the undo of ship"), OSError)
+                self.waits("down")
+                self.check_fix("failed", "+pay -pay")
+        for named, (retries, options) in self.each(step=(1, {}), kind=(None, {"retries": 1})):
+            with named:
+                self.order(functools.partial(rest, False, retries), **options)
+                self.check("stuck", "+pay")
+
+    async def ship(self, task: Any) -> None:
+        await got(task.step("ship", self.partner))
+
+    def test_an_owned_child_inherits_the_wait(self) -> None:
+        async def shielded(task: Any) -> None:
+            with task.uncancellable():
+                await got(task.child("ship", "ship"))
+
+        for make, keeps in itertools.product((EXACT, mesh.Kind), (False, True)):
+            for named, rest in self.each(attached=lambda task: task.child("ship", "ship"), shielded=shielded):
+                with named:
+                    self.kit = WorkflowKit(keep_runs=keeps, replay_every_step=not keeps)
+                    self.deploy(self.ship, "ship", make)
+                    self.order(rest)
+                    self.assertIsInstance(self.waits("down", ":ship"), OSError)
+                    self.check_fix()
+
+    def test_a_child_with_named_retries_decides_for_its_parent(self) -> None:
+        for named, (options, fields) in self.each(kind=({"retries": 10}, {}), task=({}, {"retries": 0})):
+            with named:
+                self.deploy(self.ship, "ship", EXACT, **options)
+                self.order(lambda task, fields=fields: task.child("ship", "ship", **fields))
+                self.check("failed", "+pay -pay")
+
+    def test_a_detached_child_neither_inherits_nor_decides(self) -> None:
+        self.deploy(self.ship, "ship", EXACT)
+        self.order(lambda task: task.child("ship", "ship", detached=True))
+        self.waits("retry that task, or cancel this one")
+        self.kit.client.retry(f"{self.task.id}:ship")
+        self.check_fix()
+
+    def test_an_open_task_gets_the_mark_and_keeps_it(self) -> None:
+        async def order(task: Any) -> None:
+            if not task.payload:
+                await got(task.signal("go"))
+                await got(task.signal("go"))
+                await got(task.continue_as_new(1))
+            await got(self.book(task, "pay"))
+            self.partner()
+
+        self.start(order, make=EXACT)
+        for make in (mesh.Kind.workflow, EXACT):
+            self.await_end()
+            self.deploy(order, make=make)
+            self.task.signal("go")
+        self.waits("down")
+        self.check_fix()
+
+    def test_below_level_5_the_task_is_stuck_and_not_undone(self) -> None:
+        self.order(self.partner)
+        with self.at_level(4), self.assertLogs("mesh") as logs:
+            self.assertFalse({"note:fix", "note:decided"}.intersection(self.requests(self.await_end)))
+        self.assertEqual(1, sum("cannot wait for a fix" in it for it in logs.output))
+        self.check("stuck", "+pay")
+
+
+class Async(Plain):
+    is_async = True
+
+
+class Presets(unittest.TestCase):
+    def test_a_preset_sets_options(self) -> None:
+        kinds = mesh.Kind.workflow("a"), mesh.Kind.workflow("a", undo_grace=0), mesh.Kind.job("a")
+        self.assertEqual([(True, True, 30), (True, True, 0), (True, False, None)],
+                         [(it.exact, it.wait_for_fix, it.undo_grace) for it in pickle.loads(pickle.dumps(kinds))])
+        self.assertIs(int, type(kinds[0].retries))
+
+    def test_options_without_a_meaning_are_refused(self) -> None:
+        self.assertRaisesRegex(ValueError, "needs an exact kind", mesh.Kind, "a", wait_for_fix=True)
+        self.assertRaisesRegex(TypeError, "no option 'exact'", mesh.Kind.workflow, "a", exact=False)
+        for option in ("only_state", "keep_alive", "undo_grace"):
+            self.assertRaisesRegex(TypeError, f"no option '{option}'", mesh.Kind.job, "a", **{option: 1})
+
+
+if __name__ == "__main__":
+    unittest.main()
