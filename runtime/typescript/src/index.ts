@@ -1,4 +1,4 @@
-/** Begin with `kind`, `Client` and `Worker`. A handler gets a `Task`. */
+/** Begin with `kind.workflow` or `kind.job`, `Client` and `Worker`. A handler gets a `Task` or a `Job`. */
 
 export type { Abortable } from "./client/arguments.js";
 export { Client, type KeyFilter, type StartOptions, type TaskFilter } from "./client/client.js";

@@ -60,9 +60,9 @@ test("the files of the exact ending ask for no mode", () => {
   assert.deepEqual(filesWith(/\b(mode|RunMode\.|isExact|isAs04)\b|kind\.exact/, ending), []);
 });
 
-test("the core does not load the SDK, and the adapter uses only the core's public names", () => {
+test("the core does not load the SDK, and the adapter uses only the core's public names and its marks of defects", () => {
   const isAdapter = (file: string): boolean => file.startsWith("ai-sdk/");
-  assert.deepEqual(importsWhere((file, target) => isAdapter(file) !== isAdapter(target) && target !== "index.ts"), []);
+  assert.deepEqual(importsWhere((file, target) => isAdapter(file) !== isAdapter(target) && !["index.ts", "workflow/defects.ts"].includes(target)), []);
   assert.deepEqual(files.filter((it) => readFileSync(new URL(it, SOURCES), "utf8").includes('from "ai"')), ["ai-sdk/sdk.ts"]);
 });
 

@@ -5,7 +5,8 @@
  * Both use the files beside this one: answers.ts stores a model's answers, marks.ts says where a tool runs, and halts.ts brings errors past the SDK.
  */
 
-import { PermanentFailure, type Task, type TaskContext } from "../index.js";
+import type { Task, TaskContext } from "../index.js";
+import { refusal } from "../workflow/defects.js";
 import type { Adapter } from "./adapter.js";
 import { exactAdapter } from "./exact/index.js";
 import type { AgentOptions } from "./options.js";
@@ -29,13 +30,13 @@ const OPTIONS = ["name", "emit", "timeout", "backoff"];
  */
 export function durable<T extends ((settings: never) => unknown) | { readonly settings: object }>(task: Task, target: T, options: AgentOptions = {}): T {
   const unknown = Object.keys(options).find((it) => !OPTIONS.includes(it));
-  if (unknown !== undefined) throw new PermanentFailure(`durable has no option '${unknown}'; use { ${OPTIONS.join(", ")} }`);
+  if (unknown !== undefined) throw refusal(`durable has no option '${unknown}'; use { ${OPTIONS.join(", ")} }`);
   const context = task as TaskContext;
   const begin = (): Adapter => (context.isExact ? exactAdapter : adapterOf05)(context, options);
   if (typeof target === "function") return ((settings: Settings) => callFunction(begin(), target, settings)) as unknown as T;
   const type: { name: string } | undefined = target?.constructor;
   if (type !== ToolLoopAgent) {
-    throw new PermanentFailure(`durable has got an object of the class ${type?.name}; give it generateText, streamText or a ToolLoopAgent without a subclass`);
+    throw refusal(`durable has got an object of the class ${type?.name}; give it generateText, streamText or a ToolLoopAgent without a subclass`);
   }
   const settings = target.settings as Settings;
   const generate = (call: Settings): Promise<unknown> => {

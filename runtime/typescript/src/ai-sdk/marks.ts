@@ -1,6 +1,7 @@
 /** The marks that say where a tool runs, and the parts that a tool's call gets from its task. */
 
-import { type ExactContext, PermanentFailure, type RunningStep, type StepOptions, type TaskContext, type Undone } from "../index.js";
+import type { ExactContext, RunningStep, StepOptions, TaskContext, Undone } from "../index.js";
+import { byLibrary, refusal } from "../workflow/defects.js";
 import { guardOnce } from "./once.js";
 import type { Callback, Tool } from "./sdk.js";
 
@@ -37,14 +38,14 @@ export function asStep<T extends object>(tool: T, options: ToolStepOptions): T {
 /** Returns the task of a tool's call, which is the second argument of `execute`. A step may use only what `task.step` allows. */
 export function taskOf(call: { readonly toolCallId: string }): TaskContext {
   const task = (call as { [TASK]?: TaskContext })[TASK];
-  if (!task) throw new PermanentFailure(`the tool call '${call.toolCallId}' has no task; run its agent with durable(task, ...)`);
+  if (!task) throw refusal(`the tool call '${call.toolCallId}' has no task; run its agent with durable(task, ...)`);
   return task;
 }
 
 /** Returns the step of a tool's call, which has its `idempotencyKey` and its `tryNumber`. */
 export function stepOf(call: { readonly toolCallId: string }): RunningStep {
   const step = (call as { [STEP]?: RunningStep })[STEP];
-  if (!step) throw new PermanentFailure(`the tool call '${call.toolCallId}' is no step; run its agent with durable(task, ...), and in a tool with inHandler use task.step`);
+  if (!step) throw refusal(`the tool call '${call.toolCallId}' is no step; run its agent with durable(task, ...), and in a tool with inHandler use task.step`);
   return step;
 }
 
@@ -70,5 +71,6 @@ export async function lastOf(result: unknown): Promise<unknown> {
 
 /** Returns the options for the step of one call of a tool. */
 export function stepOptionsOf({ undo, ...options }: ToolStepOptions, task: TaskContext, input: unknown): StepOptions<unknown> {
-  return { ...options, finalFailure: true, ...(undo && { undo: (was) => undo({ ...was, input }, task as ExactContext) }) };
+  const all: StepOptions<unknown> = { ...options, finalFailure: true, ...(undo && { undo: (was) => undo({ ...was, input }, task as ExactContext) }) };
+  return options.retries === undefined ? byLibrary(all) : all;
 }

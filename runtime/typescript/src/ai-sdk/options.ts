@@ -1,4 +1,5 @@
-import { type Backoff, type Duration, PermanentFailure, type Task } from "../index.js";
+import type { Backoff, Duration, Task } from "../index.js";
+import { refusal } from "../workflow/defects.js";
 import type { Settings } from "./sdk.js";
 
 const DEFAULT_RETRIES = 10;
@@ -17,7 +18,7 @@ export interface AgentOptions {
 /** Returns the error for an abort that a replay could not repeat. The SDK also turns its own time-outs into such signals. */
 export function refusalOf(task: Task, signal: AbortSignal | undefined): Error | undefined {
   if (signal === undefined || signal === task.abortSignal) return undefined;
-  return new PermanentFailure("a replay cannot repeat the SDK's 'timeout', 'abortSignal' or steering; give durable or asStep a 'timeout', or cancel the task");
+  return refusal("a replay cannot repeat the SDK's 'timeout', 'abortSignal' or steering; give durable or asStep a 'timeout', or cancel the task");
 }
 
 /** Returns the retries of each call of the model. */
@@ -27,6 +28,6 @@ export function retriesOf({ maxRetries = DEFAULT_RETRIES, streamRetries }: Setti
 
 export function checkInclude({ experimental_include, include = experimental_include }: Settings): void {
   if (include?.requestBody || include?.responseBody) {
-    throw new PermanentFailure("the history keeps no bodies of requests or responses, because they repeat the prompt; remove them from 'include'");
+    throw refusal("the history keeps no bodies of requests or responses, because they repeat the prompt; remove them from 'include'");
   }
 }

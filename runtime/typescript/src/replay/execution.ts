@@ -11,10 +11,13 @@ import { encode } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { isNewToLog } from "../values/losses.js";
 import { soon } from "../values/soon.js";
-import { Cancelled, describe, PermanentFailure } from "../workflow/errors.js";
-import type { Kind } from "../workflow/kinds.js";
+import { refusal } from "../workflow/defects.js";
+import { Cancelled, describe } from "../workflow/errors.js";
+import type { JobHandler } from "../workflow/job.js";
+import { isJob, type Kind } from "../workflow/kinds.js";
 import type { SagaHandler } from "../workflow/task.js";
 import { Calls } from "./calls/calls.js";
+import { asOneStep } from "./calls/jobs.js";
 import { ExactEndings } from "./endings/exact-endings.js";
 import { fitError, RunReport } from "./endings/run-report.js";
 import type { Endings, HandlerCode } from "./flow/endings.js";
@@ -50,7 +53,8 @@ function begin(host: Host, kind: Kind, handler: SagaHandler): Execution {
     host.mode = modeOf(host.run, history, kind);
     const plugins = host.mode.guesses ? new Guesses() : EXACT_PLUGINS;
     host.branches = plugins.branches;
-    new HandlerRun(new Flow(host, history, kind, plugins), handler, stint);
+    const flow = new Flow(host, history, kind, plugins);
+    new HandlerRun(flow, isJob(kind) ? asOneStep(flow, handler as unknown as JobHandler) : handler, stint);
   }).catch((error: unknown) => stint.end(host.loss ? undefined : reportOf(host.end ?? { error: describe(error) }, [])));
   return stint;
 }
@@ -187,7 +191,7 @@ class HandlerRun implements Keepable, HandlerCode {
   private async drainAfterEnd(end: End): Promise<void> {
     const { host, flow: { steps } } = this;
     await steps.drainAfterEnd().catch(ignore); // the first failure stays the end
-    if (host.takesNotes && host.hasRunStep && !(host.loss || end.permanent || end.wrongVersion)) steps.keepFinalFailures();
+    if (host.takesNotes && host.hasRunStep && !(host.loss || end.permanent || (end.wrongVersion && !host.hasRefused))) steps.keepFinalFailures();
   }
 
   private leaveHandler(): void {
@@ -243,7 +247,7 @@ class HandlerRun implements Keepable, HandlerCode {
     try {
       return await encode("the result", result, this.kind.result, this.flow.values.rules);
     } catch (error) {
-      throw new PermanentFailure(messageOf(error));
+      throw refusal(messageOf(error));
     }
   }
 }

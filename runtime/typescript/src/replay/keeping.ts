@@ -1,5 +1,6 @@
 import { policyOf } from "../workflow/policies.js";
 import { type Flow, MANY_CALLS } from "./flow/flow.js";
+import { followFixMark } from "./history/fix-mark.js";
 import type { History } from "./history/history.js";
 import { storing } from "./history/unsent-requests.js";
 import { CACHED, CANCEL, POLICY } from "./host/entries.js";
@@ -64,6 +65,7 @@ export class Keeping {
 
   announcePolicy(): void {
     const { history, host, kind } = this.flow;
+    followFixMark(host, history, kind);
     const canTimeOut = kind.timeout !== undefined || host.run.claimed.needsPolicy === true;
     const isNews = history.has(POLICY.entry) ? history.text(POLICY.entry) !== policyOf(kind) : canTimeOut;
     if (isNews && host.takesNotes) history.requests.addAhead(storing(POLICY.entry, policyOf(kind)), POLICY_LINGER_MILLIS);

@@ -54,7 +54,7 @@ class KitWorker extends Worker {
  * ```
  *
  * Tasks run while the client waits for a result, a reply or a chunk. Such a wait rejects with an AssertionError
- * if it can never end. Whatever the kit does not model rejects with NotModelled.
+ * if it can never end, or if a task begins to wait for a fix. Whatever the kit does not model rejects with NotModelled.
  */
 export class WorkflowKit {
   readonly client: Client;

@@ -2,11 +2,11 @@
 
 import { createHash } from "node:crypto";
 import {
-  ASIDE, CANCEL, CANCELLED, CAUSE, CHECKPOINTS, CHUNK, ENDED, type EntryKind, FAILED, isAnyOf, KEY_STATE, LAST_ATTEMPT, LAST_FAILURE, LATE,
+  ASIDE, CANCEL, CANCELLED, CAUSE, CHECKPOINTS, CHUNK, DECIDED, ENDED, type EntryKind, FAILED, FIX, isAnyOf, KEY_STATE, LAST_ATTEMPT, LAST_FAILURE, LATE,
   NEXT_KEY_STATE, partOf, REJECTED, REPLY, RETRIED, RETRY, SETTLED, START, STATE, STATE_COUNTS, STEP, TAG, TERMINATED, TIMER, UNCANCELLABLE, UNDO,
   UNKNOWN, UNTAG, UNWIND, WINNER, WORKING,
 } from "../replay/host/entries.js";
-import { readChildStart, readLastFailure, writeChildStart } from "../replay/host/entry-values.js";
+import { readChildStart, readLastFailure, writeChildStart, writeFixMark } from "../replay/host/entry-values.js";
 import type { End, StepRequest } from "../replay/host/run.js";
 import { type Data, dataOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
@@ -22,6 +22,7 @@ import { whyFull } from "./room.js";
 const VOTE_KIND = "mesh.vote";
 const KEY_WAIT_OF_04_MILLIS = 60_000;
 const CLEANUP_WAIT_MILLIS = 600_000;
+const FIX_PAUSE_MILLIS = 1000;
 const MAX_ERROR_LENGTH = 2000;
 
 /** All tasks and keys, and the clock. It runs no handler. */
@@ -195,7 +196,7 @@ export class Ledger {
     this.open.add(task);
     [task.token, task.awaited, task.cleansAfter, task.givesUpAt] = [++this.#numbers, [], [], Infinity];
     task.attempt++;
-    [task.isLastAttempt, task.hasUnseenCancel, task.settled] = [false, false, undefined];
+    [task.isLastAttempt, task.hasDefect, task.hasUnseenCancel, task.settled] = [false, false, false, undefined];
     if (!task.hasExactMark) task.history.delete(NEXT_KEY_STATE.entry);
     for (const note of [STATE_COUNTS.entry, LAST_FAILURE.entry]) task.history.delete(note);
     if (task.key && !task.history.has(KEY_STATE.entry)) task.append(KEY_STATE.entry, this.states.get(task.key));
@@ -204,7 +205,7 @@ export class Ledger {
   carryOut(task: TaskRecord, requests: readonly StepRequest[]): void {
     for (const request of requests) {
       const [name, value] = [request.name, dataOf(request, "value")];
-      if (task.history.has(START.of(name)) || name === WORKING.entry || name === UNCANCELLABLE.entry) continue;
+      if (task.history.has(START.of(name)) || isAnyOf(name, WORKING, UNCANCELLABLE, DECIDED)) continue;
       if (request.task) this.#startChild(task, request);
       else if (CHUNK.has(name)) task.stream.emit(task.token, partOf(name, 3), value);
       else if (TAG.has(name)) task.tag(partOf(name, 2), textOf(value));
@@ -237,7 +238,7 @@ export class Ledger {
   endRun(task: TaskRecord, end: End): void {
     const error = whyFull(task);
     if (error) {
-      this.fail(task, { error, permanent: true });
+      this.refuse(task, error);
     } else if (end.waitFor) {
       task.waitFor(end.waitFor);
       this.#endDeadlocks(task);
@@ -278,11 +279,20 @@ export class Ledger {
     return counts;
   }
 
+  /** Ends a run whose report cannot be stored. */
+  refuse(task: TaskRecord, error: string): void {
+    this.fail(task, task.waitsForFix ? { error, wrongVersion: true } : { error, permanent: true });
+  }
+
   fail(task: TaskRecord, end: End): void {
     const { retries, first, longest } = task.policy();
     [task.token, task.error] = [0, end.error?.slice(0, MAX_ERROR_LENGTH)];
     if (task.isStopPutOff && !task.hasExactMark) return this.endStopped(task, task.stopsAs);
     if (task.hasUnseenCancel && !task.history.has(UNWIND.entry) && !task.history.has(CANCELLED.entry)) return;
+    if (task.isDefect(end)) {
+      [task.hasDefect, task.notBefore] = [true, this.now + FIX_PAUSE_MILLIS];
+      return;
+    }
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;
@@ -344,6 +354,8 @@ export class Ledger {
     [child.parent, child.entry, child.isAttached] = [parent, request.name, !request.detached];
     parent.store(START.of(child.entry), writeChildStart({ id, check: String(request.check), isAttached: child.isAttached }));
     if (own && own !== id) return this.fail(child, { error: `another task already has the id '${own}'; choose another id, or delete that task if it has ended`, permanent: true });
+    const inherits = parent.waitsForFix && (child.isAttached || request.owned) && child.ownRetries === undefined;
+    if (inherits) child.store(FIX.entry, writeFixMark({ origin: "parent", isCounted: false }));
     if (child.kind === VOTE_KIND) this.#openVote(child);
     parent.children.push(this.accept(child));
     if (child.isAttached && parent.isStopping) this.stopChild(child);

@@ -2,12 +2,14 @@
 
 import { randomUUID } from "node:crypto";
 import {
-  ANNOUNCED, ASIDE, CANCEL, CANCELLED, CHILD, ENDED, EXACT, FAILED, HEARD, isAnyOf, isEvent, isOfCall, isReplacing, LOST, MORE, NEXT_KEY_STATE, NOTE, PARKED, partOf,
+  ANNOUNCED, ASIDE, CANCEL, CANCELLED, CHILD, ENDED, EXACT, FAILED, FIX, HEARD, isAnyOf, isEvent, isOfCall, isReplacing, LOST, MORE, NEXT_KEY_STATE, NOTE, PARKED, partOf,
   POLICY, RETRY, SENT, signalEntry, SLEEP, START, STATE, TAKEN, TIMER, UNWIND, WARNINGS,
 } from "../replay/host/entries.js";
-import { readCheckpoints, readChildStart, readWaitNote, readWarnings, type WaitNote, writeSenderHeaders, writeWaitNote, writeWarnings } from "../replay/host/entry-values.js";
+import {
+  letsWait, readCheckpoints, readChildStart, readFixMark, readWaitNote, readWarnings, type WaitNote, writeSenderHeaders, writeWaitNote, writeWarnings,
+} from "../replay/host/entry-values.js";
 import type { WireEntry } from "../replay/host/pages.js";
-import type { Claimed } from "../replay/host/run.js";
+import type { Claimed, End } from "../replay/host/run.js";
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import { type Duration, millis } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
@@ -138,6 +140,8 @@ export class TaskRecord {
   failures = 0;
   /** Whether the run has asked that its failure ends the task. */
   isLastAttempt = false;
+  /** Whether the latest run has ended in a wait for a fix. */
+  hasDefect = false;
   /** How an exact task with `cancel:` ends. */
   stopsAs: "cancelled" | "expired" = "cancelled";
   /** Whether a cancel waits for the first report of this child, whose parent may have to undo it. */
@@ -252,6 +256,16 @@ export class TaskRecord {
   get ownRetries(): number | undefined {
     const { retries = 0, backoff } = this.fields;
     return retries || backoff ? retries : undefined;
+  }
+
+  get waitsForFix(): boolean {
+    return letsWait(readFixMark(this.text(FIX.entry)));
+  }
+
+  /** Returns whether the end of a failed run lets the task wait for a fix. */
+  isDefect({ permanent, wrongVersion }: End): boolean {
+    const isCounted = readFixMark(this.text(FIX.entry)).isCounted || this.ownRetries !== undefined;
+    return this.waitsForFix && (wrongVersion === true || !(permanent || this.isLastAttempt || isCounted));
   }
 
   get warnings(): string[] {
@@ -413,7 +427,7 @@ export class TaskRecord {
     [this.payload, this.error, this.failures, this.hasBegun] = [payload, undefined, 0, true];
     for (const [entry, value] of history) {
       const sender = senders.get(entry);
-      if ([EXACT, CANCEL.entry, STATE.entry, WARNINGS.entry].includes(entry)) this.store(entry, value);
+      if ([EXACT, FIX.entry, CANCEL.entry, STATE.entry, WARNINGS.entry].includes(entry)) this.store(entry, value);
       else if (sender && history.has(ASIDE.of(entry))) this.#keepAside(partOf(entry), sender);
       else if (sender && !taking.has(partOf(entry))) this.addSignal(this.signals.get(sender)!);
       if (lastTaken.includes(entry)) taking.delete(partOf(entry));

@@ -162,13 +162,16 @@ export class Scheduler {
         this.ledger.fail(task, { error: running.fault.message, permanent: true });
         throw running.fault;
       }
+      if (task.hasDefect) throw Object.assign(new AssertionError({ message: `task '${task.id}' waits for a fix: ${task.error}` }), { cause: running.execution?.thrown });
     }
   }
 
   #routesOf(running: Running): Run {
     const { task, orders } = running;
     const { seed, failures, ownRetries } = task;
-    const attempts = { failures, ownRetries, needsPolicy: task.fields.timeout !== undefined && ownRetries === undefined };
+    const { first, longest } = task.policy();
+    const ownPauses = task.fields.backoff && ([first, longest] as const);
+    const attempts = { failures, ownRetries, ownPauses, needsPolicy: task.fields.timeout !== undefined && ownRetries === undefined };
     return {
       orders,
       reportsEveryStep: this.replaysEveryStep,
@@ -195,7 +198,7 @@ export class Scheduler {
       if (holds()) this.ledger.carryOut(task, replays?.follow(requests, end) ?? requests);
       else if (running === this.#running) this.ledger.takeLateResults(task, requests);
     } catch (error) {
-      if (error instanceof Refusal) this.ledger.fail(task, { error: error.message, permanent: true });
+      if (error instanceof Refusal) this.ledger.refuse(task, error.message);
       else running.fault = error as Error;
     }
     return holds();

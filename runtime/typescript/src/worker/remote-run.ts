@@ -69,6 +69,8 @@ export class RemoteRun implements Run, Head {
   readonly report: Promise<Report | undefined>;
   readonly #replay: DryReplay | undefined;
   #caller: Caller;
+  /** The fields that end this run after a refusal. */
+  #refusal: Partial<Report> = { permanent: true };
   #unsentProgress: string | undefined;
   #returned: Promise<void> | undefined;
   /** Whether the mesh may still count the task as held, although this run sends nothing more. */
@@ -112,6 +114,10 @@ export class RemoteRun implements Run, Head {
 
   noteCall(entry: string, given: unknown): void {
     this.#replay?.noteCall(entry, given);
+  }
+
+  noteWaitsForFix(mark: readonly StepRequest[]): void {
+    this.#refusal = { steps: mark, wrongVersion: true };
   }
 
   store(steps: readonly StepRequest[]): Promise<void> {
@@ -190,7 +196,7 @@ export class RemoteRun implements Run, Head {
         const steps = this.#withoutEnd(report);
         // Finished steps must not run again when somebody retries the task.
         if (steps.length > 0) await this.#tell("steps", { steps });
-        await this.#report("result", { error: messageOf(refusal), permanent: true });
+        await this.#report("result", { ...this.#refusal, error: messageOf(refusal) });
       });
       return true;
     } catch (error) {
@@ -204,7 +210,7 @@ export class RemoteRun implements Run, Head {
     const [lock] = this.#caller.locks;
     if (!lock || !report.waitFor) return report;
     const error = `the handler waits while it holds lock '${lock.name}', but a wait ends the run; take and release the lock inside one step`;
-    return { steps: this.#withoutEnd(report), error, permanent: true };
+    return { ...this.#refusal, steps: this.#withoutEnd(report), error };
   }
 
   /** Evicts a run whose end the mesh may lack. Returns the requests that count without that end. */

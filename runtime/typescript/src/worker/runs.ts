@@ -1,6 +1,6 @@
 import type { Api } from "../http/api.js";
 import type { Session } from "../session/session.js";
-import { PermanentFailure } from "../workflow/errors.js";
+import { refusal } from "../workflow/defects.js";
 import { askFor, IDS_PER_REQUEST, whyUnwanted } from "./checks.js";
 import type { RemoteRun } from "./remote-run.js";
 
@@ -59,7 +59,7 @@ export class Runs {
     this.#blocks.add(block);
     if (this.#isBlocked && this.spareRoom <= 0) {
       this.#blocks.delete(block);
-      throw new PermanentFailure(`all ${this.#withSlot.size} runs of this worker wait for other tasks, so no slot is left for '${kind}'; use task.child`);
+      throw refusal(`all ${this.#withSlot.size} runs of this worker wait for other tasks, so no slot is left for '${kind}'; use task.child`);
     }
     this.wake();
     return () => void this.#blocks.delete(block);

@@ -3,7 +3,8 @@ import { apiOf, Client } from "../client/client.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import { chosenCompat } from "../workflow/compat.js";
-import { checkName, checkOptions, checkRange, type ExactKind, type Kind, kindOf } from "../workflow/kinds.js";
+import type { JobHandler } from "../workflow/job.js";
+import { checkName, checkOptions, checkRange, type ExactKind, type JobKind, type Kind, kindOf } from "../workflow/kinds.js";
 import { noteHandler } from "../workflow/policies.js";
 import type { ContextHandler, ExactHandler, Handler, SagaHandler } from "../workflow/task.js";
 import type { Settings } from "./claims.js";
@@ -62,12 +63,13 @@ export class Worker implements AsyncDisposable {
 
   /** Registers the handler of a kind, also after the start. */
   handle<P, R>(kind: (Kind<P, R> & { readonly exact?: false }) | string, handler: ContextHandler<P, NoInfer<R>>): this; // first, so that `any` is not exact
+  handle<P, R>(kind: JobKind<P, R>, handler: JobHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: ExactKind<P, R>, handler: SagaHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: ContextHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: ExactHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: SagaHandler<P, NoInfer<R>>): this;
   handle<P, R>(kind: Kind<P, R> | string, handler: Handler<P, NoInfer<R>>): this;
-  handle<P, R>(kind: Kind<P, R> | string, handler: SagaHandler<P, R>): this {
+  handle<P, R>(kind: Kind<P, R> | string, handler: SagaHandler<P, R> | JobHandler<P, R>): this {
     const declared = kindOf(kind);
     const name = checkName(declared.name);
     if (typeof handler !== "function") throw new InvalidValue(`the handler of '${name}' is no function; pass async (payload, task) => ...`);

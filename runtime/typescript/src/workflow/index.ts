@@ -7,6 +7,7 @@ export { bytes, type Schema } from "../values/schema.js";
 export { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, Rejected, RetryAfter, StepStopped, TimedOut, WrongVersion } from "./errors.js";
 export type { TaskHeaders } from "./headers.js";
 export type { Interceptor, OutgoingSignal, RunningTask, RunOutcome, StartChanges, StartingTask } from "./interceptors.js";
-export { type Backoff, type ExactKind, kind, type Kind, type KindOptions, signal, type Signal } from "./kinds.js";
+export type { Job, JobHandler } from "./job.js";
+export { type Backoff, type ExactKind, type JobKind, kind, type Kind, type KindOptions, signal, type Signal } from "./kinds.js";
 export type { Limit, TaskOptions } from "./options.js";
 export type * from "./task.js";

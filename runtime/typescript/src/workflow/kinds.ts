@@ -6,7 +6,13 @@ import { InvalidValue } from "../values/errors.js";
 import type { Schema } from "../values/schema.js";
 import { PermanentFailure } from "./errors.js";
 
-const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict", "exact", "doNotRetry", "undoGrace"];
+const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict", "exact", "doNotRetry", "undoGrace", "waitForFix"];
+const NOT_FOR_JOBS = ["onlyState", "keepAlive", "undoGrace"] as const;
+const DEFAULT_RETRIES = 10;
+
+// These keys stay with the copy of a kind.
+const JOB = Symbol.for("mesh.job");
+const NAMES_DEFAULT = Symbol.for("mesh.namesDefaultRetries");
 
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
@@ -39,10 +45,12 @@ export interface KindOptions<P, R> {
   readonly doNotRetry?: readonly ErrorClass[];
   /** Refuses a value that would not arrive as it was. By default, such a value travels with a warning. */
   readonly strict?: boolean;
-  /** Knows each call by its name and its `id`, and guesses nothing. Implies `strict`. Choose this for each new kind. */
+  /** Knows each call by its name and its `id`, and guesses nothing. Implies `strict`. `kind.workflow` and `kind.job` set this. */
   readonly exact?: boolean;
   /** How long a working try with an undo may go on at a cancel, an ending or `unwind`, before it is aborted with a warning: 0 to 1 hour. Needs `exact`. */
   readonly undoGrace?: Duration;
+  /** Lets only a decision undo a task: a permanent or final failure, retries that you have named, a cancel or a deadline. After any other failure, the task stays open and is tried again. Needs `exact`. */
+  readonly waitForFix?: boolean;
 }
 
 /** A kind of task, with the payload P and the result R. */
@@ -55,6 +63,11 @@ export interface Kind<P = unknown, R = unknown> extends KindOptions<P, R> {
 /** A kind that is declared with `exact: true`. The `task` of its handler is a `SagaContext`. */
 export interface ExactKind<P = unknown, R = unknown> extends Kind<P, R> {
   readonly exact: true;
+}
+
+/** A kind from `kind.job`. Its handler gets a `Job`. */
+export interface JobKind<P = unknown, R = unknown> extends ExactKind<P, R> {
+  readonly [JOB]: true;
 }
 
 /** A signal with the value T. As a request, it gets the reply R. */
@@ -72,7 +85,7 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   const what = `kind '${name}'`;
   checkOptions(what, options, KIND_OPTIONS);
   checkSchemas(what, options.payload, options.result);
-  const { retries = 10, backoff = { first: 200, longest: 30_000 }, timeout, errors = [] } = options;
+  const { retries = DEFAULT_RETRIES, backoff = { first: 200, longest: 30_000 }, timeout, errors = [] } = options;
   checkRange(`the retries of ${what}`, retries, 0, 100);
   checkBackoff(what, backoff);
   checkClasses(what, options.doNotRetry);
@@ -85,13 +98,46 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   if (new Set(errors.map((it) => it.name)).size < new Set(errors).size) {
     throw new InvalidValue(`${what} has two classes of errors with one name; rename one`);
   }
-  if (options.exact !== undefined && typeof options.exact !== "boolean") throw new InvalidValue(`'exact' of ${what} is ${inspect(options.exact)}; give true or false`);
+  checkExactOptions(what, options);
+  return { ...options, ...(options.exact && { strict: true }), ...(options.retries === DEFAULT_RETRIES && { [NAMES_DEFAULT]: true }), name, retries, backoff };
+}
+
+/** Declares a workflow: an exact kind with `waitForFix`, and an `undoGrace` of 30 s. */
+kind.workflow = <P = unknown, R = unknown>(name: string, options: Omit<KindOptions<P, R>, "exact"> = {}): ExactKind<P, R> => {
+  checkOptions(`workflow '${name}'`, options, optionsWithout("exact"));
+  const { waitForFix = true, undoGrace = "30s" } = options;
+  return kind(name, { ...options, exact: true, waitForFix, undoGrace });
+};
+
+/** Declares a job: an exact kind whose whole handler is one step. That handler runs at most 1 + `retries` times, apart from crashes. */
+kind.job = <P = unknown, R = unknown>(name: string, options: Omit<KindOptions<P, R>, "exact" | (typeof NOT_FOR_JOBS)[number]> = {}): JobKind<P, R> => {
+  checkOptions(`job '${name}'`, options, optionsWithout("exact", ...NOT_FOR_JOBS));
+  return { ...kind(name, { ...options, exact: true }), [JOB]: true };
+};
+
+function optionsWithout(...left: string[]): string[] {
+  return KIND_OPTIONS.filter((it) => !left.includes(it));
+}
+
+function checkExactOptions(what: string, options: KindOptions<unknown, unknown>): void {
+  for (const it of ["exact", "waitForFix"] as const) {
+    if (options[it] !== undefined && typeof options[it] !== "boolean") throw new InvalidValue(`'${it}' of ${what} is ${inspect(options[it])}; give true or false`);
+  }
+  if (options.waitForFix && !options.exact) throw new InvalidValue(`${what} has 'waitForFix', but is not exact; declare it with kind.workflow`);
   if (options.exact && options.strict === false) throw new InvalidValue(`${what} is exact, which implies 'strict'; remove { strict: false }`);
   if (options.undoGrace !== undefined) {
     checkRange(`'undoGrace' of ${what} in ms`, millis(options.undoGrace), 0, millis("1h"));
     if (!options.exact) throw new InvalidValue(`${what} has an 'undoGrace', but only exact kinds have undos; declare it with { exact: true }`);
   }
-  return { ...options, ...(options.exact && { strict: true }), name, retries, backoff };
+}
+
+export function isJob(declared: Kind): boolean {
+  return JOB in declared;
+}
+
+/** Returns whether the user has chosen the retries of a kind. */
+export function namesRetries(declared: Kind): boolean {
+  return declared.retries !== DEFAULT_RETRIES || NAMES_DEFAULT in declared;
 }
 
 /** Declares a signal or a request: `signal<string>("approved")`, or `signal("add", { value: Item, reply: Total })`. */

@@ -39,7 +39,7 @@ function withSteps(agent: AgentCall, settings: Settings): Settings {
   checkInclude(settings);
   const { halt } = agent;
   const { tools, stopWhen, toolApproval, experimental_refineToolInput: refiners, repairToolCall = settings.experimental_repairToolCall } = settings;
-  const requests = new Requests(agent, retriesOf(settings));
+  const requests = new Requests(agent, retriesOf(settings), (settings.maxRetries ?? settings.streamRetries) !== undefined);
   const repair = repairToolCall && halt.guard(repairToolCall);
   // A stream would lose the error of a condition or an approval.
   const guarded = <T>(it: T): T => (typeof it === "function" ? (halt.guard(it as Callback, () => true) as T) : it);

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type RunningStep, WrongVersion } from "../../index.js";
+import { byLibrary } from "../../workflow/defects.js";
 import { type Ask, emitterOf, modelWithSteps, partsOf } from "../answers.js";
 import { type Answer, createDownload, type Download, type File, type Model, type ModelCall, type Part } from "../sdk.js";
 import type { AgentCall } from "./agent-call.js";
@@ -7,7 +8,7 @@ import { requestError, requestFailure } from "./failures.js";
 
 /** The steps for the model and for the downloads of one call of the SDK. */
 export class Requests {
-  constructor(private readonly agent: AgentCall, private readonly retries: number) {}
+  constructor(private readonly agent: AgentCall, private readonly retries: number, private readonly areRetriesNamed: boolean) {}
 
   modelOf(given: unknown): Model {
     return modelWithSteps(given, (call, ask, isStream) => this.answer(call, ask, isStream));
@@ -46,8 +47,9 @@ export class Requests {
   private async step<T>(purpose: string, id: string, work: (step: RunningStep) => Promise<T>): Promise<T> {
     const { retries, agent: { task, name, options: { backoff, timeout } } } = this;
     const attempt = (step: RunningStep): Promise<T> => work(step).catch((thrown: unknown) => Promise.reject(requestFailure(thrown)));
+    const options = { id, retries, backoff, timeout, finalFailure: true };
     try {
-      return await task.step(`${name}.${purpose}`, attempt, { id, retries, backoff, timeout, finalFailure: true });
+      return await task.step(`${name}.${purpose}`, attempt, this.areRetriesNamed ? options : byLibrary(options));
     } catch (failure) {
       throw requestError(failure, retries);
     }

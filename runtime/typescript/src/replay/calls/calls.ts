@@ -15,7 +15,7 @@ import { followerKind, resultOf, startChild, VOTE, votePayload, WINNER_KIND } fr
 import { continueAsNew, uncancellable } from "./course.js";
 import { listen, until } from "./listeners.js";
 import { silenced } from "./logging.js";
-import { cancelling, SEND_RETRIES, signalling, signallingOrStarting } from "./other-tasks.js";
+import { cancelling, sendOptions, signalling, signallingOrStarting } from "./other-tasks.js";
 import { emit, publish, tag, untag } from "./output.js";
 import { takeRequest, takeSignal, type Within } from "./signals.js";
 import { giveUp, now, startStep, startUnnamedStep } from "./steps.js";
@@ -152,11 +152,11 @@ export class Calls implements SagaContext {
   }
 
   signalTask<T>(name: string, taskId: string, signal: Signal<T> | string, value: T, options: SendOptions = {}): Pending<boolean> {
-    return this.step(name, signalling(this.#door, taskId, signal, value, options), { id: options.id, retries: SEND_RETRIES, args: { taskId, value } });
+    return this.step(name, signalling(this.#door, taskId, signal, value, options), sendOptions(options.id, { taskId, value }));
   }
 
   cancelTask(name: string, taskId: string, options: CallOptions = {}): Pending<boolean> {
-    return this.step(name, cancelling(this.#door, taskId, options), { id: options.id, retries: SEND_RETRIES, args: { taskId } });
+    return this.step(name, cancelling(this.#door, taskId, options), sendOptions(options.id, { taskId }));
   }
 
   signalOrStart<P, T>(
@@ -169,7 +169,7 @@ export class Calls implements SagaContext {
     options: SendOptions = {},
   ): Pending<boolean> {
     const work = signallingOrStarting(this.#door, kind, payload, taskOptions, signal, value, options);
-    return this.step(name, work, { id: options.id, retries: SEND_RETRIES, args: { taskId: taskOptions?.id, value } });
+    return this.step(name, work, sendOptions(options.id, { taskId: taskOptions?.id, value }));
   }
 
   resultOf<T>(id: string, schema?: Schema<T>): Pending<T> {

@@ -1,17 +1,22 @@
 /** The work of the steps that signal or cancel another task. */
 
 import { InvalidValue } from "../../values/errors.js";
-import { MeshError, PermanentFailure } from "../../workflow/errors.js";
+import { byLibrary, refusal } from "../../workflow/defects.js";
+import { MeshError } from "../../workflow/errors.js";
 import { checkOptions, type Kind, type Signal } from "../../workflow/kinds.js";
 import type { TaskOptions } from "../../workflow/options.js";
-import type { RunningStep, SendOptions } from "../../workflow/task.js";
+import type { CallId, RunningStep, SendOptions, StepOptions } from "../../workflow/task.js";
 import type { Door } from "../flow/pending.js";
 import type { OtherTasks } from "../host/other-tasks.js";
 
 /** These steps outlast an outage of the mesh, whatever the retries of their kind are. */
-export const SEND_RETRIES = 1000;
+const SEND_RETRIES = 1000;
 
 type Work = (step: RunningStep) => Promise<boolean>;
+
+export function sendOptions(id: CallId | undefined, args: object): StepOptions<boolean> {
+  return byLibrary({ id, retries: SEND_RETRIES, args });
+}
 
 export function signalling(door: Door, taskId: string, signal: Signal | string, value: unknown, options: SendOptions): Work {
   checkCall(door, "signalTask(name, taskId, signal, value)", taskId, options, ["id", "headers"]);
@@ -68,7 +73,7 @@ function workOf({ flow: { host } }: Door, call: (others: OtherTasks, step: Runni
       return await call(host.run.others, step);
     } catch (cause) {
       const isRefusal = cause instanceof InvalidValue || (cause instanceof MeshError && !cause.isPassing && cause.code !== "");
-      throw isRefusal ? new PermanentFailure(cause.message, { cause }) : cause;
+      throw isRefusal ? refusal(cause.message, { cause }) : cause;
     }
   };
 }

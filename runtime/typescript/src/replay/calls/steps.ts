@@ -4,8 +4,9 @@ import { AsyncResource } from "node:async_hooks";
 import { type Duration, millis } from "../../values/durations.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
+import { BY_LIBRARY } from "../../workflow/defects.js";
 import { Cancelled } from "../../workflow/errors.js";
-import { checkBackoff, checkClasses, checkName, checkOptions, checkRange, checkSchemas, type Kind } from "../../workflow/kinds.js";
+import { checkBackoff, checkClasses, checkName, checkOptions, checkRange, checkSchemas, isJob, type Kind } from "../../workflow/kinds.js";
 import type { Pending, RunningStep, StepHandle, StepOptions } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
 import { type Door, Started } from "../flow/pending.js";
@@ -95,7 +96,9 @@ function planOf({ host, kind }: Flow, what: string, work: StepPlan["work"], opti
     isAtMostOnce,
     isRepeatable: Boolean(options.repeatable) && host.mode.marksHistory && !host.run.reportsEveryStep,
     onTaskCall: options.onTaskCall,
-    hasOwnZero: options.retries === 0,
+    hasOwnZero: options.retries === 0 && !isJob(kind),
+    namesRetries: options.retries !== undefined && !(BY_LIBRARY in options),
+    isByLibrary: BY_LIBRARY in options,
     // A shared queue may make this call in the context of another task.
     context: host.scope && new AsyncResource("mesh.step"),
   };

@@ -82,6 +82,7 @@ async function callUndo(door: Door, undo: Undo, onUndone?: (entry: string) => vo
   } catch (cause) {
     await door.promise(() => {
       if (cause instanceof WrongVersion) throw flow.host.wrongVersion(cause.message);
+      flow.undoing = { undo, calls, failure: { error: cause } };
       throw flow.stick(`the undo of '${entry}' has failed (${describe(cause).slice(0, MAX_CAUSE)}); ${remedyAfter(flow, calls, cause)}`, cause);
     });
   }

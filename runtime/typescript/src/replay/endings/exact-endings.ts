@@ -13,6 +13,7 @@ import { CANCEL, CONTINUE_AS_NEW, UNWIND } from "../host/entries.js";
 import { readReason, type Reason, writeReason } from "../host/entry-values.js";
 import { ExactCancellation } from "./exact-cancellation.js";
 import { ExactUndos, hasEffect, meetOrStore } from "./exact-undos.js";
+import { countsAttempts, HandlerFailure } from "./handler-failure.js";
 import { errorText, type RunReport } from "./run-report.js";
 
 /**
@@ -98,14 +99,16 @@ export class ExactEndings implements Endings, Unwinding {
   }
 
   async afterFailure(error: unknown): Promise<void> {
-    const { flow, report, door: { turns } } = this;
+    const { flow, door: { turns } } = this;
     const { history, host } = flow;
     if (host.isOver || flow.isStuck || flow.isEnding) return;
     const unknown = flow.unknownIn(error);
-    if (!unknown && !history.isReplayed) await turns.stopAbandoned(); // an earlier run may have begun their clean-ups
+    const failure = new HandlerFailure(flow, error);
+    const mayHaveEnded = countsAttempts(flow) || failure.isFinal || failure.replayed.length > 0;
+    if (!unknown && !history.isReplayed && mayHaveEnded) await turns.stopAbandoned(); // an earlier run may have begun their clean-ups
     // A result that is stored meanwhile can make the failure final.
-    if (!report.isFinal(error)) await flow.steps.drain();
-    if (!report.isFinal(error)) return;
+    if (!failure.isFinal) await flow.steps.drain();
+    if (!failure.isFinal) return;
     turns.listeners.warnOfSkippedCleanUp();
     if (!unknown) await turns.stopAbandoned();
     for (const it of flow.notGot().filter((call) => call.isShielded)) await turns.awaitEnd(it);
@@ -140,6 +143,7 @@ export class ExactEndings implements Endings, Unwinding {
     flow.staysRetryable = !isNeeded && reason.cause === "failure";
     if (flow.staysRetryable && flow.history.isReplayed) flow.keyState.save();
     else flow.checkReplayed("has ended");
+    if (isNeeded && reason.cause === "failure") this.report.noteDecision();
     if (isNeeded) flow.history.store(UNWIND.entry, writeReason(reason));
   }
 

@@ -1,15 +1,16 @@
 import { messageOf } from "../../values/errors.js";
-import { describe, isOutcomeUnknown, PermanentFailure, RetryAfter, withCauses, WrongVersion } from "../../workflow/errors.js";
-import { isPermanent } from "../../workflow/kinds.js";
+import { describe, isOutcomeUnknown, PermanentFailure, RetryAfter } from "../../workflow/errors.js";
+import { isJob } from "../../workflow/kinds.js";
 import { policyOf } from "../../workflow/policies.js";
 import type { Flow } from "../flow/flow.js";
 import { failureNote } from "../history/failures.js";
-import { type Source, Step } from "../history/sources.js";
+import { isStep, type Source } from "../history/sources.js";
 import { stackOf } from "../history/stacks.js";
 import { storing } from "../history/unsent-requests.js";
-import { ASIDE, CHILD, FAILED, isByHandler, LAST_ATTEMPT, LAST_FAILURE, NEXT_KEY_STATE, NOTE, POLICY, SETTLED, SLEEP, START, STEP, TIMER, UNDO } from "../host/entries.js";
+import { DECIDED, FAILED, LAST_ATTEMPT, LAST_FAILURE, NEXT_KEY_STATE, NOTE, POLICY, SETTLED, UNDO, UNWIND } from "../host/entries.js";
 import { writeWaitNote } from "../host/entry-values.js";
 import type { End } from "../host/run.js";
+import { countsAttempts, HandlerFailure, isLastAttempt, isRetryFutile } from "./handler-failure.js";
 
 const MAX_ERROR = 2000;
 
@@ -22,7 +23,13 @@ export function errorText(error: unknown): string {
   return fitError(error instanceof PermanentFailure ? messageOf(error) : describe(error));
 }
 
-/** Decides what the last report of a run says: the end after an error of the handler, and the last notes. */
+/** Says how a task gets past a failure that each try replays. */
+function remedyFor(call: string, isStored: boolean): string {
+  if (!isStored) return "; retry that task, or cancel this one";
+  return `; each try replays this failure of '${call}', so run the task again from that call, or cancel it; to end such tasks, throw a PermanentFailure`;
+}
+
+/** Decides what the last report of a run says: the end after an error of the handler, and the last notes. `HandlerFailure` says which errors are final. */
 export class RunReport {
   thrown: unknown;
   failedStep: string | undefined;
@@ -33,6 +40,8 @@ export class RunReport {
   /** The error of a step, if the handler has let its copy out. */
   private original: unknown;
   private hasUndone = false;
+  /** Whether the handler of a run that waits for a fix has ended with a decision. */
+  private isDecided = false;
 
   constructor(private readonly flow: Flow) {}
 
@@ -43,29 +52,27 @@ export class RunReport {
 
   /** Waits for the steps that work, and returns the end that an error of the handler leads to. */
   async fail(error: unknown): Promise<End> {
-    const { endings, host } = this.flow;
+    const { flow, flow: { history, host } } = this;
     host.checkGoesOn();
     this.thrown = error;
-    if (this.flow.history.isReplayed) host.run.noteFailureAtEnd?.();
-    if (this.flow.isStuck && this.flow.history.isReplayed) this.flow.keyState.save();
-    await this.flow.steps.drain();
-    const chain = withCauses(error);
-    const sources = this.sourcesOf(chain);
-    const steps = sources.filter((it) => it instanceof Step);
+    if (flow.isStuck && history.isReplayed && !this.defectIn(error)) flow.keyState.save();
+    await flow.steps.drain();
+    const defect = this.defectIn(error);
+    const failure = defect ?? new HandlerFailure(flow, error);
+    const steps = failure.sources.filter(isStep);
+    this.thrown = failure.error;
     this.failedStep = steps[0]?.name;
-    this.original = steps.find((it) => it.failure?.error === error)?.failure?.original;
+    this.original = steps.find((it) => it.failure?.error === failure.error)?.failure?.original;
+    if (history.isReplayed && !defect) host.run.noteFailureAtEnd?.();
     if (this.unwoundError !== undefined) return { error: this.unwoundError, permanent: true };
-    const end = this.endAfter(error, chain);
-    if (end.permanent && endings.beforePermanentFailure) await endings.beforePermanentFailure();
+    const end = this.wrongVersionAfter(failure) ?? (defect ? this.endAfterDefect(defect) : this.endAfter(failure));
+    if (end.permanent && flow.endings.beforePermanentFailure) await flow.endings.beforePermanentFailure();
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
-    this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
-    if (isRetried) endings.beforeRetry(sources);
-    if (isRetried && this.flow.kind.retries > 0 && chain.some((it) => it instanceof RetryAfter)) {
-      this.flow.values.warnings.add("a RetryAfter has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
-    }
+    flow.steps.dropUnseenFailures((it) => (isRetried || (defect !== undefined && history.isReplayed)) && !failure.chain.includes(it));
+    if (isRetried) this.prepareRetry(failure);
     // The state of the key may lack an effect, and a permanent failure would pass that key on.
-    if (end.permanent && host.isAtLevel3 && !this.flow.history.hasExactMark && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
-      this.flow.history.requests.add(storing(LAST_ATTEMPT.entry));
+    if (end.permanent && host.isAtLevel3 && !history.hasExactMark && host.run.claimed.serialKey && failure.chain.some(isOutcomeUnknown)) {
+      history.requests.add(storing(LAST_ATTEMPT.entry));
       return { ...end, permanent: false };
     }
     return end;
@@ -73,77 +80,73 @@ export class RunReport {
 
   /** Makes this attempt the last one, if no retry can get past these failed calls. */
   skipFutileRetries(failed: readonly Source[]): void {
-    if (this.hasDeadChild(failed)) this.flow.history.requests.add(storing(LAST_ATTEMPT.entry));
+    if (countsAttempts(this.flow) ? isRetryFutile(this.flow, failed) : this.isDecided) this.flow.history.requests.add(storing(LAST_ATTEMPT.entry));
   }
 
   /** Returns whether the task will not be retried after this error. */
   isFinal(error: unknown): boolean {
-    const { failures = 0, ownRetries = this.flow.kind.retries } = this.flow.host.run.claimed;
-    const chain = withCauses(error);
-    return !this.isMismatch(error, chain) && (failures >= ownRetries || this.hasDeadChild(this.sourcesOf(chain)) || this.isForGood(error));
+    return new HandlerFailure(this.flow, error).isFinal;
   }
 
   /** Returns whether this error ends the task whatever its retries are. */
   isForGood(error: unknown): boolean {
-    const chain = withCauses(error);
-    const again = this.storedAmong(chain);
-    if (this.isMismatch(error, chain)) return false;
-    const source = this.flow.failedSources.get(error);
-    if (source instanceof Step ? this.flow.steps.isPermanent(source, error) : isPermanent(error, this.flow.kind)) return true;
-    return chain.some((it) => this.endsTask(it)) || (again.length > 0 && !this.undoable(again));
+    return new HandlerFailure(this.flow, error).isForGood;
   }
 
-  private sourcesOf(chain: unknown[]): Source[] {
-    return chain.flatMap((it) => this.flow.failedSources.get(it) ?? []);
+  /** Tells the mesh that a failure is a decision. Without this note, the mesh lets the task wait for a fix. */
+  noteDecision(): void {
+    const { history, host } = this.flow;
+    if (host.waitsForFix && host.isAtLevel5 && !history.has(UNWIND.entry)) history.requests.add(storing(DECIDED.entry));
   }
 
-  /** Every later attempt would get the child's failure, too, unless the attempt's number leads to another child. */
-  private hasDeadChild(failed: readonly Source[]): boolean {
-    const { host } = this.flow;
-    return failed.some((it) => CHILD.has(it.entry)) && !host.hasAskedForAttempt && host.isAtLevel3;
+  /** Returns the failure of the handler or of its undo, if the run waits for a fix and that failure is no decision. */
+  private defectIn(error: unknown): HandlerFailure | undefined {
+    const { host, isStuck, undoing } = this.flow;
+    if (!host.waitsForFix || this.settled !== undefined || (isStuck && !undoing?.failure)) return undefined;
+    const failure = new HandlerFailure(this.flow, undoing?.failure ? undoing.failure.error : error);
+    return failure.isFinal ? undefined : failure;
   }
 
-  /** A step that `unwind` has stopped would fail in each attempt. */
-  private endsTask(error: unknown): boolean {
-    const failed = this.flow.failedSources.get(error);
-    return failed instanceof Step && (failed.isFinal(error) || (failed.isCutOff && !this.flow.cancels.isSeen));
-  }
-
-  private isMismatch(error: unknown, chain: unknown[]): boolean {
-    return error instanceof WrongVersion || (this.flow.mismatch !== undefined && chain.includes(this.flow.mismatch));
-  }
-
-  private storedAmong(chain: unknown[]): string[] {
-    return [...this.flow.stored].filter(([, it]) => chain.includes(it)).map(([name]) => name);
-  }
-
-  private endAfter(error: unknown, chain: unknown[]): End {
+  private wrongVersionAfter(failure: HandlerFailure): End | undefined {
     const { history } = this.flow;
-    const again = this.storedAmong(chain);
     // Other code has caught this failure, and gone on.
-    if (again.length > 0 && !history.isReplayed) return { error: history.leftOut("fails"), wrongVersion: true };
-    if (this.isMismatch(error, chain)) return { error: messageOf(error), wrongVersion: true };
-    const permanent = this.isForGood(error);
-    if (!permanent && again.length > 0) this.undo(again);
-    return { error: errorText(error), permanent };
+    if (failure.stored.length > 0 && !history.isReplayed) return { error: history.leftOut("fails"), wrongVersion: true };
+    return failure.isMismatch ? { error: messageOf(failure.error), wrongVersion: true } : undefined;
   }
 
-  /** Returns the oldest of some stored failures and those since, if the handler has done nothing else but pause. */
-  private undoable(names: string[]): { step: string; since: string[] } | undefined {
-    const { history, marks } = this.flow;
-    const positionOf = (name: string): number => history.position(FAILED.of(name));
-    const step = names.reduce((oldest, it) => (positionOf(it) < positionOf(oldest) ? it : oldest));
-    const since = [...history.entries.keys()].filter(
-      (it) => history.position(it) >= positionOf(step) && isByHandler(it) && !START.wraps(it, SLEEP, TIMER),
-    );
-    if (!this.flow.host.takesNotes || [...marks.keys()].some((it) => !ASIDE.has(it)) || !since.every((it) => FAILED.wraps(it, STEP))) return undefined;
-    return { step, since };
+  private endAfter(failure: HandlerFailure): End {
+    const permanent = failure.isForGood;
+    this.isDecided = this.flow.host.waitsForFix;
+    if (!permanent) this.undo(failure);
+    return { error: this.text, permanent };
+  }
+
+  private endAfterDefect(failure: HandlerFailure): End {
+    const { history, undoing } = this.flow;
+    const { isRefused, replayed: [call] } = failure;
+    const place = undoing?.failure ? `the undo of '${undoing.undo.source.entry}' has failed: ` : "";
+    const remedy = call === undefined ? "" : remedyFor(call, history.has(FAILED.of(call)));
+    const error = (place + this.text).slice(0, MAX_ERROR - remedy.length) + remedy;
+    this.undo(failure);
+    return isRefused ? { error, wrongVersion: true } : { error, permanent: false };
+  }
+
+  /** A job's own error has its class even if the kind does not list that class. */
+  private get text(): string {
+    return errorText(isJob(this.flow.kind) ? this.shown : this.thrown);
+  }
+
+  private prepareRetry({ chain, sources }: HandlerFailure): void {
+    const { endings, kind, values } = this.flow;
+    endings.beforeRetry(sources);
+    if (kind.retries > 0 && !isJob(kind) && countsAttempts(this.flow) && chain.some((it) => it instanceof RetryAfter)) {
+      values.warnings.add("a RetryAfter has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
+    }
   }
 
   /** Removes stored failures that end the attempt, where that is possible. */
-  private undo(names: string[]): void {
+  private undo({ undoable }: HandlerFailure): void {
     const { history } = this.flow;
-    const undoable = this.undoable(names);
     if (!undoable) return;
     const { step, since } = undoable;
     for (const name of since) history.entries.delete(name);
@@ -170,7 +173,10 @@ export class RunReport {
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.requests.add(storing(NOTE.entry, writeWaitNote(lapse)));
     else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.working);
-    if (this.settled !== undefined && isOwnEnd && !end.wrongVersion) history.requests.add(storing(SETTLED.entry, isError ? "" : this.settled));
+    const isDefect = isError && host.waitsForFix && !(end.permanent || this.isDecided || isLastAttempt(this.flow));
+    if (isDefect || end.wrongVersion) return;
+    if (isError) this.noteDecision();
+    if (this.settled !== undefined && isOwnEnd) history.requests.add(storing(SETTLED.entry, isError ? "" : this.settled));
   }
 
   /** Adds the kind's retries, and the error of a task that may be a child. From level 4 on, a child may have any id. */

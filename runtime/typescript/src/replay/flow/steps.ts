@@ -1,5 +1,6 @@
 import { textOf } from "../../values/data.js";
 import { messageOf } from "../../values/errors.js";
+import { isRefusal, markRefusal } from "../../workflow/defects.js";
 import { Cancelled, describe, isOutcomeUnknown, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, StepStopped, TimedOut, WrongVersion } from "../../workflow/errors.js";
 import { isPermanent, type Kind } from "../../workflow/kinds.js";
 import { freeze, freezeUnknown, summaryIn, thaw, unknownOutcome } from "../history/failures.js";
@@ -122,7 +123,8 @@ export class Steps implements TryListener {
       const frozen = freezeUnknown(messageOf(thrown));
       return { position, error: this.thaw(name, frozen), frozen };
     }
-    const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.mode);
+    const isRefused = this.host.waitsForFix && isRefusal(thrown);
+    const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.mode, isRefused && this.host.isAtLevel5);
     const { add: warn } = this.values.warnings;
     if (losses.length > 0 && this.host.mode.warnsOfCopies) {
       warn(
@@ -131,7 +133,8 @@ export class Steps implements TryListener {
       );
     }
     if (hasNamelessClass) warn(`the error of '${name}' has a minified class, which a later build may mistake; give each class a field like name = "Declined"`);
-    return { position, error: this.thaw(name, entry), frozen: entry };
+    const error = this.thaw(name, entry);
+    return { position, error: isRefused ? markRefusal(error) : error, frozen: entry };
   }
 
   isSettled(step: Step): boolean {
@@ -177,7 +180,7 @@ export class Steps implements TryListener {
 
   private hasFinalFailure(step: Step): boolean {
     const { failure } = step;
-    return Boolean(failure?.frozen) && (step.isFinal(failure?.error) || this.isPermanent(step, failure?.error)) && !this.isSettled(step);
+    return Boolean(failure?.frozen) && !isRefusal(failure?.error) && (step.isFinal(failure?.error) || this.isPermanent(step, failure?.error)) && !this.isSettled(step);
   }
 
   /** The running steps, without those that a failed report has kept from beginning. Their calls may follow a child that the history lacks. */

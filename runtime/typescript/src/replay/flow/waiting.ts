@@ -1,7 +1,7 @@
 import { dataOf, referenceIn, sizeOf } from "../../values/data.js";
 import { isStep, type Source, type Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
-import { BACKLOG, BEGUN, WORKING } from "../host/entries.js";
+import { BACKLOG, BEGUN, FIX, WORKING } from "../host/entries.js";
 import { LEFT } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
@@ -131,7 +131,8 @@ export class Waiting {
     const { history, host, steps } = this.flow;
     const payload = host.hasRunStep ? "" : dataOf(host.run.claimed, "payload");
     const mustWait = host.hasRunStep || (host.mode.isExact && [...steps.running].some((it) => it.isShielded));
-    if (mustWait || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
+    const isEmpty = history.entries.size === (history.has(FIX.entry) ? 1 : 0);
+    if (mustWait || !isEmpty || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
       if (!host.hasRunStep && !host.isBegunStored && !host.mode.marksHistory) history.store(BEGUN.entry);
       history.note(steps.running);
     } else if (host.mode.marksHistory) {

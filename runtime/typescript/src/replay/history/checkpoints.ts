@@ -3,7 +3,8 @@ import { decode } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { bytes, type Schema } from "../../values/schema.js";
 import { hasTags } from "../../values/tags.js";
-import { Cancelled, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
+import { refusal } from "../../workflow/defects.js";
+import { Cancelled, WrongVersion } from "../../workflow/errors.js";
 import { checkSchemas } from "../../workflow/kinds.js";
 import type { Checkpoint } from "../../workflow/task.js";
 import { CHECKPOINTS, FAILED } from "../host/entries.js";
@@ -52,7 +53,7 @@ export class Checkpoints {
     const open = new Map([...this.stored()].filter(([name]) => !history.has(name) && !history.has(FAILED.of(name)))).set(step, json);
     const note = writeCheckpoints(open);
     if (sizeOf(note) > MAX_NOTE_BYTES) {
-      throw new PermanentFailure(`with that of step '${step}', the checkpoints have ${sizeOf(note)} bytes, more than ${MAX_NOTE_BYTES}; save only a position`);
+      throw refusal(`with that of step '${step}', the checkpoints have ${sizeOf(note)} bytes, more than ${MAX_NOTE_BYTES}; save only a position`);
     }
     this.byStep = open;
     if (!host.takesNotes) return this.values.warnings.add(`peers of 0.3 store no checkpoints, so step '${step}' may begin afresh`);

@@ -8,6 +8,7 @@ import { messageOf } from "../../values/errors.js";
 import { parse } from "../../values/reading.js";
 import { parseTagged } from "../../values/tags.js";
 import { write } from "../../values/writer.js";
+import { markRefusal } from "../../workflow/defects.js";
 import { NotCompleted, OutcomeUnknown, PermanentFailure, StepStopped, WrongVersion } from "../../workflow/errors.js";
 import { writeLastFailure } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
@@ -44,6 +45,8 @@ interface Stored {
   listed?: string;
   /** The class that was thrown, if `type` names only its base. */
   thrownAs?: string;
+  /** Whether the library has made this PermanentFailure. */
+  refusal?: true;
   stack?: string;
   fields?: Record<string, unknown>;
   /** The fields `headers` and `response.headers`, where `fields` cannot hold them. */
@@ -133,10 +136,10 @@ class Writer {
   }
 }
 
-export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, mode = RunMode.TYPED): Frozen {
+export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, mode = RunMode.TYPED, isRefusal = false): Frozen {
   try {
     const writer = new Writer(new ErrorClasses(kind, mode.guesses), isAtLevel3, mode);
-    const entry = write("the error", writer.write(thrown), isAtLevel3).text;
+    const entry = write("the error", { ...writer.write(thrown), ...(isRefusal && { refusal: true }) }, isAtLevel3).text;
     return { entry, losses: [...writer.losses], hasNamelessClass: writer.hasNamelessClass };
   } catch {
     return { ...freeze(messageOf(thrown), kind), losses: ["everything but its message"] };
@@ -194,6 +197,7 @@ function build(stored: Stored, classes: ErrorClasses): Error {
   const define = (key: string, value: unknown, enumerable = false): void => {
     if (value !== undefined) Reflect.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
   };
+  if (stored.refusal) markRefusal(error);
   if (stored.thrownAs) thrownAs.set(error, stored.thrownAs);
   define("message", stored.message);
   define("name", stored.name);

@@ -304,7 +304,7 @@ export class History {
   markExact(): void {
     if (this.hasRequestedExact || !this.host.mode.marksHistory) return;
     this.hasRequestedExact = true;
-    if (!this.has(EXACT)) this.requests.setOpening(unsent(EXACT, this.host.begunRequest));
+    if (!this.has(EXACT)) this.requests.addOpening(this.host.begunRequest);
   }
 
   /** Keeps workers of release 0.4 from going on with this task. A result that has tags must follow at once. */

@@ -71,6 +71,7 @@ export interface RunningUndo {
   readonly undo: Undo;
   /** The steps and children that it has started. */
   readonly calls: Source[];
+  readonly failure?: { readonly error: unknown };
 }
 
 /** The next signal of a name. It gets its number when the handler takes it. */
@@ -133,6 +134,10 @@ export interface StepPlan {
   readonly onTaskCall?: () => void;
   /** Whether the step itself names 0 retries. */
   readonly hasOwnZero: boolean;
+  /** Whether the user has named the retries on the step itself. */
+  readonly namesRetries: boolean;
+  /** Whether the library has chosen `retries` and `isFinal`. */
+  readonly isByLibrary: boolean;
   /** The async context of the call, in which the work runs. */
   readonly context: AsyncResource | undefined;
 }

@@ -1,5 +1,5 @@
 import { type Data, field, sizeOf } from "../../values/data.js";
-import { ADDITIONS, BEGUN, CHILD, CHUNK, isByHandler, NOTE, START, WORKING } from "../host/entries.js";
+import { ADDITIONS, BEGUN, CHILD, CHUNK, FIX, isByHandler, NOTE, START, WORKING } from "../host/entries.js";
 import { type Host, ignore } from "../host/host.js";
 import type { End, StepRequest } from "../host/run.js";
 
@@ -85,7 +85,7 @@ export class UnsentRequests {
   /** The endings set this; an exact run has none. */
   late: LateSender | undefined;
   /** Goes in front of each report, until the mesh has confirmed one. */
-  private opening: Unsent[] = [];
+  private opening: (Unsent & { readonly body: StepRequest })[] = [];
   private ahead: Unsent[] = [];
   private others: Unsent[] = [];
   /** Says that the very first steps have begun, or a repeatable one. */
@@ -111,8 +111,8 @@ export class UnsentRequests {
   }
 
   /** Lets a request go in front of all others. It causes no report. */
-  setOpening(request: Unsent): void {
-    this.opening = [request];
+  addOpening(body: StepRequest): void {
+    this.opening.unshift({ entry: body.name, body, size: OVERHEAD_BYTES });
   }
 
   /** Lets a note go with the next report, in place of one of its name that has not left. It causes no report. */
@@ -156,7 +156,8 @@ export class UnsentRequests {
   addStart(requests: Unsent[]): void {
     this.stopStandby();
     // The note stays out, because it could arrive after a newer one.
-    const begun = [this.host.begunRequest, ...(this.host.takesNotes ? [{ name: WORKING.entry }] : [])];
+    const mark = this.opening.filter((it) => it.entry === FIX.entry).map((it) => it.body);
+    const begun = [this.host.begunRequest, ...mark, ...(this.host.takesNotes ? [{ name: WORKING.entry }] : [])];
     this.stopStandby = this.host.run.storeIfBlocked?.(begun) ?? ignore;
     this.replaceStart(requests);
   }
@@ -227,7 +228,7 @@ export class UnsentRequests {
       }
       this.underWay = round.length;
       if (this.repeatable.length > 0) this.repeatable = this.repeatable.filter((it) => !own.includes(it));
-      if (batch[0] === this.opening[0]) this.opening = [];
+      if (this.opening.length > 0) this.opening = this.opening.filter((it) => !batch.includes(it));
       for (const { entry } of own) this.late?.confirm(entry);
       host.isBegunStored ||= batch.some((it) => showsSteps(it.entry));
       if (host.isBegunStored) this.stopStandby();
@@ -255,7 +256,9 @@ export class UnsentRequests {
     const size = left.length && left.reduce((sum, it) => sum + it.size, sizeOf(JSON.stringify(end ?? {})));
     if (size > 2 * BATCH_BYTES) await this.flush()?.catch(ignore);
     this.stopLinger();
-    const rest = [...this.opening, ...this.riders, ...this.ahead, ...this.others];
+    // A result needs no mark, unless a child inherits it.
+    const needsMark = (end?.result ?? end?.resultBase64) === undefined || this.others.some((it) => START.wraps(it.entry, CHILD));
+    const rest = [...this.opening.filter((it) => needsMark || it.entry !== FIX.entry), ...this.riders, ...this.ahead, ...this.others];
     const bodies: StepRequest[] = [];
     for (const { body } of rest) {
       const ready = body instanceof Promise ? await body.catch(ignore) : body;

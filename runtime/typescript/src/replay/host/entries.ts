@@ -92,6 +92,7 @@ export const WARNINGS = define("note:warnings");
 export const STACK = define("note:stack");
 export const CALLS = define("note:calls");
 export const CHECKPOINTS = define("note:checkpoints");
+export const FIX = define("note:fix");
 
 // Requests that add no entry.
 export const TAG = define("note:tag:");
@@ -101,6 +102,7 @@ export const LATE = define("note:late:");
 export const UNDO = define("note:undo");
 export const WORKING = define("note:working");
 export const LAST_ATTEMPT = define("note:last");
+export const DECIDED = define("note:decided");
 export const SETTLED = define("note:settled");
 export const UNCANCELLABLE = define("note:uncancellable");
 export const BATCH = define("note:batch");

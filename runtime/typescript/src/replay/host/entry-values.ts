@@ -160,3 +160,25 @@ export function writeCheckpoints(byStep: ReadonlyMap<string, string>): string {
 export function readCheckpoints(text: string): Map<string, string> {
   return new Map(Object.entries(JSON.parse(text || "{}") as Record<string, string>));
 }
+
+/** The value of `note:fix`. */
+export interface FixMark {
+  /** "kind" or "parent"; empty without a mark. */
+  readonly origin: string;
+  /** Whether the handler's kind names its retries. */
+  readonly isCounted: boolean;
+}
+
+export function readFixMark(text: string): FixMark {
+  const [origin = "", counted] = text.split(" ");
+  return { origin, isCounted: counted === "counted" };
+}
+
+export function writeFixMark({ origin, isCounted }: FixMark): string {
+  return isCounted ? `${origin} counted` : origin;
+}
+
+/** Returns whether a task with this mark waits for a fix. A child that names its retries does not inherit that. */
+export function letsWait({ origin, isCounted }: FixMark): boolean {
+  return origin === "kind" || (origin === "parent" && !isCounted);
+}

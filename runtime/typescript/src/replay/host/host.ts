@@ -30,7 +30,11 @@ export class Host implements Owner {
   /** The run sets these two, once the history is read. */
   mode = RunMode.TYPED;
   branches = UNWATCHED;
+  /** Whether only a decision ends the task with a failure. */
+  waitsForFix = false;
   end: End | undefined;
+  /** Whether that end is a refusal. */
+  hasRefused = false;
   /** Why the run is lost. */
   loss: Error | undefined;
   /** The only requests that a run still sends after it has given its task back. */
@@ -195,10 +199,11 @@ export class Host implements Owner {
     if (this.end?.error === undefined) this.end = undefined;
   }
 
-  /** Fails the task for good, because the handler does what cannot work. */
+  /** Fails the task for good or lets it wait for a fix, because the handler does what cannot work. */
   refuse(why: string): Error {
-    if (!this.end?.permanent) this.end = undefined;
+    if (!this.end?.permanent && !this.hasRefused) this.end = undefined;
+    this.hasRefused = true;
     this.isDrained = true; // a step may await the refused call, whose promise stays pending
-    return this.leave({ error: why, permanent: true });
+    return this.waitsForFix ? this.wrongVersion(why) : this.leave({ error: why, permanent: true });
   }
 }

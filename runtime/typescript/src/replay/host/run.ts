@@ -19,6 +19,8 @@ export interface StepRequest extends WireEntry {
   readonly task?: Readonly<Record<string, unknown>>;
   readonly check?: string;
   readonly detached?: boolean;
+  /** Whether a task that waits for a fix still awaits this detached child. */
+  readonly owned?: boolean;
   readonly taskId?: string;
 }
 
@@ -39,6 +41,8 @@ export interface Claimed extends HistoryPage {
   readonly failures?: number;
   /** The task's own retries, which replace those of its kind. */
   readonly ownRetries?: number;
+  /** The task's own back-off in milliseconds, from level 5 on. */
+  readonly ownPauses?: readonly [first: number, longest: number];
   /** Whether the task has its own time-out, and the retries of its kind. */
   readonly needsPolicy?: boolean;
   readonly serialKey?: string;
@@ -74,7 +78,7 @@ export interface Report extends End {
 /**
  * A claimed task and its routes. The worker and the test kit implement this.
  *
- * If `store` or `read` rejects with a MeshError of status 400 or 413, the task fails for good.
+ * If `store` or `read` rejects with a MeshError of status 400 or 413, the task fails for good or waits for a fix.
  * After any other rejection of theirs, the run is lost. A failed transfer fails the attempt.
  */
 export interface Run {
@@ -124,8 +128,10 @@ export interface Run {
   noteAwaited?(entries: readonly string[]): void;
   /** Learns that the run sets a signal aside. */
   noteAside?(entry: string, reason: string): void;
-  /** Learns that the handler has thrown after it has met its whole history. */
+  /** Learns that the handler has thrown after it has met its whole history, unless the task then waits for a fix. */
   noteFailureAtEnd?(): void;
+  /** Learns that the run waits for a fix, with the requests that tell the mesh so. */
+  noteWaitsForFix?(mark: readonly StepRequest[]): void;
   /** Whether each step ends before the next one begins. */
   readonly isSerial?: boolean;
   /** Whether repeatable steps wait for their reports, too, because the test kit replays the handler at each one. */

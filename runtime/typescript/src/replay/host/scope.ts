@@ -68,7 +68,7 @@ export function stepScope(owner: Owner, step: StepContext, carried?: AsyncResour
 }
 
 /**
- * Fails the calling task for good, and throws PermanentFailure. Does nothing outside of handlers and steps.
+ * Fails the calling task for good or lets it wait for a fix, and throws PermanentFailure. Does nothing outside of handlers and steps.
  *
  * This is for a library whose code must not run in a task, and whose errors a caller may swallow.
  */

@@ -1,0 +1,190 @@
+/** Only a decision ends a workflow with a failure. After a defect, the task waits for a fix. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { z } from "zod";
+import { type ExactKind, kind, PermanentFailure, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
+import type { WorkflowKit } from "../src/testing/index.js";
+import { atPeer, direct, unique, until } from "./peer.js";
+import { book, decline, ledgerAt, testInKit } from "./saga-kit.js";
+
+type Code = (task: SagaContext) => unknown;
+
+const backoff = { first: 1, longest: 1 };
+const order = kind.workflow("order", { backoff, doNotRetry: [RangeError] });
+const bug = new TypeError("typo");
+
+function typo(): never {
+  throw bug;
+}
+
+function deploy(kit: WorkflowKit, handler: SagaHandler, declared = order): void {
+  kit.use(new Worker(kit.client).handle(declared, handler));
+}
+
+function afterPayment(log: unknown[], code: Code): SagaHandler {
+  return (_, task) => book(task, log, "pay").then(() => code(task));
+}
+
+function start(kit: WorkflowKit, log: unknown[], code: Code, declared = order, options?: TaskOptions) {
+  deploy(kit, decline, kind.workflow("declining"));
+  deploy(kit, afterPayment(log, code), declared);
+  return kit.client.start(declared, null, { id: "t", ...options });
+}
+
+/** Each has the error that shows until `isFixed`. */
+const DEFECTS: Record<string, [RegExp, (task: SagaContext, isFixed: boolean) => unknown]> = {
+  "a typo": [/TypeError: typo$/, (_, isFixed) => isFixed || typo()],
+  "an outage": [/TypeError: typo$/, (task, isFixed) => task.step("ship", () => isFixed || typo(), { backoff })],
+  "an outage and a pause": [/typo$/, (task, isFixed) => task.step("ship", () => isFixed || typo()).finally(() => task.sleep(1))],
+  "a typo in a catch": [/typo$/, (task, isFixed) => task.step("ship", decline).catch(() => isFixed || typo())],
+  "a repeated name": [/twice/, (task, isFixed) => isFixed || task.step("pay", () => 1)],
+  "a refused result": [/the result/, (_, isFixed) => isFixed || typo],
+  "a refused result of a step": [/has run, but/, (task, isFixed) => task.step("ship", () => isFixed || typo)],
+  "a refused checkpoint": [/save only a position/, (task, isFixed) => task.step("ship", (it) => it.checkpoint.save("x".repeat(isFixed ? 1 : 40_000)))],
+  "a refused signal and a pause": [/function/, (task, isFixed) => task.signalTask("tell", "nobody", "news", isFixed || typo).finally(() => task.sleep(1))],
+  "a refused child": [/retries/, (task, isFixed) => isFixed || task.child("ship", "any", null, { retries: 1e6 })],
+};
+
+for (const [name, [error, code]] of Object.entries(DEFECTS)) {
+  testInKit(`a workflow waits after ${name}, and goes on after the fix`, async (kit, log) => {
+    const task = await start(kit, log, (it) => code(it, false));
+    for (let tries = 0; tries < 12; tries++) await assert.rejects(task.result(), { name: "AssertionError", message: new RegExp(`^task 't' waits for a fix: .*${error.source}`) });
+    deploy(kit, afterPayment(log, (it) => code(it, true)));
+    await task.result();
+    assert.deepEqual(log, []);
+  });
+
+  test(`a peer keeps a workflow open after ${name}`, atPeer, async (t) => {
+    const [declared, log] = [{ ...order, name: unique() }, []];
+    let isFixed = false;
+    const worker = new Worker(direct).handle(declared, afterPayment(log, (it) => code(it, isFixed))).start();
+    t.after(() => worker.stop());
+    const task = await direct.start(declared, null);
+    await until(async () => (await task.describe()).why?.includes("a fix"));
+    isFixed = true;
+    await task.result();
+    assert.deepEqual(log, []);
+  });
+}
+
+const DECISIONS: Record<string, [Code, ExactKind?, TaskOptions?]> = {
+  "a permanent failure": [decline],
+  "a permanent failure of a step": [(task) => task.step("ship", decline)],
+  doNotRetry: [() => "".repeat(-1)],
+  "a final step": [(task) => task.step("ship", typo, { finalFailure: true })],
+  "the named retries of a step": [(task) => task.step("ship", typo, { retries: 10 }).catch((cause: unknown) => Promise.reject(new Error("wrapped", { cause })))],
+  "the named retries of the kind": [typo, kind.workflow("order", { retries: 10, backoff })],
+  "the named retries of the task": [typo, order, { retries: 0 }],
+  "a failed child": [(task) => task.child("ship", "declining", null, { deadline: "1s", notBefore: "1s" })],
+  "an unwind for a failure": [(task) => task.step("ship", typo).finally(() => task.unwind())],
+  "a refusal that the handler calls permanent": [(task) => task.signalTask("tell", "nobody", "news", typo).catch((cause: unknown) => Promise.reject(new PermanentFailure("no", { cause })))],
+};
+
+for (const [name, [code, declared = order, options]] of Object.entries(DECISIONS)) {
+  testInKit(`${name} undoes a workflow`, async (kit, log) => {
+    await assert.rejects((await start(kit, log, code, declared, options)).result(), { name: "NotCompleted" });
+    assert.deepEqual(log, ["pay"]);
+  });
+
+  test(`a peer takes ${name} for a decision`, atPeer, async (t) => {
+    const [own, log] = [{ ...declared, name: unique() }, []];
+    const worker = new Worker(direct).handle(own, afterPayment(log, code)).start();
+    t.after(() => worker.stop());
+    await assert.rejects(direct.run(own, null, options), { name: "NotCompleted" });
+    assert.deepEqual(log, ["pay"]);
+  });
+}
+
+testInKit("a waiting task shows the real error, takes signals, and keeps its choice under older code", async (kit, log) => {
+  const task = await start(kit, log, typo);
+  await assert.rejects(kit.runUntilIdle(), (it: Error) => it.cause === bug);
+  deploy(kit, afterPayment(log, typo), kind("order", { exact: true }));
+  await assert.rejects(kit.runFor("1h"), /waits for a fix/);
+  await task.signal("go", 7);
+  deploy(kit, afterPayment(log, (it) => it.signal("go")));
+  assert.deepEqual([await task.result(), log], [7, []]);
+});
+
+testInKit("a typo in an undo waits, and a decision there leaves the task stuck", async (kit, log) => {
+  let undo: () => unknown = typo;
+  const task = await start(kit, log, (it) => it.step("ship", decline, { undo }));
+  await assert.rejects(task.result(), { message: /waits for a fix: the undo of 'ship' has failed: TypeError: typo$/, cause: bug });
+  undo = decline;
+  await assert.rejects(task.result(), { name: "NotCompleted" });
+  assert.deepEqual([(await task.describe()).stuck, log], [true, []]);
+});
+
+testInKit("a cancel waits behind a typo, but ends a task whose failure each try replays", async (kit, log) => {
+  const code: Code = (it) => it.step("ship", typo).finally(() => it.step("tell", () => 1));
+  const task = await start(kit, log, code);
+  await assert.rejects(task.result(), /each try replays this failure of 'ship'/);
+  deploy(kit, afterPayment(log, typo));
+  await task.cancel();
+  await assert.rejects(task.result(), /waits for a fix/);
+  deploy(kit, afterPayment(log, code));
+  await assert.rejects(task.result(), { name: "NotCompleted" });
+  assert.deepEqual(log, ["pay"]);
+});
+
+testInKit("a typo in a replay cancels no other branch", async (kit, log) => {
+  const code = (between: () => unknown): Code => (it) => Promise.all([
+    it.signal("go").catch(() => log.push("cancelled")),
+    it.step("a", () => 1).then(between).then(() => it.sleep("1h")),
+  ]);
+  const task = await start(kit, log, code(String));
+  await kit.runFor("1m");
+  deploy(kit, afterPayment(log, code(typo)));
+  await assert.rejects(task.result(), /waits for a fix: TypeError/);
+  assert.deepEqual(log, []);
+});
+
+for (const [name, code] of Object.entries<Code>({ call: (it) => it.step("pay", () => 1), result: () => typo })) {
+  testInKit(`the tries after a refused ${name} use no named retry, and repeat no final step`, async (kit, log) => {
+    const once = (): unknown => log.push("once") && typo();
+    const task = await start(kit, log, (it) => it.step("once", once, { finalFailure: true }).catch(() => code(it)), order, { retries: 0 });
+    for (let tries = 0; tries < 3; tries++) await assert.rejects(task.result(), /waits for a fix/);
+    assert.deepEqual(log, ["once"]);
+  });
+}
+
+const CHILDREN: Record<string, [RegExp, Code]> = {
+  "an attached child waits": [/'t:c' waits/, (it) => it.child("c", "plain", null)],
+  "a shielded job waits": [/'t:c' waits/, (it) => it.uncancellable(() => it.child("c", "mail", null))],
+  "a child with its own retries fails": [/^NotCompleted/, (it) => it.child("c", "plain", null, { retries: 0 })],
+  "a child whose kind names retries fails": [/^NotCompleted/, (it) => it.child("c", "counted", null)],
+  "a detached child fails, and its parent waits": [/'t' waits.*; retry that task, or cancel this one/, (it) => it.child("c", "plain", null, { detached: true })],
+};
+
+for (const [name, [error, code]] of Object.entries(CHILDREN)) {
+  testInKit(`after a typo, ${name}`, async (kit, log) => {
+    kit.worker.handle("plain", typo).handle(kind.job("mail"), typo).handle(kind("counted", { retries: 10 }), typo);
+    await assert.rejects((await start(kit, log, code)).result(), error);
+  });
+}
+
+test("the mark goes with the first report, and a decision is noted once", async () => {
+  const requestsOf = async (handler: SagaHandler, declared: ExactKind = order): Promise<string> => {
+    const ledger = ledgerAt(5);
+    await ledger.run(declared, handler);
+    return ledger.requests.filter((it) => /^(note:(fix|decided|last|settled)|unwind:|child:)/.test(it)).join(" ");
+  };
+  assert.equal(await requestsOf(() => 1), "");
+  assert.equal(await requestsOf(typo), "note:fix");
+  assert.equal(await requestsOf(typo, kind.workflow("order", { payload: z.number() })), "note:fix");
+  assert.equal(await requestsOf((_, task) => task.child("c", "any", 1)), "note:fix child:c");
+  assert.equal(await requestsOf(afterPayment([], decline)), "note:fix note:decided unwind: note:settled");
+  assert.equal(await requestsOf((_, task) => task.step("a", typo, { retries: 0 })), "note:fix note:last note:decided note:settled");
+});
+
+test("below level 5, a workflow sends no new note, undoes nothing after a typo, and warns once", async () => {
+  const [ledger, declared, log] = [ledgerAt(4), kind.workflow("order"), []];
+  await ledger.run(declared, afterPayment(log, typo));
+  assert.deepEqual(log, []);
+  await ledger.run(declared, afterPayment(log, decline));
+  assert.deepEqual([log, ledger.requests.filter((it) => /fix|decided/.test(it)), ledger.warnings.length], [["pay"], [], 1]);
+});
+
+test("a workflow is a preset of options", () => {
+  assert.deepEqual(kind.workflow("it"), kind("it", { exact: true, waitForFix: true, undoGrace: "30s" }));
+  assert.throws(() => kind("it", { waitForFix: true }), /is not exact/);
+});
