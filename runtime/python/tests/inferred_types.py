@@ -68,3 +68,10 @@ async def uses_async_handles(task: mesh.AsyncTask, call: mesh.AsyncPending[Any])
     if isinstance(call, mesh.AsyncStep):
         await call.cancel()
     return await task.child("c", PRICE, "c").id()
+
+
+# Release 0.7 has added the presets.
+
+assert_type(mesh.Kind.workflow("a", str, list[int], undo_grace=0), mesh.Kind[str, list[int]])
+assert_type(mesh.Kind.job("b", str, None, retries=3), mesh.Kind[str, None])
+assert_type(mesh.Kind.job("c"), mesh.Kind[Any, Any])

@@ -55,6 +55,32 @@ class Models(Case):
         self.assertRaisesRegex(mesh.NotCompleted, "BadRequestError", self.run_handler, lambda _: plain(agent))
         self.assertEqual(1, self.client.get(self.task)["attempt"])
 
+    def test_a_workflow_waits_after_an_outage_or_a_wrong_key_but_not_after_a_decision(self) -> None:
+        async def handle(task: mesh.AsyncTask, options: Any) -> Any:
+            with durable(task, **options):
+                return (await plain(agent)).final_output
+
+        for status, count, options, waits in ((500, 11, {}, True), (401, 1, {}, True), (400, 1, {}, False),
+                                              (500, 11, {"retries": 10}, False)):
+            self.requests.clear()
+            kit, failures = WorkflowKit(), [Answer(status=status, headers={"x-should-retry": "false"})] * count
+            agent = self.agent("ann", *failures, Answer("ok"))
+            kit.worker.handle(kind := mesh.Kind.workflow("agent"))(handle)
+            task = kit.client.start(kind, options)
+            self.assertRaisesRegex(AssertionError if waits else mesh.NotCompleted, str(status), task.result)
+            if waits:
+                self.assertEqual("ok", task.result())
+
+    def test_a_workflow_waits_after_the_time_out_of_a_tool(self) -> None:
+        async def handle(task: mesh.AsyncTask) -> None:
+            with durable(task):
+                await plain(agent)
+
+        tool = self.tool("hang", asyncio.Future, timeout=0.01, timeout_behavior="raise_exception")
+        kit, agent = WorkflowKit(), self.agent("ann", calling("hang"), tools=[tool])
+        kit.worker.handle(kind := mesh.Kind.workflow("agent"))(handle)
+        self.assertRaisesRegex(AssertionError, "waits for a fix: ToolTimeoutError", kit.client.run, kind)
+
     def test_a_reworded_prompt_stops_no_task(self) -> None:
         agent = self.agent("ann")
         self.assertEqual("Helo", self.run_handler(lambda _: plain(agent, "Hello" if self.requests else "Helo")))

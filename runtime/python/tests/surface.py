@@ -65,6 +65,8 @@ def lines_of_class(name: str, kind: type) -> Iterator[str]:
             value = inspect.getattr_static(kind, member, None)
             if isinstance(value, property) and value.fset:
                 yield f"{name}.{member} | can be set"
+            elif isinstance(value, staticmethod):
+                yield from (f"{name}.{member} | {it}" for it in uses_of_call(value.__func__, 0))
             elif inspect.isfunction(value) and not member.startswith("_"):
                 yield from (f"{name}.{member} | {it}" for it in uses_of_call(value, 1))
 

@@ -4,14 +4,20 @@ from __future__ import annotations
 
 import functools
 import itertools
+import json
 import pickle
+import tempfile
 import unittest
+import uuid
+from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import mesh
 from mesh.testing import WorkflowKit
 from test_handlers import fail
-from test_undos import Case, got, spy
+from test_undos import Case, PeerCase, got, spy
+from timing import until
 
 
 class FixCase(Case):
@@ -133,11 +139,17 @@ class Plain(FixCase):
             except mesh.PermanentFailure as error:
                 raise mesh.PermanentFailure("mine") from error
 
+        async def wraps(task: Any) -> None:
+            try:
+                await got(task.step("ship", fail, mesh.PermanentFailure("no")))
+            except mesh.PermanentFailure as error:
+                raise ValueError() from error
+
         for named, (rest, options) in self.each(
                 permanent=(lambda task: fail(mesh.PermanentFailure("no")), {}), adopted=(adopts_refusal, {}),
                 listed=(self.partner, {"do_not_retry": OSError}), kind=(self.partner, {"retries": 10}),
                 task=(self.partner, {"fields": {"retries": 0}}), step=(step(retries=10), {}),
-                final=(step(final_failure=True), {}), once=(step(at_most_once=True), {})):
+                final=(step(final_failure=True), {}), once=(step(at_most_once=True), {}), wrapped=(wraps, {})):
             with named:
                 self.order(rest, **options)
                 names = [it for it in self.requests(self.await_end) if it in ("note:fix", "note:decided", "unwind:")]
@@ -202,6 +214,52 @@ class Plain(FixCase):
                 self.order(functools.partial(rest, False, retries), **options)
                 self.check("stuck", "+pay")
 
+    def test_an_undo_is_stuck_with_a_failure_that_each_try_would_replay(self) -> None:
+        async def rest(task: Any) -> None:
+            async def undo(was: Any) -> None:
+                try:
+                    await got(task.step("recall", self.partner))
+                except OSError:
+                    await got(task.step("tell", str))
+                    raise
+
+            await got(task.step("ship", str, undo=self.styled(undo)))
+            raise mesh.PermanentFailure("no")
+
+        self.order(rest)
+        self.check("stuck", "+pay")
+
+    def test_the_kit_shows_the_wait_and_has_the_pace_of_the_mesh(self) -> None:
+        self.order(self.partner)
+        began, times = self.kit.now(), []
+        for _ in range(8):
+            self.waits("down")
+            times.append(round((self.kit.now() - began).total_seconds()))
+        self.assertEqual(([0, 1, 2, 4, 8, 16, 32, 62], "fix"), (times, self.task.get()["whyCode"]))
+        self.kit.client.terminate(self.task.id)
+        self.check("cancelled", "+pay")
+
+    def test_an_export_passes_only_with_the_fix(self) -> None:
+        self.order(self.partner)
+        self.waits("down")
+        record = self.kit._ledger.find(self.task.id)
+        claim = {**record.summary(), "token": 1, "level": 5, "steps": record.page()}
+        lines = {"meshExport": 1}, {"claim": claim, "begun": True, "signals": []}, {"tasks": 1}
+        with tempfile.TemporaryDirectory() as folder:
+            (file := Path(folder, "open.jsonl")).write_text("\n".join(map(json.dumps, lines)))
+            self.assertRaisesRegex(AssertionError, "down", self.kit.replay, file)
+            self.is_fixed = True
+            self.assertEqual(1, self.kit.replay(file).passed)
+
+    def test_the_mark_lets_no_first_step_wait(self) -> None:
+        execute = self.kit._scheduler._execute
+        for steps in ([], [{"name": "note:fix", "value": "parent"}]):
+            with mock.patch.object(self.kit._scheduler, "_execute", lambda it, s=steps: execute({**it, "steps": s})):
+                with spy(type(self.kit._ledger), "carry_out") as carry_out:
+                    self.is_fixed = True
+                    self.start(self.ship)
+            self.assertEqual(1, carry_out.call_count)
+
     async def ship(self, task: Any) -> None:
         await got(task.step("ship", self.partner))
 
@@ -260,6 +318,39 @@ class Plain(FixCase):
 
 class Async(Plain):
     is_async = True
+
+
+class AtPeer(PeerCase):
+    def test_each_defect_waits_until_it_is_fixed(self) -> None:
+        def partner(defect: str) -> None:
+            if defect in defects:
+                raise OSError(defect)
+
+        async def order(task: Any) -> None:
+            await got(task.step("pay", str, undo=lambda was: task.step("refund", partner, "in-undo")))
+            await got(self.book(task, "room"))
+            partner("typo")
+            await got(task.step("ship", partner, "outage"))
+            with task.uncancellable():
+                await got(task.child("mail", job, "in-child", **({"retries": 101} if "retries" in defects else {})))
+            raise mesh.PermanentFailure("no")
+
+        def waits(defect: str) -> bool:
+            views = self.client.tasks(kind=job.name if defect == "in-child" else kind.name)
+            return any((view := self.client.get(it["id"])).get("whyCode") == "fix" and defect in view["why"]
+                       for it in views)
+
+        defects = ["typo", "outage", "retries", "in-child", "in-undo"]
+        kind, job = (it(uuid.uuid4().hex, backoff=(0.001, 0.001)) for it in (mesh.Kind.workflow, mesh.Kind.job))
+        worker = mesh.Worker(self.client, lease_process=False)
+        worker.handle(kind)(self.styled(order))
+        worker.handle(job)(lambda job, defect: partner(defect))
+        with worker:
+            self.task = self.client.start(kind)
+            while defects:
+                until(lambda: waits(defects[0]))
+                del defects[0]
+            self.check("failed", "+room -room")
 
 
 class Presets(unittest.TestCase):

@@ -59,8 +59,8 @@ class Plain(FixCase):
                 self.assertEqual(("Bounced", {"code": 550}), (failure.error_type, failure.error_fields))
                 self.kit.client.retry(self.task.id)
                 self.await_end()
-                numbers, keys, _ = zip(*self.effects)
-                self.assertEqual((tuple(range(1, 2 * tries + 1)), 1), (numbers, len(set(keys))))
+                key = self.effects[0][1]
+                self.assertEqual([(it + 1, key) for it in range(2 * tries)], [it[:2] for it in self.effects])
 
     def test_it_has_the_pauses_of_its_task(self) -> None:
         self.job(self.bounce, retries=2, backoff=(60, 90))

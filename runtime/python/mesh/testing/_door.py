@@ -91,6 +91,8 @@ class _Door:
             view["stack"] = stack.decode()
         if (task.stops_as or task.put_off_stop) and not task.end:
             view["stopping"] = True
+        if task.defective_since and status == "queued":
+            view.update(whyCode="fix", why=f"waits for a fix: {task.error}")
         if task.is_stuck():
             view["stuck"] = True
         cause = _FailureNote.parse(task.history.get(_EntryKind.LAST_FAILURE.entry(), b"")).frozen

@@ -10,13 +10,16 @@ from ._record import _Record
 class _FixLedger(_EndingLedger):
     """A ledger in which a marked task stays open after a defect."""
 
-    PAUSE_MILLIS = 1000
+    FIRST_PAUSE_MILLIS = 1_000
+    LONGEST_PAUSE_MILLIS = 30_000
 
     defective: _Record | None = None  # has begun to wait, and the test has yet to hear of that
 
     def end_run(self, task: _Record, end: Json) -> None:
         if not (end.get("wrongVersion") and self._lets_wait(task, end["error"])):
             super().end_run(task, end)
+        if self.defective is not task:
+            task.defective_since = None
 
     def refuse(self, task: _Record, error: str) -> None:
         if not self._lets_wait(task, error):
@@ -30,5 +33,7 @@ class _FixLedger(_EndingLedger):
     def _lets_wait(self, task: _Record, error: str) -> bool:
         if not task.fix_mark().waits or task.put_off_stop:
             return False
-        task.error, task.token, task.not_before, self.defective = error, 0, self.now + self.PAUSE_MILLIS, task
+        task.defective_since = task.defective_since or self.now
+        pause = min(max(self.now - task.defective_since, self.FIRST_PAUSE_MILLIS), self.LONGEST_PAUSE_MILLIS)
+        task.error, task.token, task.not_before, self.defective = error, 0, self.now + pause, task
         return True

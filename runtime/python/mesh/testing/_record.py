@@ -199,6 +199,7 @@ class _Record:
         self.stops_as = ""  # the status with which an exact task ends after its cancel
         self.put_off_stop = ""  # the same status, while the run of a child without entries may still complete
         self.has_new_cancel = False  # whether that cancel has come after the latest claim
+        self.defective_since: float | None = None  # the beginning of its wait for a fix
         self.is_settled = False  # whether its last run has left nothing to stop or to undo
 
     def has_exact_mark(self) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Callable
 
-from ..._core._errors import _is_refusal, _members_of, _with_causes
+from ..._core._errors import PermanentFailure, _is_refusal, _members_of, _with_causes
 from ..._core._values import Json
 from ..._stored._entries import _EntryKind, _kind_of
 from ._failed_attempts import _AttemptFailure
@@ -28,8 +28,13 @@ class _Decisions(_AttemptFailure):
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
         if self.run.counts_attempts:
             return super()._is_dead_end(chain)
-        return (any(it.names_retries for it in self._steps_behind(chain)) or self._has_failed_child(chain)
+        return (any(map(self._decides, self._steps_behind(chain))) or self._has_failed_child(chain)
                 or self._is_given_up(chain))
+
+    def _decides(self, step: _Step) -> bool:
+        """Returns whether the failure of a step ends the task, also as the cause of another exception."""
+        failure = self.flow.failures.got().get(step.name)
+        return step.names_retries or (isinstance(failure, PermanentFailure) and not _is_refusal(failure))
 
     def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
         chain = _with_causes(error)
@@ -67,13 +72,13 @@ class _Decisions(_AttemptFailure):
         return stored if stored and not self._undoable(stored) else self._failed_tasks(chain)
 
     def _is_given_up(self, chain: list[BaseException]) -> bool:
-        """Returns whether the task has such a failure, and is cancelled or has called unwind() since."""
+        """Returns whether the task has such a failure, and is cancelled, is in an undo, or has called unwind() since."""
         history, calls = self.history, self._replayed_calls(chain)
         if not (calls and history.is_replayed()):
             return False
         unwound_at = max((it.position for name, it in history.entries.items()
                           if _kind_of(name) is _EntryKind.UNWIND and _EntryKind.UNWIND.subject(name)), default=-1)
-        return history.has_cancel or any(
+        return history.has_cancel or bool(self.flow.scope.undone) or any(
             0 <= history.position(_EntryKind.FAILED.entry(it)) < unwound_at for it in calls)
 
     def _advice(self, replayed: list[str]) -> str:

@@ -11,7 +11,7 @@ class Order:
     parcels: int
 
 
-ORDER = mesh.Kind("order", Order, str, exact=True)
+ORDER = mesh.Kind.workflow("order", Order, str)
 worker = mesh.Worker()  # asks the peers in MESH_URL, or else port 7070
 
 
