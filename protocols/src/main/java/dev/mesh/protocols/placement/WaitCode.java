@@ -11,7 +11,9 @@ public enum WaitCode {
   /** Every peer that can run the task is draining, or its handlers hang or wait. */
   NO_SLOTS,
   /** Only programs outside the mesh can run the task, and none takes it now. Needs level 4. */
-  BUSY_WORKERS;
+  BUSY_WORKERS,
+  /** The task has failed without a decision, and waits for a fix. Needs level 5. */
+  FIX;
 
   /** Finds the code in the words of a peer that sends none, as release 0.3 does. */
   public static WaitCode ofReleasedText(String why) {

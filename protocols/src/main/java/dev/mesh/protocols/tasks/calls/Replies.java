@@ -7,7 +7,10 @@ import dev.mesh.protocols.tasks.dispatch.Awards;
 import dev.mesh.protocols.tasks.dispatch.Dispatch;
 import dev.mesh.protocols.tasks.dispatch.TaskQueue;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.ledger.Defect;
+import dev.mesh.protocols.tasks.ledger.Risk;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -48,7 +51,23 @@ final class Replies {
   void listRisks(PeerId caller, ListCall.GetRisks call) {
     answers.send(
         caller,
-        new Answer.AtRisk(call.number(), state.risks().longHistories(), state.risks().stopping()));
+        new Answer.AtRisk(
+            call.number(),
+            state.risks().longHistories(),
+            state.risks().stopping(),
+            state.defects().counts().keySet().stream()
+                .limit(Risk.MAX_LISTED)
+                .map(this::defectOf)
+                .toList()));
+  }
+
+  private Defect defectOf(String kind) {
+    TaskRecord task = state.findBrief(state.defects().first(kind)).orElseThrow().record().brief();
+    return new Defect(
+        kind,
+        state.defects().counts().get(kind),
+        task.id(),
+        task.tries().lastAttempt().map(Tries.Note::text).orElse(""));
   }
 
   /** Answers with a page of a history, with at least one entry if there is one. */

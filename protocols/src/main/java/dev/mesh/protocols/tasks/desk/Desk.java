@@ -144,6 +144,7 @@ public final class Desk {
         && drafts.isEmpty()
         && !state.hasWorkLeft()
         && dispatch.chores().isIdle()
+        && state.defects().counts().isEmpty()
         && dispatch.results().lastWaits().isEmpty()
         && calls.isIdle();
   }
@@ -184,6 +185,7 @@ public final class Desk {
       return Optional.empty();
     }
     dispatch.stopOverdue(now);
+    dispatch.fixTries().tick(now);
     dispatch.results().lastWaits().tick(now);
     if (drafts.isEmpty() && state.isStalled()) {
       drafts.next();

@@ -24,6 +24,7 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -312,11 +313,15 @@ public final class Awards {
     if (ran && task.tries().losses() + 1 >= MAX_LOSSES) {
       String error =
           "%s workers were lost while they ran the task; the latest: %s".formatted(MAX_LOSSES, why);
-      endings.end(
-          state.heldTask(task.id()).orElseThrow(),
-          token,
-          new End(Status.FAILED, Bytes.utf8(error), 0, clock.wall()),
-          verdict -> {});
+      TaskRow held = state.heldTask(task.id()).orElseThrow();
+      if (FixPolicy.covers(held, List.of())) {
+        Drafts.Draft draft = drafts.latestToRewrite(held, 0);
+        draft.entry.add(new Change.WaitForFix(task.id(), token, error, true));
+        draft.then(verdict -> {});
+      } else {
+        endings.end(
+            held, token, new End(Status.FAILED, Bytes.utf8(error), 0, clock.wall()), verdict -> {});
+      }
     } else {
       takeBack(task, ran, why);
     }

@@ -19,6 +19,7 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
  *       AttemptTimeouts};
  *   <li>the signals that come while a handler ends: {@link LastWaits};
  *   <li>what happens to a dead worker's tasks: {@link Awards};
+ *   <li>the tasks that wait for a fix: {@link FixPolicy}, {@link FixTries};
  *   <li>deadlines, and tasks behind a failed one: {@link Chores}.
  * </ul>
  */
@@ -29,16 +30,19 @@ public record Dispatch(
     Awards awards,
     Results results,
     AttemptTimeouts timeouts,
+    FixTries fixTries,
     Chores chores) {
 
   public static Dispatch open(Books books, HashPlacement ring, RandomSource random) {
     Markets markets = new Markets(books, ring);
+    FixTries fixTries = new FixTries(books);
     WorkerCaches caches = new WorkerCaches(books.state());
     books
         .state()
         .listenToTasks(
             (before, after) -> {
               caches.changed(before, after);
+              fixTries.changed(before, after);
               if (after.isEmpty() || !after.get().record().isHeld()) {
                 markets.programs().release(before.id());
               }
@@ -50,7 +54,14 @@ public record Dispatch(
     Awards awards = new Awards(books, queue, markets.peers(), timeouts);
     Results results = new Results(books, markets, queue, batches, random);
     return new Dispatch(
-        markets, queue, claims, awards, results, timeouts, new Chores(books, awards, claims));
+        markets,
+        queue,
+        claims,
+        awards,
+        results,
+        timeouts,
+        fixTries,
+        new Chores(books, awards, claims));
   }
 
   /** Stops the runs whose time is over, and those whose parents were stopped. */

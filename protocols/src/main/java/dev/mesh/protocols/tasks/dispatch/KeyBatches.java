@@ -131,7 +131,7 @@ final class KeyBatches {
         .filter(
             it ->
                 it.record().award().isEmpty()
-                    && it.record().history().entries().isEmpty()
+                    && it.record().history().without(EntryKind.FIX).entries().isEmpty()
                     && it.record().largeBytes() == 0
                     && it.ownTurn().filter(turn -> turn.isDue(clock.stamp())).isPresent());
   }

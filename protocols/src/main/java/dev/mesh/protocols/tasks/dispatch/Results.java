@@ -195,7 +195,9 @@ public final class Results {
               Outcome.FAILURE,
               Bytes.utf8(missing.get())),
           any -> then.run(Verdict.STALE));
-    } else if (stopsForSignals(task, result, then) || checksLastWait(task, report, then)) {
+    } else if (stopsForSignals(task, result, then)
+        || checksLastWait(task, report, then)
+        || refusesEnding(task, result, then)) {
       return;
     } else if (result.commands().isEmpty()) {
       conclude(task, result, learning(task, result, then));
@@ -208,6 +210,41 @@ public final class Results {
     if (task != null && task.isHead() && result.outcome() == Outcome.SUCCESS && missing.isEmpty()) {
       batches.write(task, report).ifPresent(it -> queue.awardNext(it, task.bytes()));
     }
+  }
+
+  /** Keeps an older worker from undoing a task that waits for a fix, and returns whether it has. */
+  private boolean refusesEnding(TaskRow task, Result result, AfterCommit then) {
+    Optional<StepCommand.Store> ending = FixPolicy.undecidedEnding(task, result);
+    if (ending.isPresent()) {
+      List<StepCommand> earlier =
+          result.commands().subList(0, result.commands().indexOf(ending.get()));
+      writeWithCommands(
+          task,
+          new Result(
+              result.id(), result.token(), result.startedAt(), Outcome.STEP, Bytes.EMPTY, earlier),
+          verdict -> {});
+      refuse(task, result, FixPolicy.errorOf(ending.get()), then);
+    }
+    return ending.isPresent();
+  }
+
+  private void refuse(TaskRow task, Result result, String error, AfterCommit then) {
+    fail(task, result, Bytes.utf8(error), any -> then.run(Verdict.STALE));
+  }
+
+  /** Fails a task for a reason that is no decision of its handler. */
+  private void fail(TaskRow task, Result result, Bytes error, AfterCommit then) {
+    if (FixPolicy.covers(task, result.commands())) {
+      waitForFix(task, result, error.asUtf8(), then);
+    } else {
+      end(task, result, Status.FAILED, error, then);
+    }
+  }
+
+  private void waitForFix(TaskRow task, Result result, String error, AfterCommit then) {
+    Draft draft = drafts.latestToRewrite(task, 0);
+    draft.entry.add(new Change.WaitForFix(result.id(), result.token(), error, false));
+    draft.then(then);
   }
 
   /** Stops a run that needs more of its signals, and returns whether it has done so. */
@@ -296,14 +333,14 @@ public final class Results {
                   counted.get(0).name(),
                   state.bounds().historyEntries(),
                   state.bounds().historyBytes());
-      end(task, result, Status.FAILED, Bytes.utf8(error), any -> then.run(Verdict.STALE));
+      refuse(task, result, error, then);
       return;
     }
     Optional<String> excess =
         ValueChecks.excess(task, commands, state.bounds())
             .or(() -> Compensations.obstacleForCopy(history, commands));
     if (excess.isPresent()) {
-      end(task, result, Status.FAILED, Bytes.utf8(excess.get()), any -> then.run(Verdict.STALE));
+      refuse(task, result, excess.get(), then);
       return;
     }
     int withRoom = room.reserve(task, commands);
@@ -397,7 +434,10 @@ public final class Results {
     Optional<End> settled =
         ExactReports.settledEnd(task.record(), result, clock.wall())
             .filter(any -> state.has(Behaviour.ENDINGS));
-    if (settled.isPresent()) {
+    Optional<String> defect = FixPolicy.defectIn(task, result);
+    if (defect.isPresent()) {
+      waitForFix(task, result, defect.get(), then);
+    } else if (settled.isPresent()) {
       endings.endSettled(task, result.token(), settled.get(), then);
     } else if (outcome == Outcome.SUCCESS) {
       end(task, result, Status.COMPLETED, result.output(), then);
@@ -430,10 +470,12 @@ public final class Results {
             listener.changed(result.id());
             then.run(verdict);
           });
-    } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task)) {
+    } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task, result)) {
       Draft draft = drafts.latest(task, 0);
       draft.entry.add(new Change.PassOn(result.id(), result.token(), result.output().asUtf8()));
       draft.then(then);
+    } else if (outcome == Outcome.WRONG_VERSION) {
+      fail(task, result, result.output(), then);
     } else {
       end(task, result, Status.FAILED, result.output(), then);
     }
@@ -465,7 +507,7 @@ public final class Results {
    * Returns whether a worker with another build may run a task that its present worker cannot run.
    * The desk knows only the peers that are present, so it gives other workers some rounds to come.
    */
-  private boolean mayFitElsewhere(TaskRow task) {
+  private boolean mayFitElsewhere(TaskRow task, Result result) {
     WorkerId holder = task.record().award().orElseThrow().worker();
     TaskRow.Unfit unfit = task.waits().unfit();
     Requirement elsewhere =
@@ -475,6 +517,9 @@ public final class Results {
         holder.isOutside() || workers.missesPeer()
             ? MAX_ROUNDS
             : Math.min(1, workers.ring().peers() - 1);
+    if (FixPolicy.covers(task, result.commands())) { // each later try is another round
+      rounds = Math.min(1, rounds);
+    }
     return unfit.workers().size() < TaskRow.Unfit.MAX_WORKERS
         && (workers.hasWorkerFor(elsewhere) || unfit.rounds() < rounds);
   }

@@ -413,6 +413,12 @@ public final class TaskQueue {
 
   /** Returns the view of a task without a worker, with the reason why it waits. */
   public TaskView view(TaskRow task) {
+    if (state.defects().isParked(task) && !task.isAbandoned()) {
+      String why =
+          "it waits for a fix, and is tried again by itself: "
+              + task.record().tries().lastAttempt().orElseThrow().text();
+      return new TaskView(task.record(), 0, Optional.empty(), Optional.of(why), WaitCode.FIX);
+    }
     Optional<String> obstacle = Obstacles.of(task, state, clock.stamp());
     WaitReasons.Why ofWorkers = reasons.of(task.id(), task.requirement());
     WaitCode code = ofWorkers.code();

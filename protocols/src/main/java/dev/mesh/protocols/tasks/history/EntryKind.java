@@ -96,6 +96,12 @@ public enum EntryKind {
   TYPES("note:types", 2 * 1024, EXACT),
   /** The retries and the time-out of a typed kind, see {@link Attempts#toNote}. */
   POLICY("note:policy", 270, EXACT),
+  /** Says that only a decision may fail the task, see {@link FixMark}. */
+  FIX("note:fix", 14, EXACT, OUTLIVES_RUNS),
+  /** Says that the failure of such a task is a decision. Older workers never send it. */
+  DECIDED("note:decided", 0, EXACT, OF_LAST_RUN),
+  /** The ledger's own note that the task waits for a fix, see {@link Defects}. */
+  DEFECT("note:defect", 20, EXACT, OF_LAST_RUN),
   /** The fencing token of a failed run, a space, and its exception. */
   FAILURE("note:failure", 8 * 1024, EXACT, OF_LAST_RUN),
   /** The checkpoints of the handler's open steps. */

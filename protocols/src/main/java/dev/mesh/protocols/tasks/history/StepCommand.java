@@ -26,6 +26,7 @@ public sealed interface StepCommand {
   int START_CHILD = 3;
   int REFUSE_CHILD = 4;
   int STORE_TIMED = 5;
+  int START_OWNED_CHILD = 6;
 
   /**
    * Stores a value under a name that is {@link EntryKind#isStoredByHandler}.
@@ -92,15 +93,40 @@ public sealed interface StepCommand {
    * Submits a child, whose result becomes the entry {@code name}.
    *
    * @param check see {@link Started.Child}
+   * @param isOwned true for an attached child, and from level 5 on for one that is detached only by
+   *     {@code uncancellable} in a task with a {@link FixMark}
    * @param notification the task that reports the end of the child to a URL
    */
   record StartChild(
       String name,
       String check,
       boolean isDetached,
+      boolean isOwned,
       TaskContent content,
       Optional<TaskContent> notification)
-      implements StepCommand {}
+      implements StepCommand {
+    public StartChild(
+        String name,
+        String check,
+        boolean isDetached,
+        TaskContent content,
+        Optional<TaskContent> notification) {
+      this(name, check, isDetached, !isDetached, content, notification);
+    }
+
+    public StartChild owned() {
+      return new StartChild(name, check, isDetached, true, content, notification);
+    }
+
+    private static StartChild readFrom(BinaryReader in) {
+      return new StartChild(
+          in.text(),
+          in.text(),
+          in.flag(),
+          TaskContent.readChecked(in),
+          in.optional(TaskContent::readChecked));
+    }
+  }
 
   /** Records a child that the mesh does not accept. For the handler, that child has failed. */
   record RefuseChild(String name, String check, String why) implements StepCommand {}
@@ -237,7 +263,10 @@ public sealed interface StepCommand {
     } else if (this instanceof StartTimer it) {
       out.u8(START_TIMER).text(it.name()).i64(it.millis()).text(it.note());
     } else if (this instanceof StartChild it) {
-      out.u8(START_CHILD).text(it.name()).text(it.check()).flag(it.isDetached());
+      out.u8(it.isDetached() && it.isOwned() ? START_OWNED_CHILD : START_CHILD)
+          .text(it.name())
+          .text(it.check())
+          .flag(it.isDetached());
       it.content().writeTo(out);
       out.optional(it.notification(), TaskContent::writeTo);
     } else if (this instanceof RefuseChild it) {
@@ -253,13 +282,8 @@ public sealed interface StepCommand {
       case STORE -> new Store(in.text(), in.bytes());
       case STORE_TIMED -> new Store(in.text(), in.bytes(), in.i64());
       case START_TIMER -> new StartTimer(in.text(), in.i64(), in.text());
-      case START_CHILD ->
-          new StartChild(
-              in.text(),
-              in.text(),
-              in.flag(),
-              TaskContent.readChecked(in),
-              in.optional(TaskContent::readChecked));
+      case START_CHILD -> StartChild.readFrom(in);
+      case START_OWNED_CHILD -> StartChild.readFrom(in).owned();
       case REFUSE_CHILD -> new RefuseChild(in.text(), in.text(), in.text());
       default ->
           throw new BinaryReader.MalformedException("a command has the unknown kind " + code);

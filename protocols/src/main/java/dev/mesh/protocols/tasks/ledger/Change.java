@@ -353,6 +353,18 @@ public sealed interface Change {
   @Code(72)
   record WidenWindow(String id, long token, Optional<String> signal) implements OfTask {}
 
+  /**
+   * Ends a failed try without counting it, and parks the task.
+   *
+   * @param isLost whether the try may have killed its worker
+   */
+  @Code(73)
+  record WaitForFix(String id, long token, String error, boolean isLost) implements OfTask {}
+
+  /** Lets a parked task get a worker. */
+  @Code(74)
+  record TryAgain(String id) implements OfTask {}
+
   // ---- only in the logs and backups of release 0.2
 
   /** Stores a finished step. */

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.data.TeamUse;
 import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.Defect;
 import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.ledger.KeyView;
@@ -324,9 +325,13 @@ public sealed interface Answer {
   @Code(53)
   record CompatKinds(long call, List<String> kinds) implements Answer {}
 
-  /** The first tasks whose histories are at least half full, and the oldest stopping ones. */
+  /**
+   * The first tasks whose histories are at least half full, the oldest stopping ones, and the first
+   * kinds that wait for a fix.
+   */
   @Code(100)
-  record AtRisk(long call, List<Risk> longHistories, List<Risk> stopping) implements Answer {}
+  record AtRisk(long call, List<Risk> longHistories, List<Risk> stopping, List<Defect> defects)
+      implements Answer {}
 
   /**
    * The workers and the demand for them.

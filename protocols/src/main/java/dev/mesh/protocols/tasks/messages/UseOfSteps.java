@@ -22,6 +22,9 @@ public final class UseOfSteps {
   private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
       EnumSet.of(EntryKind.FAILURE, EntryKind.WORKING);
 
+  private static final Set<EntryKind> NEUTRAL =
+      EnumSet.of(EntryKind.STATE, EntryKind.FIX, EntryKind.DECIDED);
+
   private UseOfSteps() {}
 
   public static boolean isShownBy(Result result) {
@@ -49,7 +52,7 @@ public final class UseOfSteps {
         hasPlain = true;
       } else if (BESIDE_PLAIN_NOTES.contains(kind)) {
         needsPlain = true;
-      } else if (!EntryKind.STATE.matches(command.name())) {
+      } else if (!NEUTRAL.contains(kind)) {
         return true;
       }
     }

@@ -162,7 +162,11 @@ public enum Table {
   /** By id: the open tasks whose histories are half full. This table and the next need level 5. */
   LONG_HISTORIES(111),
   /** By the time of the stop and id: the stopping tasks. */
-  STOPPING(112);
+  STOPPING(112),
+  /** By kind, the time of the next try, and id: the tasks that wait for a fix. From level 5 on. */
+  DEFECTS(120),
+  /** By kind: the number of these tasks. From level 5 on. */
+  DEFECT_COUNTS(121);
 
   private final byte code;
 

@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
  * @param backoff the pauses before the retries; empty for those of the mesh's settings
  */
 public record Attempts(int retries, long timeoutMillis, Optional<Backoff> backoff) {
+  /** The retries of a typed kind that names none, in all libraries. */
+  public static final int DEFAULT_RETRIES = 10;
+
   private static final Pattern NOTE =
       Pattern.compile("(100|\\d\\d?) (\\d{1,10}) (\\d{1,10}) (\\d{1,10})");
 

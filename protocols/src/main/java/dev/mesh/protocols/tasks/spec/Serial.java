@@ -37,20 +37,36 @@ public record Serial(
    *
    * @param heldKeys the keys of the ancestors that may wait for the child
    * @param isExact whether the parent is exact; false below level 4
+   * @param waitsForFix whether the child inherits that choice; false below level 5
    */
-  public record Caller(String task, boolean isAttached, List<String> heldKeys, boolean isExact) {
+  public record Caller(
+      String task,
+      boolean isAttached,
+      List<String> heldKeys,
+      boolean isExact,
+      boolean waitsForFix) {
     private static final int ATTACHED = 1;
     private static final int EXACT = 2;
+    private static final int WAITS_FOR_FIX = 4;
 
     private void writeTo(BinaryWriter out) {
-      out.text(task).u8((isAttached ? ATTACHED : 0) | (isExact ? EXACT : 0)).texts(heldKeys);
+      out.text(task)
+          .u8(
+              (isAttached ? ATTACHED : 0)
+                  | (isExact ? EXACT : 0)
+                  | (waitsForFix ? WAITS_FOR_FIX : 0))
+          .texts(heldKeys);
     }
 
     private static Caller readFrom(BinaryReader in) {
       String task = in.text();
       int flags = in.u8();
       return new Caller(
-          task, (flags & ATTACHED) != 0, List.copyOf(in.texts()), (flags & EXACT) != 0);
+          task,
+          (flags & ATTACHED) != 0,
+          List.copyOf(in.texts()),
+          (flags & EXACT) != 0,
+          (flags & WAITS_FOR_FIX) != 0);
     }
   }
 

@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
+import dev.mesh.protocols.tasks.table.DefectIndex;
 import dev.mesh.protocols.tasks.table.Failures;
 import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -46,6 +47,12 @@ final class Invariants {
         (long) tasks.size());
     checkTokens();
     checkCounts();
+    checkEqual(
+        "tasks that wait for a fix",
+        state.defects.counts(),
+        tasks.stream()
+            .filter(it -> DefectIndex.has(it.record()))
+            .collect(Collectors.groupingBy(TaskRow::kind, Collectors.counting())));
     new KeySpaceInvariants(state, tasks).check();
     checkGroups();
     checkLines();

@@ -28,6 +28,7 @@ import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.Account;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.protocols.tasks.workflows.EarlyStops;
+import dev.mesh.protocols.tasks.workflows.FixWaits;
 import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
@@ -48,7 +49,7 @@ import java.util.function.UnaryOperator;
  *   <tr><td>unknown</td><td>{@link #submit}</td><td>waiting, or held at once</td></tr>
  *   <tr><td>waiting</td><td>{@link #award}</td><td>held</td></tr>
  *   <tr><td>held</td><td>{@link #retry}, {@link #giveBack}, {@link #passOn}, {@link #suspend},
- *       {@link #continueAsNew}, {@link #widenWindow}</td><td>waiting</td></tr>
+ *       {@link #continueAsNew}, {@link #widenWindow}, {@link #waitForFix}</td><td>waiting</td></tr>
  *   <tr><td>waiting, held</td><td>{@link #end}</td><td>failed, or ended on a page</td></tr>
  *   <tr><td>waiting</td><td>{@link #endInBatch}</td><td>ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #reopen}</td><td>waiting</td></tr>
@@ -92,6 +93,8 @@ final class LedgerRules {
         .on(Change.End.class, this::end)
         .on(Change.EndSettled.class, this::endSettled)
         .on(Change.Retry.class, this::retry)
+        .on(Change.WaitForFix.class, this::waitForFix)
+        .on(Change.TryAgain.class, this::tryAgain)
         .on(Change.GiveBack.class, this::giveBack)
         .on(Change.PassOn.class, this::passOn)
         .on(Change.OfferAgain.class, this::offerAgain)
@@ -266,11 +269,25 @@ final class LedgerRules {
         task,
         it ->
             waiting(
-                it,
+                FixWaits.sound(it),
                 Award.State.FAILED,
                 0,
                 Stops.mayHaveMissedCancel(it) ? 0 : change.notBefore(),
                 change.error()));
+  }
+
+  private Verdict waitForFix(Change.WaitForFix change) {
+    Optional<TaskRow> task =
+        tasks.accepting(change.id(), change.token()).filter(it -> !runsAgainForSignal(it));
+    task.ifPresent(this::countFailedAttempt);
+    return tasks.change(
+        task, it -> state.earlyStops.reported(FixWaits.parked(it, change, entry.stamp())));
+  }
+
+  private Verdict tryAgain(Change.TryAgain change) {
+    return tasks.change(
+        tasks.open(change.id()).filter(state.defects::isParked),
+        it -> FixWaits.onTry(it, entry.stamp()));
   }
 
   private Verdict giveBack(Change.GiveBack change) {
@@ -330,7 +347,7 @@ final class LedgerRules {
     return tasks.change(
         tasks.accepting(change.id(), change.token()),
         task -> {
-          TaskRow next = marked.apply(task);
+          TaskRow next = marked.apply(FixWaits.sound(task));
           long until = Stops.mayHaveMissedCancel(task) ? entry.steady() : change.until();
           next = next.with(next.record().suspended(change.awaits(), until));
           next = state.earlyStops.reported(next);

@@ -32,6 +32,7 @@ import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.DefectIndex;
 import dev.mesh.protocols.tasks.table.Drains;
 import dev.mesh.protocols.tasks.table.ExactKinds;
 import dev.mesh.protocols.tasks.table.Failures;
@@ -164,6 +165,7 @@ public final class LedgerState {
   final Attachments attachments;
   final BlockedHeads blockedHeads;
   final Risks risks;
+  final DefectIndex defects;
   final KeptTasks kept;
   final Signals signals;
   final SignalWindows windows;
@@ -222,6 +224,7 @@ public final class LedgerState {
     keyRows = new KeyRows(rows, entry);
     blockedHeads = new BlockedHeads(rows, entry, attachments.streams());
     risks = new Risks(rows, entry, bounds);
+    defects = new DefectIndex(rows);
     tenants = new TenantTable(rows);
 
     WorkflowRules rules =
@@ -482,6 +485,10 @@ public final class LedgerState {
 
   public Risks risks() {
     return risks;
+  }
+
+  public DefectIndex defects() {
+    return defects;
   }
 
   /** Returns whether the counts may lack states or blocked heads from before feature level 3. */

@@ -128,6 +128,7 @@ final class StoredTasks implements TaskStore {
     state.attachments.added(task);
     state.blockedHeads.added(task);
     state.risks.added(task);
+    state.defects.added(task);
   }
 
   /** Records in the last hour of its kind that a task is new, or is open again. */
@@ -148,7 +149,9 @@ final class StoredTasks implements TaskStore {
     state.blockedHeads.removed(before);
     state.blockedHeads.added(after);
     state.risks.removed(before);
+    state.defects.removed(before);
     state.risks.added(after);
+    state.defects.added(after);
   }
 
   /** Replaces a task if it is there. A change without its task has come too late. */
@@ -202,6 +205,7 @@ final class StoredTasks implements TaskStore {
     count(before, after);
     state.attachments.removed(before);
     state.risks.removed(before);
+    state.defects.removed(before);
     state.blockedHeads.removed(before);
   }
 

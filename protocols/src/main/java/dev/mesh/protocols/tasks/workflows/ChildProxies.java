@@ -152,7 +152,9 @@ public final class ChildProxies {
     Queueing asked = spec.queueing();
     Queueing keyed = spec.serial().map(it -> asked.with(it.calledBy(caller))).orElse(asked);
     Optional<OwnId.Origin> origin =
-        Optional.of(new OwnId.Origin(parent, caller.task(), entry.wall(), caller.isAttached()));
+        Optional.of(
+            new OwnId.Origin(
+                parent, caller.task(), entry.wall(), caller.isAttached(), caller.waitsForFix()));
     TaskSpec called =
         spec.with(asked.ownId().map(it -> keyed.with(new OwnId(it.id(), origin))).orElse(keyed));
     return withNewChild(
@@ -403,7 +405,11 @@ public final class ChildProxies {
     } else if (key.isPresent() && keyRows.waiting(key.get()) >= bounds.keyQueue()) {
       fail(letter.task(), caller, whyFull(key.get(), bounds));
     } else {
-      tasks.accept(tasks.newTask(letter.task(), letter.content()));
+      TaskRow child = tasks.newTask(letter.task(), letter.content());
+      boolean inherits =
+          queueing.serial().flatMap(Serial::caller).filter(Serial.Caller::waitsForFix).isPresent()
+              || queueing.originOf(child.id()).filter(OwnId.Origin::waitsForFix).isPresent();
+      tasks.accept(inherits ? FixWaits.inheriting(child) : child);
     }
   }
 

@@ -83,7 +83,7 @@ public final class Keys {
   /** Returns the state that a head has got, if its history has nothing else. */
   public static Optional<Bytes> soleInputOf(TaskRow task) {
     History history = task.record().history();
-    return task.isHead() && history.entries().size() == 1
+    return task.isHead() && history.without(EntryKind.FIX).entries().size() == 1
         ? history.find(EntryKind.KEY).map(HistoryEntry::result)
         : Optional.empty();
   }

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.Defects;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -74,12 +75,16 @@ public final class Workflows {
     String worker = task.record().award().orElseThrow().worker().peer().value();
     History history = task.record().history().withDueTimers(entry.stamp());
     boolean hasAdvanced = false;
+    boolean hasDefect = Defects.since(history).isPresent();
     for (StepCommand command : commands) {
       hasAdvanced =
           hasAdvanced
               || (entry.has(Behaviour.PROGRESS_CLEARS_LOSSES) && isProgress(history, command));
       if (entry.has(Behaviour.HANDLED_FAILURES)) {
         markHandled(task, history, command);
+      }
+      if (hasDefect && isProgress(history, command) && !command.kind().isTimerOfStep()) {
+        history = Defects.cleared(history);
       }
       history = Notes.before(history, command.entry());
       if (command instanceof StepCommand.Store it && it.isTag()) {
@@ -191,13 +196,14 @@ public final class Workflows {
     if (why.isPresent()) {
       return refused(history, command.name(), child, why.get());
     }
+    boolean inherits = FixWaits.isInheritedBy(command, history);
     TaskRow task =
         hasProxy
             ? rules.proxies.start(
                 parent.id(),
                 content,
                 new Serial.Caller(
-                    id, !command.isDetached(), heldKeys, rules.stops.isExact(history)))
+                    id, !command.isDetached(), heldKeys, rules.stops.isExact(history), inherits))
             : Siblings.newChild(entry, tasks, parent.id(), history, id, content);
     why =
         tasks
@@ -208,6 +214,7 @@ public final class Workflows {
     }
     boolean isCancelled =
         !command.isDetached() && rules.stops.isExact(history) && history.has(EntryKind.CANCEL);
+    task = inherits && !hasProxy ? FixWaits.inheriting(task) : task;
     tasks.accept(task.ownedBy(new Owner(parent.id(), command.name(), isCancelled)));
     String notification = id + ":" + Outcomes.NOTIFY_KIND;
     command
@@ -407,7 +414,11 @@ public final class Workflows {
     if (!entry.has(Behaviour.FRESH_RETRIES)) {
       return task;
     }
-    History history = Unread.removedFrom(task.record().history()).without(EntryKind.DEADLOCK);
+    History history =
+        Unread.removedFrom(task.record().history())
+            .without(EntryKind.DEADLOCK)
+            .without(EntryKind.DECIDED)
+            .without(EntryKind.DEFECT);
     boolean hasFailedSteps =
         history.entries().stream()
             .map(HistoryEntry::name)

@@ -38,6 +38,7 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.table.DefectIndex;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
@@ -274,14 +275,12 @@ public final class EndingSimulation {
     StepCommand mark = run.award().content().readKind().equals("exact") ? EXACT : BEGUN;
     long token = run.award().token();
     boolean hasNoSteps = commands.length == 0 && outcome.isAnsweredWithTask() && token % 2 == 0;
-    Result result =
-        new Result(
-            run.id(),
-            token,
-            0,
-            outcome,
-            output,
-            hasNoSteps ? List.of() : Stream.concat(Stream.of(mark), Stream.of(commands)).toList());
+    List<StepCommand> all = new ArrayList<>(List.of(mark));
+    if (mark.equals(EXACT) && Behaviour.WAITS_FOR_FIX.isAt(mesh.level) && token % 3 == 0) {
+      all.add(new StepCommand.Store("note:fix", Bytes.utf8("kind")));
+    }
+    all.addAll(List.of(commands));
+    Result result = new Result(run.id(), token, 0, outcome, output, hasNoSteps ? List.of() : all);
     mesh.call(run.id(), it -> new WorkerCall.Finish(it, result));
     mesh.stateOf(run.id())
         .openTask(run.id())
@@ -306,6 +305,12 @@ public final class EndingSimulation {
 
   private void check(TaskRow task) {
     History history = task.record().history();
+    boolean pausesForLong =
+        task.record().tries().notBefore() - task.since() > DefectIndex.PARKED_MILLIS;
+    assertEquals(
+        task.record().isOpen() && pausesForLong,
+        mesh.stateOf(task.id()).defects().isParked(task),
+        task.id());
     if (history.isExact()) {
       attachedIn(history)
           .filter(history::hasOutcome)

@@ -50,9 +50,13 @@ class EveryCallTest {
    */
   private static final List<String> RELEASES = List.of("0.3", "0.4", "0.5", "0.6", "0.7");
 
-  /** The fields that released messages have only from level 4 on, with their values until then. */
+  /**
+   * The fields that released messages have only from level 4 or 5 on, with their values until then.
+   */
   private static final Map<String, Object> BELOW_LEVEL_4 =
       Map.of(
+          "StartChild.isOwned",
+          false,
           "Repair.value",
           Bytes.EMPTY,
           "RepairPlan.skips",

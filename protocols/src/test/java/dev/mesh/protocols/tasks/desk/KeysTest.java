@@ -199,7 +199,9 @@ class KeysTest {
     desk.offer(A, 1);
     TaskSpec spec = DeskFixture.spec().key("k").build();
     Serial called =
-        spec.serial().orElseThrow().calledBy(new Serial.Caller("p:child", true, List.of(), false));
+        spec.serial()
+            .orElseThrow()
+            .calledBy(new Serial.Caller("p:child", true, List.of(), false, false));
     Letter start =
         new Letter.Start(
             "k~child", TaskContent.of(spec.with(spec.queueing().with(called)), Bytes.EMPTY));
