@@ -19,6 +19,7 @@ const TYPES = {
   'unhandled': { tone: 'bad', topic: 'kinds that nobody handles', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'stuck-task': { tone: 'bad', topic: 'stuck tasks', label: 'Show the task', href: id => `#/tasks/${id}` },
   'blocked-key': { tone: 'bad', topic: 'blocked keys', label: 'Show the key', href: key => `#/keys/${encodeURIComponent(key)}` },
+  'waiting-for-fix': { tone: 'warn', topic: 'tasks that wait for a fix', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'key-space': { tone: 'warn', topic: 'the space of keys', label: 'Show the keys', href: () => '#/keys?largestFirst=true' },
   'long-history': { tone: 'warn', topic: 'long histories', label: 'Show the task', href: id => `#/tasks/${id}` },
   'slow-stop': { tone: 'warn', topic: 'slow stops', label: 'Show the task', href: id => `#/tasks/${id}` },

@@ -59,6 +59,7 @@ final class NodeAlerts {
           Alert.UNHANDLED,
           Alert.STUCK_TASK,
           Alert.BLOCKED_KEY,
+          Alert.WAITING_FOR_FIX,
           Alert.KEY_SPACE,
           Alert.LONG_HISTORY,
           Alert.SLOW_STOP,
@@ -135,7 +136,9 @@ final class NodeAlerts {
         .thenCombine(ifQuick(ofStuck(tasks, counts), Alert.STUCK_TASK), Alerts::plus)
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
         .thenCombine(ifQuick(space, Alert.KEY_SPACE), Alerts::plus)
-        .thenCombine(ifQuick(ofRisks(counts), Alert.LONG_HISTORY, Alert.SLOW_STOP), Alerts::plus)
+        .thenCombine(
+            ifQuick(ofRisks(counts), Alert.WAITING_FOR_FIX, Alert.LONG_HISTORY, Alert.SLOW_STOP),
+            Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
   }

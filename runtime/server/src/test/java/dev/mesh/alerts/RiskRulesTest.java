@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
+import dev.mesh.protocols.tasks.ledger.Defect;
 import dev.mesh.protocols.tasks.ledger.Risk;
 import dev.mesh.protocols.tasks.messages.Answer;
 import java.time.Instant;
@@ -15,7 +16,7 @@ class RiskRulesTest {
   private static final Instant NOW = Instant.parse("1970-01-01T00:15:00Z");
 
   private static Alerts alerts(Sight sight, List<Risk> histories, List<Risk> stops) {
-    return RiskRules.of(List.of(new Answer.AtRisk(1, histories, stops)), sight, NOW);
+    return RiskRules.of(List.of(new Answer.AtRisk(1, histories, stops, List.of())), sight, NOW);
   }
 
   @Test
@@ -41,5 +42,17 @@ class RiskRulesTest {
 
     assertEquals(List.of("b"), own.listed().stream().map(Alert::subject).toList());
     assertEquals(List.of(Alert.LONG_HISTORY), own.unchecked());
+  }
+
+  @Test
+  void addsUpTheTasksOfAKindThatWaitForAFix() {
+    Answer.AtRisk ledger =
+        new Answer.AtRisk(1, List.of(), List.of(), List.of(new Defect("order", 10, "o1", "typo")));
+
+    assertEquals(
+        List.of("20 tasks of kind 'order' wait for a fix: typo"),
+        RiskRules.of(List.of(ledger, ledger), Sight.ALL, NOW).listed().stream()
+            .map(Alert::what)
+            .toList());
   }
 }

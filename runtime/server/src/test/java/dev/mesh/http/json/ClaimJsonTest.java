@@ -44,10 +44,10 @@ class ClaimJsonTest {
             HistoryPage.EMPTY,
             4,
             batch,
-            new Attempt(Optional.of("s"), 2, Optional.of(0), true));
+            new Attempt(Optional.of("s"), 2, Optional.of(0), true, List.of(5L, 9L)));
 
     assertEquals(
-        "{%s,'notes':true,'level':4,'batch':[{%s,'ticket':'x','seed':'b'}],'seed':'s','failures':2,'ownRetries':0,'needsPolicy':true}"
+        "{%s,'notes':true,'level':4,'batch':[{%s,'ticket':'x','seed':'b'}],'seed':'s','failures':2,'ownRetries':0,'needsPolicy':true,'ownPauses':[5,9]}"
             .formatted(FIELDS, FIELDS),
         written(run));
   }
