@@ -1,6 +1,7 @@
 package dev.mesh.workflow;
 
 import dev.mesh.task.Interceptor;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
@@ -8,6 +9,8 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.task.usercode.Returned;
+import java.lang.reflect.Type;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;
@@ -20,7 +23,25 @@ import javax.sql.DataSource;
 record DoorWorkflows(Door door) implements Workflows {
   @Override
   public <P, R> void handle(Kind<P, R> kind, Handler<P, R> handler) {
+    if (kind.isJob()) {
+      throw new InvalidTaskException(
+          "kind '%s' is a job, which has no steps; register its handler with handleJob"
+              .formatted(kind));
+    }
     door.handle(new KindHandler<>(kind, handler));
+  }
+
+  @Override
+  public <P, R> void handleJob(Kind<P, R> kind, Job.Handler<P, R> handler) {
+    Objects.requireNonNull(handler);
+    if (!kind.isJob()) {
+      throw new InvalidTaskException(
+          "kind '%s' is no job; declare it with Kind.job, or register its handler with handle"
+              .formatted(kind));
+    }
+    Type result = Returned.typeOfValue(kind.resultType.getType()).orElse(Object.class);
+    door.handle(
+        new KindHandler<>(kind, (payload, steps) -> JobStep.run(steps, payload, result, handler)));
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import java.time.Duration;
@@ -23,7 +24,7 @@ import org.apiguardian.api.API;
  *
  * <pre>{@code
  * record Order(String customer, int cents) {}
- * Kind<Order, String> order = Kind.of("order", Order.class, String.class).exact().retries(5);
+ * Kind<Order, String> order = Kind.workflow("order", Order.class, String.class);
  * mesh.workflows().handle(order, (it, steps) -> "thanks, " + it.customer());
  * String receipt = mesh.workflows().start(order.task(new Order("Ada", 4200))).result();
  * }</pre>
@@ -34,7 +35,7 @@ import org.apiguardian.api.API;
  * InvalidTaskException}.
  */
 public final class Kind<P, R> {
-  private static final int RETRIES = 10;
+  static final Duration WORKFLOW_GRACE = Duration.ofSeconds(30);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
   private static final int CONCURRENCY = 64;
@@ -50,40 +51,76 @@ public final class Kind<P, R> {
   final TypeReference<P> payloadType;
   final TypeReference<R> resultType;
 
-  /** Holds and checks the name, the retries, the back-off and the time-out. */
-  private final Task policy;
+  /** The options of a kind. Only {@link #with} changes them, in a copy that no kind has yet. */
+  private static final class Options {
+    /** Holds and checks the name, the retries, the back-off and the time-out. */
+    Task policy;
 
-  private final int concurrency;
-  private final int keepAlive;
-  private final Duration undoGrace;
-  private final Optional<Duration> retention;
-  private final Rigour rigour;
-  private final boolean isOnlyState;
+    boolean namesRetries;
+    int concurrency = CONCURRENCY;
+    int keepAlive;
+    Duration undoGrace = Duration.ZERO;
+    Optional<Duration> retention = Optional.empty();
+    Rigour rigour = Rigour.LENIENT;
+    boolean isOnlyState;
+    boolean waitsForFix;
+    boolean isJob;
+    Set<Class<?>> permanent = Set.of();
 
-  /** The exceptions that are not retried. */
-  final Set<Class<?>> permanent;
+    Options(Task policy) {
+      this.policy = policy;
+    }
 
-  private Kind(
-      TypeReference<P> payloadType,
-      TypeReference<R> resultType,
-      Task policy,
-      int concurrency,
-      int keepAlive,
-      Duration undoGrace,
-      Optional<Duration> retention,
-      Rigour rigour,
-      boolean isOnlyState,
-      Set<Class<?>> permanent) {
-    this.permanent = permanent;
-    this.rigour = rigour;
-    this.isOnlyState = isOnlyState;
+    Options(Options other) {
+      policy = other.policy;
+      namesRetries = other.namesRetries;
+      concurrency = other.concurrency;
+      keepAlive = other.keepAlive;
+      undoGrace = other.undoGrace;
+      retention = other.retention;
+      rigour = other.rigour;
+      isOnlyState = other.isOnlyState;
+      waitsForFix = other.waitsForFix;
+      isJob = other.isJob;
+      permanent = other.permanent;
+    }
+  }
+
+  private final Options options;
+
+  private Kind(TypeReference<P> payloadType, TypeReference<R> resultType, Options options) {
     this.payloadType = Objects.requireNonNull(payloadType);
     this.resultType = Objects.requireNonNull(resultType);
-    this.policy = policy;
-    this.concurrency = concurrency;
-    this.keepAlive = keepAlive;
-    this.undoGrace = undoGrace;
-    this.retention = retention;
+    this.options = options;
+  }
+
+  /**
+   * Returns a kind for handlers with steps. It is {@link #exact}, {@linkplain #waitForFix waits for
+   * a fix}, and has an {@link #undoGrace(Duration)} of 30 s. The other options are those of {@link
+   * #of}.
+   */
+  public static <P, R> Kind<P, R> workflow(String name, Class<P> payload, Class<R> result) {
+    return workflow(name, Values.<P>referenceTo(payload), Values.<R>referenceTo(result));
+  }
+
+  /** Returns a workflow's kind with generic types. */
+  public static <P, R> Kind<P, R> workflow(
+      String name, TypeReference<P> payload, TypeReference<R> result) {
+    return of(name, payload, result).exact().waitForFix().undoGrace(WORKFLOW_GRACE);
+  }
+
+  /**
+   * Returns an {@link #exact} kind whose whole handler is one step, see {@link Job}. The other
+   * options are those of {@link #of}.
+   */
+  public static <P, R> Kind<P, R> job(String name, Class<P> payload, Class<R> result) {
+    return job(name, Values.<P>referenceTo(payload), Values.<R>referenceTo(result));
+  }
+
+  /** Returns a job's kind with generic types. */
+  public static <P, R> Kind<P, R> job(
+      String name, TypeReference<P> payload, TypeReference<R> result) {
+    return of(name, payload, result).exact().with(it -> it.isJob = true);
   }
 
   /**
@@ -101,29 +138,22 @@ public final class Kind<P, R> {
       String name, TypeReference<P> payload, TypeReference<R> result) {
     Task policy =
         Task.of(Objects.requireNonNull(name, "the kind's name is null"))
-            .retries(RETRIES)
+            .retries(Attempts.DEFAULT_RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE);
-    return new Kind<>(
-        payload,
-        result,
-        policy,
-        CONCURRENCY,
-        0,
-        Duration.ZERO,
-        Optional.empty(),
-        Rigour.LENIENT,
-        false,
-        Set.of());
+    return new Kind<>(payload, result, new Options(policy));
   }
 
-  /** Sets the retries of a task, and of each step that names none: 0 to 100. */
+  /**
+   * Sets the retries of a task, and of each step that names none: 0 to 100. A task that has used
+   * them up fails, even if its kind {@linkplain #waitForFix waits for a fix}.
+   */
   public Kind<P, R> retries(int count) {
-    return with(policy.retries(count));
+    return with(it -> it.policy = it.policy.retries(count)).with(it -> it.namesRetries = true);
   }
 
   /** Sets the pause before the first retry, which doubles up to {@code longest}. */
   public Kind<P, R> backoff(Duration first, Duration longest) {
-    return with(policy.backoff(first, longest));
+    return with(it -> it.policy = it.policy.backoff(first, longest));
   }
 
   /**
@@ -132,32 +162,22 @@ public final class Kind<P, R> {
    */
   @SafeVarargs
   public final Kind<P, R> doNotRetry(Class<? extends Exception>... types) {
-    Set<Class<?>> all = new HashSet<>(permanent);
+    Set<Class<?>> all = new HashSet<>(options.permanent);
     for (Class<?> it : types) {
       all.add(it);
     }
-    return new Kind<>(
-        payloadType,
-        resultType,
-        policy,
-        concurrency,
-        keepAlive,
-        undoGrace,
-        retention,
-        rigour,
-        isOnlyState,
-        Set.copyOf(all));
+    return with(it -> it.permanent = Set.copyOf(all));
   }
 
   /** Returns whether {@link #doNotRetry} covers this failure. */
   @API(status = API.Status.INTERNAL)
   public boolean doesNotRetry(Throwable failure) {
-    return permanent.stream().anyMatch(it -> it.isInstance(failure));
+    return options.permanent.stream().anyMatch(it -> it.isInstance(failure));
   }
 
   /** Fails a run of the handler that takes longer than this. Its waits do not count. */
   public Kind<P, R> timeout(Duration limit) {
-    return with(policy.timeout(limit));
+    return with(it -> it.policy = it.policy.timeout(limit));
   }
 
   /** Sets how many tasks of this kind a worker runs at a time: 1 to 10,000. */
@@ -167,17 +187,7 @@ public final class Kind<P, R> {
           "the concurrency %d of kind '%s' is not in 1 to %d"
               .formatted(count, name(), MAX_CONCURRENCY));
     }
-    return new Kind<>(
-        payloadType,
-        resultType,
-        policy,
-        count,
-        keepAlive,
-        undoGrace,
-        retention,
-        rigour,
-        isOnlyState,
-        permanent);
+    return with(it -> it.concurrency = count);
   }
 
   /**
@@ -191,17 +201,7 @@ public final class Kind<P, R> {
           "kind '%s' cannot keep %d runs alive; give 0 to %d"
               .formatted(name(), runs, MAX_CONCURRENCY));
     }
-    return new Kind<>(
-        payloadType,
-        resultType,
-        policy,
-        concurrency,
-        runs,
-        undoGrace,
-        retention,
-        rigour,
-        isOnlyState,
-        permanent);
+    return with(it -> it.keepAlive = runs);
   }
 
   /**
@@ -214,17 +214,7 @@ public final class Kind<P, R> {
       throw new InvalidTaskException(
           "the undoGrace %s of kind '%s' is not in 0 to 1 hour".formatted(time, name()));
     }
-    return new Kind<>(
-        payloadType,
-        resultType,
-        policy,
-        concurrency,
-        keepAlive,
-        time,
-        retention,
-        rigour,
-        isOnlyState,
-        permanent);
+    return with(it -> it.undoGrace = time);
   }
 
   /**
@@ -238,17 +228,7 @@ public final class Kind<P, R> {
       throw new InvalidTaskException(
           "the retention %s of kind '%s' is not in 1 s to 3,650 days".formatted(time, name()));
     }
-    return new Kind<>(
-        payloadType,
-        resultType,
-        policy,
-        concurrency,
-        keepAlive,
-        undoGrace,
-        Optional.of(time),
-        rigour,
-        isOnlyState,
-        permanent);
+    return with(it -> it.retention = Optional.of(time));
   }
 
   /**
@@ -257,7 +237,7 @@ public final class Kind<P, R> {
    * good.
    */
   public Kind<P, R> strict() {
-    return isExact() ? this : with(Rigour.STRICT);
+    return isExact() ? this : with(it -> it.rigour = Rigour.STRICT);
   }
 
   /**
@@ -269,7 +249,7 @@ public final class Kind<P, R> {
    * rules until it ends or continues as new.
    */
   public Kind<P, R> exact() {
-    return with(Rigour.EXACT);
+    return with(it -> it.rigour = Rigour.EXACT);
   }
 
   /**
@@ -278,45 +258,23 @@ public final class Kind<P, R> {
    * faster. Such a run may be dropped and repeated, also for a task that is then cancelled.
    */
   public Kind<P, R> onlyState() {
-    return new Kind<>(
-        payloadType,
-        resultType,
-        policy,
-        concurrency,
-        keepAlive,
-        undoGrace,
-        retention,
-        rigour,
-        true,
-        permanent);
+    return with(it -> it.isOnlyState = true);
   }
 
-  private Kind<P, R> with(Rigour next) {
-    return new Kind<>(
-        payloadType,
-        resultType,
-        policy,
-        concurrency,
-        keepAlive,
-        undoGrace,
-        retention,
-        next,
-        isOnlyState,
-        permanent);
+  /**
+   * Lets only a decision fail a task and undo its work: a permanent or final failure, retries that
+   * you have named, a cancel or a deadline. After any other exception, a refused value or a wrong
+   * version, the task stays open, and is tried again at a slow pace. Its attached children that
+   * name no retries do the same. Only for an {@link #exact} kind, from feature level 5 on.
+   */
+  public Kind<P, R> waitForFix() {
+    return with(it -> it.waitsForFix = true);
   }
 
-  private Kind<P, R> with(Task next) {
-    return new Kind<>(
-        payloadType,
-        resultType,
-        next,
-        concurrency,
-        keepAlive,
-        undoGrace,
-        retention,
-        rigour,
-        isOnlyState,
-        permanent);
+  private Kind<P, R> with(Consumer<Options> change) {
+    Options next = new Options(options);
+    change.accept(next);
+    return new Kind<>(payloadType, resultType, next);
   }
 
   /** Returns a task of this kind with a random id. */
@@ -342,47 +300,65 @@ public final class Kind<P, R> {
   }
 
   public String name() {
-    return policy.kind();
+    return options.policy.kind();
   }
 
   public int retries() {
-    return policy.retries();
+    return options.policy.retries();
   }
 
   public Task.Backoff backoff() {
-    return policy.timing().backoff().orElseThrow();
+    return options.policy.timing().backoff().orElseThrow();
   }
 
   public Optional<Duration> timeout() {
-    return policy.timing().timeout();
+    return options.policy.timing().timeout();
   }
 
   public Optional<Duration> retention() {
-    return retention;
+    return options.retention;
   }
 
   public int concurrency() {
-    return concurrency;
+    return options.concurrency;
   }
 
   public int keepAlive() {
-    return keepAlive;
+    return options.keepAlive;
   }
 
   public Duration undoGrace() {
-    return undoGrace;
+    return options.undoGrace;
   }
 
   public boolean isStrict() {
-    return rigour != Rigour.LENIENT;
+    return options.rigour != Rigour.LENIENT;
   }
 
   public boolean isExact() {
-    return rigour == Rigour.EXACT;
+    return options.rigour == Rigour.EXACT;
   }
 
   public boolean isOnlyState() {
-    return isOnlyState;
+    return options.isOnlyState;
+  }
+
+  public boolean waitsForFix() {
+    return options.waitsForFix;
+  }
+
+  public boolean isJob() {
+    return options.isJob;
+  }
+
+  /** Returns whether {@link #retries(int)} was called. */
+  @API(status = API.Status.INTERNAL)
+  public boolean namesRetries() {
+    return options.namesRetries;
+  }
+
+  Set<Class<?>> permanent() {
+    return options.permanent;
   }
 
   @Override

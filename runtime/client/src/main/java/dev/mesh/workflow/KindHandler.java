@@ -4,6 +4,7 @@ import dev.mesh.json.ResultWriter;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.steps.Step;
 import dev.mesh.task.usercode.Returned;
 import java.lang.reflect.Type;
 import java.util.Objects;
@@ -21,6 +22,12 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
 
     /** Returns the kind that the run follows. */
     Kind<?, ?> typedKind();
+
+    /** Returns whether only a decision may fail the task. */
+    boolean waitsForFix();
+
+    /** Returns a step with the retries and pauses that its task has left. */
+    <T> Step<T> withRetriesOfTask(Step<T> step);
 
     /** Returns the worker's calls to the mesh, for the work of a step. */
     Door door();
@@ -40,6 +47,15 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
     if (!kind.undoGrace().isZero() && !kind.isExact()) {
       throw new InvalidTaskException(
           "kind '%s' has an undoGrace, but only an exact kind has undos; declare it with exact()"
+              .formatted(kind));
+    } else if (kind.waitsForFix() && !kind.isExact()) {
+      throw new InvalidTaskException(
+          "kind '%s' waits for a fix, which only an exact kind can; declare it with Kind.workflow"
+              .formatted(kind));
+    } else if (kind.isJob()
+        && (kind.isOnlyState() || kind.keepAlive() > 0 || !kind.undoGrace().isZero())) {
+      throw new InvalidTaskException(
+          "kind '%s' is a job, which has no state, waits or undos; leave out onlyState, keepAlive and undoGrace"
               .formatted(kind));
     }
   }

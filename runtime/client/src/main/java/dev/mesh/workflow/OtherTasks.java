@@ -1,10 +1,10 @@
 package dev.mesh.workflow;
 
-import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.steps.Step;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +53,7 @@ final class OtherTasks {
 
   <T> Step<Boolean> signalOrStart(String name, TypedTask<?> task, Signal<T> signal, T value) {
     if (!task.hasOwnId) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "step '%s' signals or starts a task with a random id, which differs in each run; give that task an id"
               .formatted(name));
     }
@@ -109,17 +109,19 @@ final class OtherTasks {
   }
 
   /** Returns a step that fails for good if the mesh refuses its call. */
-  private static Step<Boolean> step(String name, Step.Resumable<Boolean> call) {
+  private Step<Boolean> step(String name, Step.Resumable<Boolean> call) {
     Step.Resumable<Boolean> work =
         saved -> {
           try {
             return call.run(saved);
           } catch (TasksException e) {
-            throw e.isTemporary() ? e : new PermanentFailure(e.getMessage(), e);
+            throw e.isTemporary() ? e : Refusals.of(e.getMessage(), e);
           } catch (IllegalArgumentException e) {
-            throw new PermanentFailure(e.getMessage(), e);
+            throw Refusals.of(e.getMessage(), e);
           }
         };
-    return Step.resumable(name, Boolean.class, work).retries(RETRIES);
+    Task.Backoff pauses = run.typedKind().backoff();
+    return Step.resumable(name, Boolean.class, work)
+        .withDefaults(RETRIES, pauses.first(), pauses.longest());
   }
 }

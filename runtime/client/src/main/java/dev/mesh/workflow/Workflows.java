@@ -29,6 +29,11 @@ public interface Workflows extends AutoCloseable {
   /** Runs the tasks of a kind here from now on. Replaces an earlier handler of that name. */
   <P, R> void handle(Kind<P, R> kind, Handler<P, R> handler);
 
+  /** Works like {@link #handle} for a kind of {@link Kind#job}, whose handler has no steps. */
+  default <P, R> void handleJob(Kind<P, R> kind, Job.Handler<P, R> handler) {
+    throw unsupported("handleJob");
+  }
+
   /**
    * Adds an interceptor to the peer, client or test kit behind these workflows, inside the earlier
    * ones. Call this before {@link #handle}, so that no run misses it.

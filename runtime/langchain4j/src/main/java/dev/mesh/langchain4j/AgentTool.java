@@ -13,6 +13,7 @@ import dev.langchain4j.service.tool.DefaultToolExecutor;
 import dev.langchain4j.service.tool.ToolExecutionResult;
 import dev.langchain4j.service.tool.ToolExecutor;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.WrongVersion;
@@ -36,7 +37,7 @@ final class AgentTool {
   record WithOptions(ToolExecutor own, ToolOptions options) implements ToolExecutor {
     @Override
     public String execute(ToolExecutionRequest request, Object memoryId) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "the tool '%s' would run without its options; give it to DurableAgents.builder as it is"
               .formatted(request.name()));
     }

@@ -8,7 +8,7 @@ import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.store.memory.chat.ChatMemoryStore;
 import dev.mesh.langchain4j.provider.ProviderClient;
 import dev.mesh.langchain4j.release05.AgentBuilder;
-import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.workflow.Steps;
 import java.util.List;
 import java.util.Objects;
@@ -88,7 +88,7 @@ public final class DurableAgents {
         .map(it -> it.idOfTool(it.tools.position))
         .orElseThrow(
             () ->
-                new PermanentFailure(
+                Refusals.of(
                     "toolCallId works only in a tool with @HandlerCode or in a hook around a tool; in a tool that is a step, call steps.idempotencyKey()"));
   }
 
@@ -103,7 +103,7 @@ public final class DurableAgents {
 
   private static void requireExact(Steps steps, String method) {
     if (!steps.isExact()) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "DurableAgents.%s needs an exact run; make the kind exact, and let steps.isExact() tell its older tasks apart"
               .formatted(method));
     }

@@ -23,6 +23,7 @@ import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.ToolProviderResult;
 import dev.langchain4j.service.tool.search.ToolSearchStrategy;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.workflow.Steps;
 import java.util.Collection;
 import java.util.List;
@@ -66,7 +67,7 @@ final class ExactBuilder<T> extends PlainSettings<T> {
   }
 
   static PermanentFailure unsupported(String what, String remedy) {
-    return new PermanentFailure("a durable agent cannot have %s; %s".formatted(what, remedy));
+    return Refusals.of("a durable agent cannot have %s; %s".formatted(what, remedy));
   }
 
   @Override

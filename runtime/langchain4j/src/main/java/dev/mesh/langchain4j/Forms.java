@@ -16,7 +16,7 @@ import dev.langchain4j.model.output.TokenUsage;
 import dev.langchain4j.rag.AugmentationResult;
 import dev.langchain4j.rag.content.Content;
 import dev.langchain4j.rag.content.ContentMetadata;
-import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.steps.WrongVersion;
 import java.util.List;
 import java.util.Map;
@@ -149,7 +149,7 @@ final class Forms {
     try {
       return writer.call();
     } catch (Exception e) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "a result cannot be stored as JSON: %s; keep only plain data in attributes and metadata"
               .formatted(e));
     }

@@ -13,6 +13,7 @@ import dev.mesh.langchain4j.provider.ProviderClient;
 import dev.mesh.langchain4j.provider.ProviderFailure;
 import dev.mesh.task.steps.RetryAfter;
 import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Steps;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,15 +31,17 @@ final class ModelRetries {
 
   static byte[] run(Steps steps, String id, Step<byte[]> step) {
     Step<byte[]> retried =
-        step.retries(RETRIES)
-            .backoff(FIRST_PAUSE, LONGEST_PAUSE)
+        step.withDefaults(RETRIES, FIRST_PAUSE, LONGEST_PAUSE)
             .doNotRetry(
                 NonRetriableException.class,
                 HttpException.class,
                 UnsupportedFeatureException.class,
                 UnsupportedOperationException.class,
-                IllegalArgumentException.class)
-            .finalFailure(); // a retry of the task would not wait as the provider asks
+                IllegalArgumentException.class);
+    if (!(steps instanceof KindHandler.Run run && run.waitsForFix())) {
+      retried =
+          retried.finalFailure(); // a quick retry of the task would not wait as the provider asks
+    }
     try {
       return Escapes.await(steps.withId(id).start(retried));
     } catch (RetryAfter last) {

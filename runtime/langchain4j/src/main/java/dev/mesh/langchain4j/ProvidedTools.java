@@ -12,7 +12,7 @@ import dev.langchain4j.service.tool.ToolExecutor;
 import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.ToolProviderRequest;
 import dev.langchain4j.service.tool.ToolProviderResult;
-import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Steps;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ record ProvidedTools(WithOptions given, ToolCalls calls, Steps steps) implements
   record WithOptions(ToolProvider own, ToolOptions options) implements ToolProvider {
     @Override
     public ToolProviderResult provideTools(ToolProviderRequest request) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "the tools of a provider would run without their options; give it to DurableAgents.builder as it is");
     }
   }

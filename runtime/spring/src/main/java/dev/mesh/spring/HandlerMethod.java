@@ -13,7 +13,10 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.usercode.Returned;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.workflow.HandledKinds;
 import dev.mesh.workflow.Handler;
+import dev.mesh.workflow.Job;
+import dev.mesh.workflow.JobStep;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Steps;
@@ -111,13 +114,16 @@ record HandlerMethod(
     } else {
       (hasStickyCancel ? registry.stickyCancel() : registry).handle(kind, this);
     }
+    HandledKinds.addAnnotated(kind, ClassUtils.getQualifiedMethodName(method), typed);
   }
 
   /** The method as the handler of a typed kind. */
   private record OfKind(HandlerMethod method) implements Handler<Void, byte[]>, PayloadReader {
     @Override
     public byte[] run(Void none, Steps steps) throws Exception {
-      return resultOf(method.handle(steps));
+      return method.typed.orElseThrow().isJob()
+          ? method.runJob(steps)
+          : resultOf(method.handle(steps));
     }
 
     @Override
@@ -141,7 +147,9 @@ record HandlerMethod(
     Kind<Void, byte[]> plain = Kind.of(name, Void.class, byte[].class);
     Function<String, Duration> duration =
         it -> JsonFields.duration("a time of " + name, resolve.apply(it));
-    Kind<Void, byte[]> kind = policy.retries() == -1 ? plain : plain.retries(policy.retries());
+    Kind<Void, byte[]> kind = presetOf(name, method, policy).orElse(plain);
+    kind = policy.retries() == -1 ? kind : kind.retries(policy.retries());
+    kind = policy.waitForFix() ? kind.waitForFix() : kind;
     kind = policy.concurrency() == -1 ? kind : kind.concurrency(policy.concurrency());
     kind = policy.keepAlive() == 0 ? kind : kind.keepAlive(policy.keepAlive());
     kind = policy.timeout().isEmpty() ? kind : kind.timeout(duration.apply(policy.timeout()));
@@ -159,6 +167,24 @@ record HandlerMethod(
     }
     boolean takesSteps = List.of(method.getParameterTypes()).contains(Steps.class);
     return Optional.of(kind).filter(it -> takesSteps || !it.equals(plain));
+  }
+
+  private static Optional<Kind<Void, byte[]>> presetOf(
+      String name, Method method, MeshHandler policy) {
+    List<Class<?>> parameters = List.of(method.getParameterTypes());
+    if (policy.job()) {
+      Assert.state(
+          !policy.workflow() && parameters.stream().noneMatch(DurableSteps.class::isAssignableFrom),
+          () ->
+              method
+                  + " is a job, which has no steps; let it take a Job, or make it only a workflow");
+      return Optional.of(Kind.job(name, Void.class, byte[].class));
+    }
+    Assert.state(
+        !parameters.contains(Job.class),
+        () -> method + " takes a Job; add job = true to its @MeshHandler");
+    return Optional.of(Kind.workflow(name, Void.class, byte[].class))
+        .filter(any -> policy.workflow());
   }
 
   private static HandlerMethod of(
@@ -181,16 +207,13 @@ record HandlerMethod(
   }
 
   private static boolean isPayload(Parameter parameter) {
-    return !List.of(TaskContext.class, DurableSteps.class, Steps.class)
+    return !List.of(TaskContext.class, DurableSteps.class, Steps.class, Job.class)
         .contains(parameter.getType());
   }
 
   @Override
   public CompletionStage<byte[]> handle(TaskContext task) throws Exception {
-    Object[] arguments =
-        Stream.of(method.getParameters())
-            .map(it -> isPayload(it) ? read(task, it) : task)
-            .toArray();
+    Object[] arguments = argumentsOf(task);
     if (task instanceof HandlerRun run) {
       guard.watch(run);
       Optional<String> unawaited = warningOfAsync();
@@ -207,6 +230,25 @@ record HandlerMethod(
             ? it
             : completedStage(Returned.valueOf(result, new Returned.Watcher() {}));
     return stage.thenApply(value -> write(task, value));
+  }
+
+  private Object[] argumentsOf(TaskContext task) {
+    return Stream.of(method.getParameters())
+        .map(it -> isPayload(it) ? read(task, it) : task)
+        .toArray();
+  }
+
+  private byte[] runJob(Steps steps) throws Exception {
+    warningOfAsync().ifPresent(steps::warn);
+    return JobStep.run(
+        steps,
+        argumentsOf(steps),
+        byte[].class,
+        (arguments, job) -> {
+          Object result =
+              invoke(Stream.of(arguments).map(it -> it instanceof Steps ? job : it).toArray());
+          return write(steps, Returned.valueOf(result, new Returned.Watcher() {}));
+        });
   }
 
   private Object invoke(Object[] arguments) throws Exception {

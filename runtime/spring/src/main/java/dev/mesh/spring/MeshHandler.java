@@ -21,6 +21,16 @@ public @interface MeshHandler {
   /** The kind of the tasks. All texts may have placeholders like {@code ${key}}. */
   String value();
 
+  /** Whether the kind is a {@linkplain dev.mesh.workflow.Kind#workflow workflow}. */
+  boolean workflow() default false;
+
+  /**
+   * Whether the kind is a {@linkplain dev.mesh.workflow.Kind#job job}. The method may then take a
+   * {@link dev.mesh.workflow.Job} in place of steps, and its advice, such as a transaction, is part
+   * of the job.
+   */
+  boolean job() default false;
+
   /**
    * The times at which the mesh submits one such task, without a payload: a cron expression with
    * five fields, or an interval like {@code every 5m}. The schedule has the name of the kind.
@@ -78,6 +88,9 @@ public @interface MeshHandler {
    * Whether only names and the history decide a replay, see {@link dev.mesh.workflow.Kind#exact}.
    */
   boolean exact() default false;
+
+  /** Whether only a decision fails a task, see {@link dev.mesh.workflow.Kind#waitForFix}. */
+  boolean waitForFix() default false;
 
   /**
    * Whether the handler changes nothing but the state of its task's key, see {@link

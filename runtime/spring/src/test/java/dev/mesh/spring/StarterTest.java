@@ -399,6 +399,14 @@ class StarterTest {
   }
 
   @Test
+  void theTransactionOfAJobIsPartOfItsStep() {
+    Kind<String, int[]> job = Kind.job("job", String.class, int[].class);
+
+    assertEquals(2, mesh.workflows().start(job.task("of job")).result()[0]);
+    assertEquals(1, Collections.frequency(TransactionalHandlers.ROWS, "of job"));
+  }
+
+  @Test
   void keepsTransactionsThatUndoNoStep() {
     run(Task.of("reads"));
     for (String kind : List.of("commits", "plain", "inside", "trusted")) {
@@ -410,7 +418,7 @@ class StarterTest {
   @Test
   void findsTheHandlersThatDeclareATransactionWithWrites() {
     assertEquals(
-        List.of("commits", "fails", "plain", "trusted", "typed", "waits"),
+        List.of("commits", "fails", "job", "plain", "trusted", "typed", "waits"),
         Stream.of(TransactionalHandlers.class.getMethods())
             .filter(it -> Transactions.isDeclared(it, TransactionalHandlers.class))
             .map(Method::getName)

@@ -2,6 +2,7 @@ package dev.mesh.spring;
 
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.TaskContext;
+import dev.mesh.workflow.Job;
 import dev.mesh.workflow.Steps;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,6 +97,19 @@ class TransactionalHandlers {
   public void commits(DurableSteps steps) throws Exception {
     steps.sleep(MOMENT); // this rollback undoes no step
     steps.step("insert", () -> write("commits"));
+  }
+
+  @MeshHandler(
+      value = "job",
+      job = true,
+      backoff = {"1ms", "1ms"})
+  @Transactional
+  public List<Integer> job(String row, Job job) {
+    write(row);
+    if (job.tryNumber() == 1) {
+      throw new IllegalStateException("once");
+    }
+    return List.of(job.tryNumber());
   }
 
   @MeshHandler("plain")

@@ -16,6 +16,7 @@ public record Alert(String type, String subject, String what, String remedy) {
   public static final String UNHANDLED = "unhandled";
   public static final String STUCK_TASK = "stuck-task";
   public static final String BLOCKED_KEY = "blocked-key";
+  public static final String WAITING_FOR_FIX = "waiting-for-fix";
   public static final String KEY_SPACE = "key-space";
   public static final String LONG_HISTORY = "long-history";
   public static final String SLOW_STOP = "slow-stop";
@@ -32,6 +33,7 @@ public record Alert(String type, String subject, String what, String remedy) {
           UNHANDLED,
           STUCK_TASK,
           BLOCKED_KEY,
+          WAITING_FOR_FIX,
           KEY_SPACE,
           LONG_HISTORY,
           SLOW_STOP,

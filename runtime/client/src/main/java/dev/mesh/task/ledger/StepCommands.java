@@ -60,7 +60,12 @@ public record StepCommands(Function<Task, Optional<TasksException>> refusal, Int
             content.with(content.readSpec().with(content.readQueueing().with(OwnId.of(task.id()))));
       }
       return new StepCommand.StartChild(
-          child.name(), child.check(), child.isDetached(), content, notification);
+          child.name(),
+          child.check(),
+          child.isDetached(),
+          child.isOwned() || !child.isDetached(),
+          content,
+          notification);
     } catch (TasksException e) {
       return new StepCommand.RefuseChild(child.name(), child.check(), e.getMessage());
     }

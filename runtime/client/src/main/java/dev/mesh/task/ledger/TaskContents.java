@@ -187,7 +187,11 @@ public final class TaskContents {
         award.seed().map(Seed::text),
         award.failures(),
         policy.flatMap(Attempts::ownRetries),
-        policy.filter(Attempts::needsPolicy).isPresent());
+        policy.filter(Attempts::needsPolicy).isPresent(),
+        policy
+            .flatMap(Attempts::backoff)
+            .map(it -> List.of(it.first().toMillis(), it.longest().toMillis()))
+            .orElse(List.of()));
   }
 
   /** Returns the tasks that the worker of an award may run behind it. */

@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.replay.calls.StepCalls;
 import dev.mesh.task.replay.flow.RunThreads;
 import dev.mesh.task.replay.history.HandlerRules;
@@ -22,6 +23,7 @@ import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.RunTexts;
 import dev.mesh.task.replay.host.StepAdvice;
 import dev.mesh.task.replay.host.StepRequest;
+import dev.mesh.task.steps.Step;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadGuard;
@@ -117,10 +119,9 @@ public final class HandlerRun extends TypedContext {
       parts.end.throwFailure();
     }
     if (value == null) {
-      throw new PermanentFailure(
-          "the handler of kind '%s' returned null as its result".formatted(kind()));
+      throw Refusals.of("the handler of kind '%s' returned null as its result".formatted(kind()));
     } else if (value.length > parts.checks.maxResult()) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           RunTexts.tooLarge(value.length, parts.checks.maxResult())
               + parts.values.hint(value.length));
     }
@@ -165,7 +166,7 @@ public final class HandlerRun extends TypedContext {
 
   private byte[] await(CompletionStage<byte[]> stage) throws Throwable {
     if (stage == null) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "the handler of kind '%s' returned null in place of a stage".formatted(kind()));
     }
     return parts.returned.ofStage(stage);
@@ -277,6 +278,16 @@ public final class HandlerRun extends TypedContext {
   }
 
   @Override
+  public boolean waitsForFix() {
+    return parts.rules.waitsForFix();
+  }
+
+  @Override
+  public <T> Step<T> withRetriesOfTask(Step<T> step) {
+    return parts.rules.policy().orElseThrow().withRetriesOf(parts.task.facts(), step);
+  }
+
+  @Override
   public void follow(Kind<?, ?> kind) {
     KindPolicy policy = new KindPolicy(kind);
     parts.follow(HandlerRules.typed(policy, parts.history, parts.host.level()));
@@ -284,6 +295,10 @@ public final class HandlerRun extends TypedContext {
         && !Behaviour.EXACT_KINDS.isAt(parts.host.level())) {
       policy.warnOfLevel3(parts.host);
     }
+    parts
+        .rules
+        .fixMark()
+        .ifPresent(it -> policy.announceFix(it, parts.host, parts.history, parts.unsent));
     if (!parts.host.takesNotes()) {
       policy.warnOfLevel1(parts.host);
       return;

@@ -276,6 +276,7 @@ final class RunParts {
             failures,
             border,
             waits,
+            started,
             log,
             present,
             this::endings);

@@ -39,6 +39,8 @@ public final class Step<T> {
     void run() throws Exception;
   }
 
+  private record Retries(int count, boolean isNamed) {}
+
   private record Pauses(Duration first, Duration longest) {}
 
   /** The rules by which a try fails, and fails for good. */
@@ -58,7 +60,7 @@ public final class Step<T> {
   private final Type type;
   private final Callable<T> work;
   private final Optional<Resumable<T>> resumable;
-  private final Optional<Integer> retries;
+  private final Optional<Retries> retries;
   private final Optional<Pauses> pauses;
   private final Tries tries;
   private final Repeats repeats;
@@ -80,7 +82,7 @@ public final class Step<T> {
 
   private Step(
       Step<T> other,
-      Optional<Integer> retries,
+      Optional<Retries> retries,
       Optional<Pauses> pauses,
       Tries tries,
       Repeats repeats,
@@ -90,7 +92,7 @@ public final class Step<T> {
 
   private Step(
       Step<T> other,
-      Optional<Integer> retries,
+      Optional<Retries> retries,
       Optional<Pauses> pauses,
       Tries tries,
       Repeats repeats,
@@ -101,10 +103,10 @@ public final class Step<T> {
           "step '%s' is repeatable, but %s; leave out one of the two"
               .formatted(other.name, undo.isPresent() ? "has an undo" : "may start at most once"));
     }
-    if (repeats == Repeats.NEVER && retries.orElse(0) > 0) {
+    if (repeats == Repeats.NEVER && retries.map(Retries::count).orElse(0) > 0) {
       throw new IllegalArgumentException(
           "step '%s' has %d retries, but may start at most once; leave out one of the two"
-              .formatted(other.name, retries.get()));
+              .formatted(other.name, retries.get().count()));
     }
     this.name = other.name;
     this.type = other.type;
@@ -150,6 +152,12 @@ public final class Step<T> {
 
   /** Returns a long step, whose next try gets the checkpoint that it has saved last. */
   public static <T> Step<T> resumable(String name, Class<T> type, Resumable<T> work) {
+    return resumableAs(name, type, work);
+  }
+
+  /** Works like {@link #resumable} for a result of any type. */
+  @API(status = API.Status.INTERNAL)
+  public static <T> Step<T> resumableAs(String name, Type type, Resumable<T> work) {
     Callable<T> alone =
         () -> {
           throw new IllegalStateException(
@@ -170,7 +178,7 @@ public final class Step<T> {
       throw new IllegalArgumentException(
           "step '%s' has %d retries; choose 0 to %d".formatted(name, count, MAX_RETRIES));
     }
-    return new Step<>(this, Optional.of(count), pauses, tries, repeats, undo);
+    return new Step<>(this, Optional.of(new Retries(count, true)), pauses, tries, repeats, undo);
   }
 
   /**
@@ -282,11 +290,17 @@ public final class Step<T> {
   public Step<T> withDefaults(int count, Duration first, Duration longest) {
     return new Step<>(
         this,
-        retries.or(() -> Optional.of(hasFinalFailure() ? 0 : count)),
+        retries.or(() -> Optional.of(new Retries(hasFinalFailure() ? 0 : count, false))),
         pauses.or(() -> Optional.of(new Pauses(first, longest))),
         tries,
         repeats,
         undo);
+  }
+
+  /** Returns whether {@link #retries(int)} was called. */
+  @API(status = API.Status.INTERNAL)
+  public boolean namesRetries() {
+    return retries.filter(Retries::isNamed).isPresent();
   }
 
   /** Does the work once. */
@@ -335,7 +349,7 @@ public final class Step<T> {
   }
 
   public int retries() {
-    return retries.orElse(0);
+    return retries.map(Retries::count).orElse(0);
   }
 
   public Duration firstPause() {

@@ -107,7 +107,7 @@ public final class Deadlock {
       return switch (task.waitCode()) {
         case NO_SLOTS -> Prospect.STARVED;
         case NO_HANDLER, BUSY_WORKERS -> Prospect.INDEPENDENT;
-        case NO_CAPABILITY, OTHER -> Prospect.UNCERTAIN;
+        case NO_CAPABILITY, FIX, OTHER -> Prospect.UNCERTAIN;
       };
     }
     PeerId worker = task.record().award().orElseThrow().worker().peer();

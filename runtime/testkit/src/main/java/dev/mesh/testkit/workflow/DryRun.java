@@ -110,6 +110,10 @@ final class DryRun extends DryHost {
   /** Lets a failure pass if the task has had it before, because the code has not caused it. */
   private Optional<Finding> judgeFailure(String error) {
     List<Claiming.Entry> entries = claim.steps();
+    if (entries.stream()
+        .anyMatch(it -> EntryKind.DEFECT.matches(it.name()) && !it.value().isEmpty())) {
+      return Finding.stop("it would still wait for a fix: " + error);
+    }
     boolean hasFailed =
         !entries.isEmpty() && EntryKind.RETRIED.matches(entries.get(entries.size() - 1).name());
     Optional<String> before =

@@ -40,7 +40,7 @@ final class KitChecks implements RunChecks {
   /** How far the kit's clock is ahead for the present replay. */
   Duration shift = Duration.ZERO;
 
-  private Optional<String> finding = Optional.empty();
+  private Optional<AssertionError> finding = Optional.empty();
 
   @Override
   public boolean covers(TaskHandler handler) {
@@ -69,7 +69,11 @@ final class KitChecks implements RunChecks {
 
   @Override
   public void onFinding(RunHost host, String found) {
-    finding = finding.or(() -> Optional.of(found));
+    fail(new AssertionError(found));
+  }
+
+  void fail(AssertionError error) {
+    finding = finding.or(() -> Optional.of(error));
   }
 
   @Override
@@ -79,10 +83,10 @@ final class KitChecks implements RunChecks {
 
   /** Call this outside all handlers, which could catch the error. */
   void throwFinding() {
-    Optional<String> found = finding;
+    Optional<AssertionError> found = finding;
     finding = Optional.empty();
     if (found.isPresent()) {
-      throw new AssertionError(found.get());
+      throw found.get();
     }
   }
 }

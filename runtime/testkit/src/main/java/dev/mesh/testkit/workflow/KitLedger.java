@@ -23,6 +23,7 @@ import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.table.DefectIndex;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.ledger.LedgerRefusals;
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ class KitLedger {
   /** The name of the only caller and worker. */
   static final PeerId PEER = new PeerId("test-kit");
 
+  private static final long TICK_MILLIS = 1_000;
   private static final long SPACE_BYTES = 1L << 40;
   private static final WorkerLiveness NO_PEERS = new WorkerLiveness(Map.of(), Map.of(), Map.of());
 
@@ -211,7 +213,12 @@ class KitLedger {
             .flatMap(line -> state.lines().read(line, present, 1).stream())
             .mapToLong(Position::due);
     LongStream timeouts = state.heldTasks().stream().mapToLong(KitLedger::timeoutAt);
-    return LongStream.concat(places, timeouts)
+    LongStream fixTries =
+        state.defects().counts().keySet().stream()
+            .filter(
+                it -> !state.defects().due(it, nowMillis + DefectIndex.PARKED_MILLIS, 1).isEmpty())
+            .mapToLong(any -> nowMillis + TICK_MILLIS);
+    return LongStream.concat(LongStream.concat(places, timeouts), fixTries)
         .filter(it -> it > nowMillis && it < Long.MAX_VALUE)
         .min();
   }

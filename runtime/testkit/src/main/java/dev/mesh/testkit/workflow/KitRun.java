@@ -154,6 +154,11 @@ final class KitRun implements RunHost {
     return held().map(TaskRecord::history).orElse(History.NONE);
   }
 
+  /** Returns the exception of any failed run, also that of a refusal. */
+  Optional<Throwable> thrown() {
+    return run.failure();
+  }
+
   Optional<Throwable> failure() {
     return failure;
   }

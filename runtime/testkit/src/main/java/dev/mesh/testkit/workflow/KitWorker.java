@@ -170,7 +170,23 @@ final class KitWorker {
         runs.pop();
       }
       run.failure().ifPresent(it -> failures.put(task.id(), it));
+      failIfParked(task.id(), run.thrown());
     }
+  }
+
+  /** No fix comes during a test's call, so that call would hang. */
+  private void failIfParked(String id, Optional<Throwable> thrown) {
+    ledger
+        .state()
+        .findBrief(id)
+        .filter(ledger.state().defects()::isParked)
+        .flatMap(it -> it.record().tries().lastAttempt())
+        .ifPresent(
+            it ->
+                checks.fail(
+                    new AssertionError(
+                        "task '%s' waits for a fix: %s".formatted(id, it.text()),
+                        thrown.orElse(null))));
   }
 
   private AwardedTask awardOf(String held) {

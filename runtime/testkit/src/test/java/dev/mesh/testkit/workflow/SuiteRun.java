@@ -92,7 +92,11 @@ record SuiteRun(
             LargeValue.MAX_BYTES,
             List.of(),
             new Attempt(
-                Optional.ofNullable(seed), failures, Optional.ofNullable(ownRetries), false));
+                Optional.ofNullable(seed),
+                failures,
+                Optional.ofNullable(ownRetries),
+                false,
+                List.of()));
     RunOutput output = new HandlerRun(input, host).run(handlerOf(ops, host));
     host.store(output.requests());
     return new SuiteRun(

@@ -34,6 +34,7 @@ public record NewSteps(
       @Wire.Required("\"charge\"") String name,
       @Wire.Required("\"echo\", the child's kind") String check,
       boolean detached,
+      Optional<Boolean> owned,
       Optional<String> taskId,
       ObjectNode task) {}
 
@@ -47,6 +48,7 @@ public record NewSteps(
           it.name(),
           it.check(),
           it.isDetached(),
+          Optional.of(true).filter(any -> it.isOwned()),
           Optional.of(it.task().id()).filter(any -> it.hasOwnId()),
           NewTask.writeWithoutId(it.task()));
     }
@@ -81,7 +83,8 @@ public record NewSteps(
           child.check(),
           child.detached(),
           child.taskId().map(task::id).orElse(task),
-          child.taskId().isPresent());
+          child.taskId().isPresent(),
+          child.owned().orElse(false));
     } else if (json.has("timerMillis")) {
       Timer timer = Wire.parse("a timer", json, Timer.class);
       return new StepRequest.Plain(

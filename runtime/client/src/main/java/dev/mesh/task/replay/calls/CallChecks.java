@@ -31,6 +31,11 @@ public final class CallChecks {
     this.end = end;
   }
 
+  /** Returns whether the mesh lets the owned children of this run wait for a fix. */
+  boolean passesFixMarkOn() {
+    return rules.get().waitsForFix() && Behaviour.WAITS_FOR_FIX.isAt(host.level());
+  }
+
   public int maxResult() {
     return Math.min(task.maxResult(), values.maxBytes());
   }

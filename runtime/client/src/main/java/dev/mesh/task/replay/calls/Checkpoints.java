@@ -8,7 +8,7 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
-import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.RunHost;
@@ -108,7 +108,7 @@ public final class Checkpoints {
   private synchronized void put(String step, String json) {
     Bytes note = Bytes.wrap(JsonFields.compact(byStep.deepCopy().put(step, json)));
     if (note.length() > MAX_BYTES) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "with that of step '%s', the checkpoints have %d bytes, more than %d; save only a position"
               .formatted(step, note.length(), MAX_BYTES));
     }

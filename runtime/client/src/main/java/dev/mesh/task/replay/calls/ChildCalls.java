@@ -163,7 +163,12 @@ public final class ChildCalls {
       throws InterruptedException {
     StepRequest.Child request =
         new StepRequest.Child(
-            entry, check, bond.isStoredAsDetached(), child, chosenIds.remove(child.id()));
+            entry,
+            check,
+            bond.isStoredAsDetached(),
+            child,
+            chosenIds.remove(child.id()),
+            bond == Bond.SHIELDED && calls.checks().passesFixMarkOn());
     if (request.hasOwnId()) {
       ownIdsByEntry.put(entry, child.id());
     }

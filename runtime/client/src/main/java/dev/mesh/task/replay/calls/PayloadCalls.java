@@ -5,7 +5,7 @@ import dev.mesh.json.roundtrip.ReadValue;
 import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.replay.flow.ReadTypes;
 import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.host.RunHost;
@@ -77,7 +77,7 @@ public final class PayloadCalls {
     } catch (IllegalArgumentException e) {
       throw rules.get().policy().isEmpty()
           ? e
-          : new PermanentFailure("the handler has returned, but the mesh " + e.getMessage());
+          : Refusals.of("the handler has returned, but the mesh " + e.getMessage());
     }
     return calls.accept("the result", written);
   }

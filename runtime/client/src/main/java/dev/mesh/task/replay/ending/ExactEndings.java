@@ -176,6 +176,9 @@ public final class ExactEndings implements Endings {
         undos.spareLaterWinners();
       }
       parts.border().enter(() -> "has ended");
+      if (reason.isFailure()) {
+        parts.report().noteDecision();
+      }
       parts.history().store(entry, Bytes.utf8(reason.text()));
       if (!parts.steps().working().isEmpty()) {
         parts.history().flush(); // the results of interrupted steps must not overtake the entry

@@ -13,6 +13,7 @@ import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
 import dev.mesh.task.replay.flow.Flow;
 import dev.mesh.task.replay.flow.Scopes;
+import dev.mesh.task.replay.flow.StartedCalls;
 import dev.mesh.task.replay.flow.StepRunner;
 import dev.mesh.task.replay.flow.Stuck;
 import dev.mesh.task.replay.flow.Waits;
@@ -69,6 +70,7 @@ public final class RunReport {
   private final Border border;
   private final RunEnd end;
   private final FailureLog log;
+  private final Decisions decisions;
   public volatile Optional<Throwable> reportedFailure = Optional.empty();
   private Verdict verdict = Verdict.NONE;
 
@@ -82,6 +84,7 @@ public final class RunReport {
       StoredFailures failures,
       Border border,
       Waits waits,
+      StartedCalls started,
       FailureLog log,
       Supplier<HandlerRules> rules,
       Supplier<Endings> endings) {
@@ -96,6 +99,7 @@ public final class RunReport {
     this.waits = waits;
     this.rules = rules;
     this.log = log;
+    this.decisions = new Decisions(history, failures, started);
     this.gate = calls.gate();
     this.flow = calls.flow();
     this.scopes = calls.scopes();
@@ -155,6 +159,10 @@ public final class RunReport {
   }
 
   RunOutput ofStuck(Stuck stuck) {
+    Throwable cause = stuck.getCause();
+    if (stuck.isOfUndo() && isDefect(cause) && replayedCall(cause).isEmpty()) {
+      return ofFailure(cause);
+    }
     verdict = Verdict.STUCK;
     RunOutput report = fail(stuck.getCause());
     Bytes error =
@@ -175,12 +183,52 @@ public final class RunReport {
 
   /** Returns whether no retry follows this failure of a typed kind. */
   public boolean endsTask(Throwable failure) {
+    if (hasEndlessTries()) {
+      return !isWrongVersion(failure) && !isDefect(failure);
+    }
     int retries =
         task.get().facts().ownRetries().orElse(rules.get().policy().orElseThrow().kind().retries());
     boolean isLastAttempt =
         Behaviour.ENDINGS.isAt(host.level()) && task.get().facts().failures() >= retries;
     return !isWrongVersion(failure)
         && (isLastAttempt || isPermanent(failure) || holdsForGood(failure) || isLastWord(failure));
+  }
+
+  /** Returns whether the task waits for a fix, and has no named retries to use up. */
+  private boolean hasEndlessTries() {
+    return rules.get().waitsForFix()
+        && !rules.get().fixMark().orElseThrow().isCounted()
+        && task.get().facts().ownRetries().isEmpty();
+  }
+
+  /** Returns whether the task must wait for a fix after this failure. */
+  private boolean isDefect(Throwable failure) {
+    return hasEndlessTries()
+        && !isPermanent(failure)
+        && !isCalledFinal(failure)
+        && !decisions.hasEndedCall(failure)
+        && replayedCall(failure).filter(decisions::isGivenUp).isEmpty();
+  }
+
+  /**
+   * Returns the call behind an exception, if each try would get the same failure from that call.
+   */
+  private Optional<String> replayedCall(Throwable failure) {
+    return failures.sourcesOf(failure).stream()
+        .filter(it -> !EntryKind.STEP.matches(it) || staysStored(failure))
+        .findFirst();
+  }
+
+  /** Tells the ledger that the failure of a task that waits for a fix is a decision. */
+  void noteDecision() throws InterruptedException {
+    if (rules.get().waitsForFix() && Behaviour.WAITS_FOR_FIX.isAt(host.level())) {
+      unsent.add(UnsentRequests.store(EntryKind.DECIDED.entry(), Bytes.EMPTY));
+    }
+  }
+
+  /** Other code may cause no refusal, so a task that waits for a fix does not fail by one. */
+  private Outcome outcomeOfRefusal() {
+    return rules.get().waitsForFix() ? Outcome.WRONG_VERSION : Outcome.PERMANENT_FAILURE;
   }
 
   /**
@@ -227,13 +275,20 @@ public final class RunReport {
 
   private boolean isWrongVersion(Throwable failure) {
     return failure instanceof WrongVersion
+        || (rules.get().waitsForFix() && decisions.isRefusal(failure))
         || StoredFailures.withCauses(failure)
             .anyMatch(
                 it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));
   }
 
-  /** Returns whether each retry would get the same failure of a child. */
+  /**
+   * Returns whether each retry would get the same failure of a child, or a job has no retry left.
+   */
   private boolean isLastWord(Throwable failure) {
+    if (rules.get().policy().filter(it -> it.kind().isJob()).isPresent()) {
+      return stepsBehind(failure).findAny().isPresent()
+          && Behaviour.LAST_ATTEMPT.isAt(host.level());
+    }
     return failures.sourcesOf(failure).stream().anyMatch(it -> EntryKind.of(it).isChild())
         && !gate.allowsOtherWay()
         && rules.get().allows(Behaviour.LAST_ATTEMPT, host);
@@ -269,6 +324,9 @@ public final class RunReport {
     boolean isFinal = isPermanent(failure);
     boolean isWrongVersion = isWrongVersion(failure);
     String error = errorOf(failure);
+    if (!isWrongVersion && verdict == Verdict.NONE && isDefect(failure)) {
+      error += replayedCall(failure).map(decisions::adviceOn).orElse("");
+    }
     endings.get().beforeFailure(failure);
     Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
     return report(
@@ -278,14 +336,20 @@ public final class RunReport {
   /** Returns the report of an end, unless one of the handler's calls has decided another end. */
   private RunOutput report(Outcome ownOutcome, Bytes ownOutput, Optional<Throwable> thrown) {
     Optional<RunEnd.Decision> decided = end.decision();
-    Outcome outcome = decided.map(RunEnd.Decision::outcome).orElse(ownOutcome);
+    Outcome outcome =
+        decided
+            .map(RunEnd.Decision::outcome)
+            .map(it -> it == Outcome.PERMANENT_FAILURE ? outcomeOfRefusal() : it)
+            .orElse(ownOutcome);
     Bytes output = decided.map(RunEnd.Decision::output).orElse(ownOutput);
     Thread.interrupted(); // an interrupt that the handler has left must not cut the report short
     if (end.isStopped() || outcome == Outcome.STEP) {
       return lastReport();
     } else if (!gate.close()) {
-      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(CallGate.OVERLAP), List.of());
+      return new RunOutput(outcomeOfRefusal(), Bytes.utf8(CallGate.OVERLAP), List.of());
     }
+    boolean isOwnFailure = outcome.isFailure() && decided.isEmpty();
+    boolean isDefect = isOwnFailure && verdict == Verdict.NONE && isDefect(thrown.orElseThrow());
     try {
       if (outcome == Outcome.PERMANENT_FAILURE
           || (verdict == Verdict.STUCK && outcome.isFailure())) {
@@ -296,6 +360,7 @@ public final class RunReport {
         outcome =
             outcome == Outcome.FAILURE
                     && (isFinal(thrown.orElseThrow()) || verdict == Verdict.STUCK)
+                    && !isDefect
                 ? Outcome.PERMANENT_FAILURE
                 : outcome;
         if (outcome != Outcome.SUCCESS) {
@@ -313,8 +378,11 @@ public final class RunReport {
           && mustBlockKey(thrown.orElseThrow())) {
         outcome = Outcome.FAILURE;
         unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
-      } else if (outcome == Outcome.FAILURE && end.decision().isEmpty()) {
+      } else if (outcome == Outcome.FAILURE && end.decision().isEmpty() && !isDefect) {
         prepareRetry(thrown.orElseThrow());
+      }
+      if (isOwnFailure && (verdict != Verdict.NONE || outcome == Outcome.PERMANENT_FAILURE)) {
+        noteDecision();
       }
       noteStack(outcome, thrown.filter(any -> end.decision().isEmpty()).or(end::refusal));
       if (outcome.isFailure() && rules.get().policy().isPresent()) {
@@ -325,7 +393,7 @@ public final class RunReport {
     } catch (InterruptedException | CancellationException over) {
       return lastReport();
     } catch (PermanentFailure refusal) {
-      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(refusal.getMessage()), List.of());
+      return new RunOutput(outcomeOfRefusal(), Bytes.utf8(refusal.getMessage()), List.of());
     }
   }
 
@@ -378,10 +446,15 @@ public final class RunReport {
 
   /** Returns whether a retry would end the same way, because the failure holds for good. */
   private boolean holdsForGood(Throwable failure) {
-    if (rules.get().isPermanent(failure)
-        || stepsBehind(failure).anyMatch(it -> it.hasFinalFailure || it.isPermanent(failure))) {
-      return true;
-    }
+    return isCalledFinal(failure) || staysStored(failure);
+  }
+
+  private boolean isCalledFinal(Throwable failure) {
+    return rules.get().isPermanent(failure)
+        || stepsBehind(failure).anyMatch(it -> it.hasFinalFailure || it.isPermanent(failure));
+  }
+
+  private boolean staysStored(Throwable failure) {
     boolean mayUndo = host.takesNotes() && !border.marks.hasUnstoredTake();
     return failures.comesAgain(failure)
         && !(mayUndo && failures.canUndo(failure, history, finalSteps()));

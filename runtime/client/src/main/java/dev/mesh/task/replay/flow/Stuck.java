@@ -24,6 +24,10 @@ public final class Stuck extends RuntimeException {
     this.advice = Optional.of(advice);
   }
 
+  public boolean isOfUndo() {
+    return advice.isPresent();
+  }
+
   /**
    * Returns the text that follows the cause's message in the task's error. Call this after the
    * report is made, because that may remove a stored failure.

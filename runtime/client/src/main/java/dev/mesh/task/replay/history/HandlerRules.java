@@ -2,6 +2,7 @@ package dev.mesh.task.replay.history;
 
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
+import dev.mesh.protocols.tasks.history.FixMark;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.host.RunHost;
 import java.util.Optional;
@@ -15,19 +16,30 @@ import java.util.Optional;
  *     perhaps before that kind was strict
  */
 public record HandlerRules(
-    RunMode mode, Optional<KindPolicy> policy, boolean mayHaveBegunLeniently) {
+    RunMode mode,
+    Optional<KindPolicy> policy,
+    boolean mayHaveBegunLeniently,
+    Optional<FixMark> fixMark) {
   public static final HandlerRules UNTYPED =
-      new HandlerRules(RunMode.UNTYPED, Optional.empty(), false);
+      new HandlerRules(RunMode.UNTYPED, Optional.empty(), false, Optional.empty());
 
   /** Returns the rules for a run of a typed kind that has loaded its history, and made no call. */
   public static HandlerRules typed(KindPolicy policy, RunHistory history, int level) {
     RunMode mode = RunMode.of(policy.kind(), history, level);
     return new HandlerRules(
-        mode, Optional.of(policy), mode == RunMode.OLDER_TASK && history.hasBegun());
+        mode,
+        Optional.of(policy),
+        mode == RunMode.OLDER_TASK && history.hasBegun(),
+        policy.fixMarkOf(history, mode));
   }
 
   public boolean isExact() {
     return mode == RunMode.EXACT;
+  }
+
+  /** Returns whether only a decision may fail the task. */
+  public boolean waitsForFix() {
+    return isExact() && fixMark.filter(FixMark::holds).isPresent();
   }
 
   /** Returns whether the kind is exact, even if this run is not. Its calls may then have undos. */

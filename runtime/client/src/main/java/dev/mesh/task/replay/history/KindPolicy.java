@@ -5,12 +5,14 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.FailureNote;
+import dev.mesh.protocols.tasks.history.FixMark;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.task.failure.ErrorSummary;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.RelayedFailure;
 import dev.mesh.task.failure.UnreadableFailure;
+import dev.mesh.task.replay.host.Attempt;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.replay.host.RunTexts;
@@ -55,6 +57,41 @@ public record KindPolicy(Kind<?, ?> kind) {
 
   public <T> Step<T> withRetries(Step<T> step) {
     return step.withDefaults(kind.retries(), kind.backoff().first(), kind.backoff().longest());
+  }
+
+  /** Returns the step of a job, which uses up the retries of its task. */
+  public <T> Step<T> withRetriesOf(Attempt task, Step<T> step) {
+    int left = Math.max(0, task.ownRetries().orElse(kind.retries()) - task.failures());
+    List<Duration> own = task.ownPauses().stream().map(Duration::ofMillis).toList();
+    return own.isEmpty()
+        ? step.withDefaults(left, kind.backoff().first(), kind.backoff().longest())
+        : step.withDefaults(left, own.get(0), own.get(1));
+  }
+
+  /** Returns the choice of the kind, or else the one that the task has stored. */
+  Optional<FixMark> fixMarkOf(RunHistory history, RunMode mode) {
+    return mode == RunMode.EXACT && kind.waitsForFix()
+        ? Optional.of(new FixMark(false, kind.namesRetries()))
+        : storedMark(history).map(it -> new FixMark(it.isInherited(), kind.namesRetries()));
+  }
+
+  private static Optional<FixMark> storedMark(RunHistory history) {
+    return history.find(EntryKind.FIX).flatMap(it -> FixMark.ofNote(it.value()));
+  }
+
+  /**
+   * Tells the ledger that the task waits for a fix, or warns once that the ledger cannot know that.
+   */
+  public void announceFix(FixMark mark, RunHost host, RunHistory history, UnsentRequests unsent) {
+    if (Behaviour.WAITS_FOR_FIX.isAt(host.level())) {
+      if (!storedMark(history).equals(Optional.of(mark))) {
+        unsent.addRider(UnsentRequests.store(EntryKind.FIX.entry(), mark.toNote()));
+      }
+    } else if (WARNED.size() < MAX_WARNED && WARNED.add("fix " + kind.name())) {
+      host.warn(
+          "at feature level %d, the tasks of kind '%s' cannot wait for a fix, so they fail after their retries, without being undone; finish the upgrade to level 5"
+              .formatted(host.level(), kind.name()));
+    }
   }
 
   private Bytes policy() {

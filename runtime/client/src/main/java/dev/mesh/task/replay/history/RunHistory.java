@@ -216,7 +216,7 @@ public final class RunHistory {
 
   /** Returns whether there is no entry, apart from this run's own {@code mesh.exact}. */
   public boolean isEmpty() {
-    return entries.size() == (hasOwnMark ? 1 : 0);
+    return entries.size() == (hasOwnMark ? 1 : 0) + (has(EntryKind.FIX) ? 1 : 0);
   }
 
   public boolean hasExactMark() {

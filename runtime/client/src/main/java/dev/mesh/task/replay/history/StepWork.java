@@ -25,6 +25,7 @@ public final class StepWork extends StartedCall implements Awaitable {
 
   public final Callable<byte[]> body;
   public final int retries;
+  public final boolean namesRetries;
   public final Backoff backoff;
   public final Optional<Duration> timeout;
   public final Optional<Duration> heartbeatTimeout;
@@ -87,6 +88,7 @@ public final class StepWork extends StartedCall implements Awaitable {
     this.grace = hasUndo ? rules.policy().orElseThrow().kind().undoGrace() : Duration.ZERO;
     this.body = body;
     this.retries = policy.retries();
+    this.namesRetries = policy.namesRetries();
     this.backoff = new Backoff(policy.firstPause(), policy.longestPause());
     this.timeout = policy.timeout();
     this.hasFinalFailure = policy.hasFinalFailure();

@@ -377,15 +377,25 @@ public final class UnsentRequests {
     }
     batches++;
     startAtBatch = start;
-    if (isExactMarkDue) {
-      batch.add(0, EXACT);
-    }
-    batch.addAll(riders.values());
+    addRiders(batch, true);
     // Without a note, a refused report would pass for the last one, and let a clean-up begin.
     if (!hasNote && start.isEmpty() && host.takesNotes()) {
       batch.add(store(EntryKind.WORKING.entry(), Bytes.EMPTY));
     }
     return batch;
+  }
+
+  /** The marks lead a report, because the start of a child depends on them. */
+  private void addRiders(List<StepRequest> report, boolean mayRunAgain) {
+    for (StepRequest rider : riders.values()) {
+      EntryKind kind = EntryKind.of(rider.entry());
+      if (mayRunAgain || kind.has(EntryKind.Trait.SHOWN)) {
+        report.add(kind == EntryKind.FIX ? 0 : report.size(), rider);
+      }
+    }
+    if (isExactMarkDue) {
+      report.add(0, EXACT);
+    }
   }
 
   private List<StepRequest> queued() {
@@ -446,12 +456,7 @@ public final class UnsentRequests {
     }
     synchronized (this) {
       List<StepRequest> rest = queued();
-      if (isExactMarkDue) {
-        rest.add(0, EXACT);
-      }
-      riders.values().stream()
-          .filter(it -> mayRunAgain || EntryKind.of(it.entry()).has(EntryKind.Trait.SHOWN))
-          .forEach(rest::add);
+      addRiders(rest, mayRunAgain);
       return rest;
     }
   }

@@ -7,9 +7,11 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.FixMark;
 import dev.mesh.protocols.tasks.history.StepCommand.Store;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.EnumSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -25,7 +27,17 @@ final class EndingChecks {
           EntryKind.LOST,
           EntryKind.STOP,
           EntryKind.SEND,
-          EntryKind.SETTLED);
+          EntryKind.SETTLED,
+          EntryKind.FIX,
+          EntryKind.DECIDED);
+  private static final Map<EntryKind, Behaviour> OF_LEVEL_5 =
+      Map.of(
+          EntryKind.STANDS,
+          Behaviour.STANDING_WORK,
+          EntryKind.FIX,
+          Behaviour.WAITS_FOR_FIX,
+          EntryKind.DECIDED,
+          Behaviour.WAITS_FOR_FIX);
 
   private static final Pattern REASON = Pattern.compile("(?s)cancel|return|failure .*");
   private static final Pattern NUMBER = Pattern.compile("[1-9][0-9]{0,8}");
@@ -33,17 +45,25 @@ final class EndingChecks {
   private EndingChecks() {}
 
   static void check(StepRequest request, RunOutput report, int level) {
-    if (request instanceof StepRequest.Plain plain && KINDS.contains(plain.command().kind())) {
+    if (request instanceof StepRequest.Child child && child.isOwned()) {
+      require(
+          Behaviour.WAITS_FOR_FIX.isAt(level),
+          "peers of 0.6 do not know the field 'owned' of '%.270s'; send it only if the claimed task has a 'level' of at least %d",
+          child.name(),
+          Behaviour.WAITS_FOR_FIX.level());
+    } else if (request instanceof StepRequest.Plain plain
+        && KINDS.contains(plain.command().kind())) {
       require(
           Behaviour.ENDINGS.isAt(level),
           "peers of 0.5 cannot store '%.270s'; send it only if the claimed task has a 'level' of at least %d",
           request.entry(),
           Behaviour.ENDINGS.level());
+      Behaviour needed = OF_LEVEL_5.getOrDefault(plain.command().kind(), Behaviour.ENDINGS);
       require(
-          plain.command().kind() != EntryKind.STANDS || Behaviour.STANDING_WORK.isAt(level),
+          needed.isAt(level),
           "peers of 0.6 cannot store '%.270s'; send it only if the claimed task has a 'level' of at least %d",
           request.entry(),
-          Behaviour.STANDING_WORK.level());
+          needed.level());
       if (plain.command() instanceof Store it) {
         checkSubject(it.name(), it.kind());
         checkValue(it, report);
@@ -83,6 +103,12 @@ final class EndingChecks {
       case ANNOUNCED ->
           checkText(request, Announcement.FORM, "'KEY undo', 'KEY once' or 'KEY undo once'");
       case UNWIND -> checkText(request, REASON, "'cancel', 'return' or 'failure ERROR'");
+      case FIX ->
+          require(
+              FixMark.ofNote(request.value()).isPresent(),
+              "'%s' has the value '%.100s'; give it 'kind' or 'parent', and perhaps ' counted'",
+              request.name(),
+              request.value().asUtf8());
       case SETTLED ->
           require(
               report.outcome().isFailure()

@@ -231,7 +231,9 @@ public final class ReportChecks {
   private static void checkNote(StepCommand.Store note, int level) {
     checkName(
         note.name(),
-        note.isChunk() ? EntryNames.isChunk(note.name()) : note.kind() != EntryKind.UNKNOWN_NOTE,
+        note.isChunk()
+            ? EntryNames.isChunk(note.name())
+            : (note.kind() != EntryKind.UNKNOWN_NOTE && note.kind() != EntryKind.DEFECT),
         "a note");
     require(
         Behaviour.NOTES.isAt(level),

@@ -12,16 +12,17 @@ public sealed interface StepRequest {
 
   /**
    * A child, see {@link StepCommand.StartChild}. The id of the task counts only with {@code
-   * hasOwnId}.
+   * hasOwnId}, and only a detached child needs {@code isOwned}.
    */
-  record Child(String name, String check, boolean isDetached, Task task, boolean hasOwnId)
+  record Child(
+      String name, String check, boolean isDetached, Task task, boolean hasOwnId, boolean isOwned)
       implements StepRequest {
     public Child(String name, String check, boolean isDetached, Task task) {
-      this(name, check, isDetached, task, false);
+      this(name, check, isDetached, task, false, false);
     }
 
     public Child with(Task other) {
-      return new Child(name, check, isDetached, other, hasOwnId);
+      return new Child(name, check, isDetached, other, hasOwnId, isOwned);
     }
   }
 

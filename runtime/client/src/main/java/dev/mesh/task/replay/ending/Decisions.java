@@ -1,0 +1,53 @@
+package dev.mesh.task.replay.ending;
+
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.failure.Refusals;
+import dev.mesh.task.replay.flow.StartedCalls;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.replay.history.StoredFailures;
+import java.util.List;
+
+/**
+ * Tells a decision from a defect, in a run that waits for a fix. Only a decision ends such a task.
+ * {@link RunReport} adds the failures that are permanent in any kind.
+ */
+record Decisions(RunHistory history, StoredFailures failures, StartedCalls started) {
+  /** Returns whether the library, and not the handler, has called this failure permanent. */
+  boolean isRefusal(Throwable failure) {
+    return Refusals.isRefusal(failures.originalOf(failure));
+  }
+
+  /** Returns whether an exception is or has the failure of a call whose end the user has chosen. */
+  boolean hasEndedCall(Throwable failure) {
+    List<String> sources = failures.sourcesOf(failure);
+    return started.all().stream()
+        .filter(it -> sources.contains(it.name))
+        .anyMatch(
+            it ->
+                !(it instanceof StepWork step)
+                    || step.namesRetries
+                    || StoredFailures.withCauses(failure)
+                        .anyMatch(cause -> step.isPermanent(cause) && !isRefusal(cause)));
+  }
+
+  /** Returns whether a cancel or a later {@code unwind} has given up on the failure of a call. */
+  boolean isGivenUp(String call) {
+    int stored = history.positionOf(EntryKind.FAILED.entry(call));
+    return history.isReplayed()
+        && (history.has(EntryKind.CANCEL)
+            || (stored >= 0
+                && !history
+                    .names(
+                        (name, it) -> it.position() > stored && EntryKind.UNWIND_CALL.matches(name))
+                    .isEmpty()));
+  }
+
+  /** Returns the end of the error for a failure of this call, which each try would replay. */
+  String adviceOn(String call) {
+    return history.has(EntryKind.FAILED.entry(call))
+        ? "; each try replays this failure of '%s', so run the task again from that call, or cancel it; to end such tasks, throw a PermanentFailure"
+            .formatted(call)
+        : "; retry that task, or cancel this one";
+  }
+}
