@@ -118,6 +118,35 @@ class Plain(FixCase):
                     self.waits("")
                     self.check_fix()
 
+    def save(self, task: Any, **options: Any) -> Any:
+        return task.step("save", lambda: task.save_checkpoint(1 if self.is_fixed else object()), **options)
+
+    def test_a_refusal_waits_after_a_pause_and_in_an_undo(self) -> None:
+        async def after_pause(task: Any) -> None:
+            try:
+                await got(self.save(task))
+            except mesh.PermanentFailure:
+                await got(task.sleep(1))
+                raise
+
+        async def in_undo(task: Any) -> None:
+            await got(task.step("ship", str, undo=lambda was: self.save(task)))
+            await got(task.unwind())
+
+        for named, (rest, effects) in self.each(pause=(after_pause, "+pay"), undo=(in_undo, "+pay -pay")):
+            with named:
+                self.order(rest, retries=0)
+                self.waits("checkpoint")
+                self.check_fix(effects=effects)
+
+    def test_a_refusal_decides_in_a_call_that_cannot_run_again(self) -> None:
+        for named, rest in self.each(once=lambda task: self.save(task, at_most_once=True),
+                                     child=lambda task: task.child("save", "save", retries=0)):
+            with named:
+                self.kit.worker.handle(EXACT("save"))(lambda task: self.save(task))
+                self.order(rest)
+                self.check("failed", "+pay -pay")
+
     def test_a_refusal_repeats_no_final_step(self) -> None:
         async def rest(task: Any) -> Any:
             try:

@@ -72,7 +72,7 @@ class _Decisions(_AttemptFailure):
         return stored if stored and not self._undoable(stored) else self._failed_tasks(chain)
 
     def _is_given_up(self, chain: list[BaseException]) -> bool:
-        """Returns whether the task has such a failure, and is cancelled, is in an undo, or has called unwind() since."""
+        """Returns whether the task has such a failure, and is cancelled, is in an undo, or has unwound since."""
         history, calls = self.history, self._replayed_calls(chain)
         if not (calls and history.is_replayed()):
             return False
