@@ -7,10 +7,14 @@ import email.message
 import http.client
 import importlib.util
 import json
+import os
+import subprocess
+import sys
 import unittest
 import urllib.error
 import uuid
 from decimal import Decimal
+from pathlib import Path
 from typing import Any, Callable
 
 import internals
@@ -79,6 +83,12 @@ class Libraries(Kit):
         self.assertEqual([expected] * 2, [(type(it), str(it)) for it in runs])
         self.stored = self.history(task)["failed:work"]
         return runs[-1]
+
+    @unittest.skipIf(sys.version_info < (3, 10), "exact kinds need Python 3.10")
+    def test_the_answers_and_errors_of_real_clients_arrive_and_replay_in_a_new_process(self) -> None:
+        done = subprocess.run([sys.executable, Path(__file__).with_name("real_clients.py")], capture_output=True,
+                              env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}, text=True, timeout=300)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     @needs("pydantic_core")
     def test_a_validation_error_of_pydantic(self) -> None:

@@ -97,7 +97,7 @@ class _DryReplay:
 
     def _replay(self, claimed: Json) -> _Trace:
         dry = _DryRun(self._run.client, claimed, self._run._keeper, self._load)
-        dry.loop, dry.acts_as_0_4 = self._run.loop, self._run.acts_as_0_4
+        dry.loop, dry.acts_as_0_4, dry.step_hints = self._run.loop, self._run.acts_as_0_4, self._run.step_hints
         return _trace_of(dry, self._handler)
 
     def _load(self, reference: bytes) -> bytes | None:

@@ -15,7 +15,7 @@ from decimal import Decimal
 from typing import Any, Iterator
 
 from .._core._values import _MAX_LARGE_BYTES, Json, _dump
-from ._classes import _class_name, _find_class, _is_findable
+from ._class_names import _class_name, _find_class, _is_findable, _load_class
 from ._conversions import _conversion_of
 from ._hints import _is_record, _options_of
 
@@ -29,6 +29,8 @@ from ._hints import _is_record, _options_of
 #   factory  the factory of a defaultdict, as a name in _STANDARD
 #   kept     the fields of a record that its writer did not know
 #   unset    the fields of a Pydantic model that were not set
+#   built    the name of a model that is built without validation, as its API client has built it
+#   ready    by key, the name and tags of each field that holds such a model, and is built before the validation
 #   fields   by name, the fields of such a model that its validation does not restore. Each has "tags", and has
 #            "json" if the model's JSON lacks a part
 #
@@ -86,7 +88,7 @@ def _has_foreign_additions(data: bytes) -> bool:
 def _changes_value(tag: Json) -> bool:
     """Returns whether a tag gives a reader another value, beyond the record of which fields were set."""
     fields = tag.get("fields", {}).values()
-    return (not tag.keys().isdisjoint(("is", "zone", "factory"))
+    return (not tag.keys().isdisjoint(("is", "zone", "factory", "built", "ready"))
             or any(map(_changes_value, (*tag.get("in", ()), *tag.get("keys", ()))))
             or any("json" in it or not it["tags"] or _changes_value(it["tags"]) for it in fields))
 
@@ -136,7 +138,7 @@ def _class_in_tags(name: str, hint: Any, is_own: bool) -> Any:
     found = ([it for it in family if _class_name(it) == name]
              or [it for it in family if it.__qualname__ == name.partition(":")[2]])
     with contextlib.suppress(LookupError):
-        kind = found[0] if len(found) == 1 else _find_class(name)
+        kind = found[0] if len(found) == 1 else _load_class(name) if is_own else _find_class(name)
         if issubclass(kind, enum.Enum) or ((_is_record(kind) or _conversion_of(kind)) and (is_own or kind in family)):
             return kind
     return None

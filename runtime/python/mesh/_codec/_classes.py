@@ -11,11 +11,8 @@ import datetime as dates
 import decimal
 import enum
 import fractions
-import importlib
-import inspect
 import ipaddress
 import pathlib
-import sys
 import types
 import uuid
 import zoneinfo
@@ -25,6 +22,7 @@ from typing import Any, Callable, Iterable
 
 from .._core._errors import _GROUP
 from .._core._values import Json
+from ._class_names import _class_name
 
 _UNSET: Any = object()
 
@@ -59,31 +57,6 @@ _MUTABLE: tuple[Any, ...] = (list, set, bytearray, collections.deque, dict, coll
                              collections.defaultdict)
 _RECORDS = (types.SimpleNamespace, collections.ChainMap, collections.UserDict, collections.UserList,
             collections.UserString)
-
-# The only modules that an entry may have imported: a step often loads them without naming them.
-_IMPORTABLE = {"asyncio.exceptions", "concurrent.futures._base", "concurrent.futures.process",
-               "concurrent.futures.thread", "multiprocessing.context", "multiprocessing.pool",
-               "sqlite3", "urllib.error", "http.client", "pydantic_core._pydantic_core"}
-
-
-def _class_name(kind: type) -> str:
-    return f"{kind.__module__}:{kind.__qualname__}"
-
-
-def _find_class(name: str) -> Any:
-    module, _, path = name.partition(":")
-    found: Any = importlib.import_module(module) if module in _IMPORTABLE else sys.modules.get(module)
-    for part in path.split("."):
-        found = inspect.getattr_static(found, part, None)
-    if not issubclass(type(found), type):
-        raise LookupError(f"there is no class {name}")
-    return found
-
-
-def _is_findable(kind: type) -> bool:
-    with contextlib.suppress(LookupError):
-        return _find_class(_class_name(kind)) is kind
-    return False
 
 
 def _base_of(kind: Any) -> Any:

@@ -113,6 +113,12 @@ def _is_model(hint: Any) -> bool:
     return hasattr(hint, "model_validate_json")
 
 
+def _builds_itself(model: Any) -> bool:
+    """Returns whether a model has its own way to take any JSON without validation, as those of API clients have."""
+    return model.model_config.get("extra") == "allow" and any(
+        "model_construct" in vars(it) and not it.__module__.startswith("pydantic.") for it in model.__mro__)
+
+
 @functools.lru_cache(maxsize=1024)
 def _has_hooks(model: Any) -> bool:
     """Returns whether code of the user takes part in the validation of a model."""

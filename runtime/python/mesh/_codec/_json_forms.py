@@ -17,7 +17,7 @@ from typing import Any, Callable, Iterable, Iterator
 from .._core._errors import _flat_name
 from .._core._values import _dump
 from ._conversions import _conversion_of
-from ._hints import _classes_in, _is_model
+from ._hints import _builds_itself, _classes_in, _is_model
 
 _SCALARS = (str, int, float, bool, type(None))
 
@@ -54,7 +54,8 @@ def _plain(value: Any) -> Any:
     if isinstance(value, (set, frozenset)):
         return list(map(_plain, _in_order(value)))
     if _is_model(type(value)):
-        return _with_ordered_sets(value, _ordered).model_dump(mode="json", by_alias=True, round_trip=True)
+        quiet = {"warnings": False} if _builds_itself(kind) else {}
+        return _with_ordered_sets(value, _ordered).model_dump(mode="json", by_alias=True, round_trip=True, **quiet)
     if dataclasses.is_dataclass(type(value)):
         return {it.name: _plain(getattr(value, it.name)) for it in dataclasses.fields(value)}
     if isinstance(value, (date, time_of_day)):

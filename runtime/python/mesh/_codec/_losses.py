@@ -86,7 +86,7 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
             if name not in skipped:
                 arrived = vars(copy).get(name, (copy.model_extra or {}).get(name))
                 yield from _differences(it, arrived, _path_to(path, name), in_unions, only_declared)
-        if copy.model_fields_set - value.model_fields_set:
+        if _set_fields(copy) - _set_fields(value):
             yield _Loss(path, _LOSES_UNSET)
     elif (parts := _paired_parts(value, copy, path)) is not None:
         for part in parts:
@@ -96,6 +96,11 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
         yield _Loss(path, "loses its time zone", "use a ZoneInfo or a fixed offset")
     elif not _is_equal(value, copy):
         yield _Loss(path, "arrives with another value", _KEEP_IN_FIELD)
+
+
+def _set_fields(model: Any) -> set[str]:
+    """Leaves out the extra fields, which a validation counts as set, and model_construct() may not."""
+    return {*model.model_fields_set} - {*(model.model_extra or ())}
 
 
 def _dropped_keys(given: dict[Any, Any], record: Any, path: str) -> Iterator[_Loss]:
@@ -146,7 +151,7 @@ def _hidden_differences(value: Any, copy: Any, path: str) -> Iterator[_Loss]:
         if getattr(value, name) != getattr(copy, name):
             yield _Loss(path, f"loses its {name}")
     elif dataclasses.is_dataclass(value) or _is_model(type(value)):
-        if _is_model(type(value)) and value.model_fields_set != copy.model_fields_set:
+        if _is_model(type(value)) and _set_fields(value) != _set_fields(copy):
             yield _Loss(path, _LOSES_UNSET)
         own, others = _attributes_beside_fields(value), _attributes_beside_fields(copy)
         for name, it in own.items():  # an object such as a lock, which the class creates itself, is never equal

@@ -41,6 +41,7 @@ class _Place(NamedTuple):
     only_warns: bool = False  # whether even a strict kind accepts a value whose JSON lacks something
     is_known_to_0_4: bool = True  # whether MESH_COMPAT=0.4 applies
     only_declared: bool = False  # whether nothing beyond the declared type is stored
+    may_skip_validation: bool = False  # of a model that _builds_itself
 
 
 class _Packed(NamedTuple):
@@ -64,6 +65,8 @@ def _pack(value: Any, place: _Place) -> _Packed:
         with contextlib.suppress(Exception):  # also from a user's class. The check of the value names that fault
             value = value if _is_simple(value, place.hint) else _projected(value, place.hint)
     packed = _pack_for(value, place)
+    if packed.losses and place.may_skip_validation and not (built := _pack_for(value, place, True)).losses:
+        packed = built
     if place.only_declared:
         return _Packed(packed.data, [*packed.losses, *(it._replace(change=_UNDECLARED) for it in packed.hidden)])
     if not packed.losses or place.undeclared is _Undeclared.ALL:
@@ -73,7 +76,7 @@ def _pack(value: Any, place: _Place) -> _Packed:
                                  else it._replace(remedy=_DECLARE_OR_STRICT) for it in packed.losses], packed.hidden)
 
 
-def _pack_for(value: Any, place: _Place) -> _Packed:
+def _pack_for(value: Any, place: _Place, skips_validation: bool = False) -> _Packed:
     try:
         data, hint, is_own = place.write(value), place.hint, place.is_own
     except (TypeError, ValueError) as error:
@@ -86,7 +89,7 @@ def _pack_for(value: Any, place: _Place) -> _Packed:
         return _Packed(data, [])
     if data is value and losses[0].change != _UNREADABLE:  # bytes go as they are, and may be JSON already
         return _Packed(data, losses if bytes in _options_of(hint) else [])
-    tagger, tags = _Tagger(is_own, place.undeclared, place.only_declared), dict[str, Any]()
+    tagger, tags = _Tagger(is_own, place.undeclared, place.only_declared, skips_validation), dict[str, Any]()
     if not (hint is Any or hint is object or _is_raw(hint, is_own)):
         with contextlib.suppress(Exception):  # such as an annotation that cannot be read
             tags = tagger.tags(value, hint)

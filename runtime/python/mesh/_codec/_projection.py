@@ -6,8 +6,10 @@ import collections
 import copy
 import dataclasses
 import inspect
+import uuid
 from typing import Any
 
+from ._conversions import _conversion_of
 from ._hints import (
     _base_and_arguments,
     _hints_of_fields,
@@ -32,6 +34,8 @@ def _projected(value: Any, hint: Any, in_model: bool = False) -> Any:
     """Gives each Pydantic model, all inside one, and each dict its declared class. Other subclasses stay."""
     if type(value) in _SCALARS:
         return value
+    if isinstance(value, uuid.UUID) and "asyncpg." in type(value).__module__ and not _conversion_of(type(value)):
+        return uuid.UUID(int=value.int)  # that subclass is only faster
     kind, options = _class_of(value), [it for it in _options_of(hint) if it is not type(None)]
     if _is_declared(kind, hint):
         hint = _narrowed(hint, kind)
@@ -47,6 +51,8 @@ def _projected(value: Any, hint: Any, in_model: bool = False) -> Any:
         if len(hints) != len(value) or all(new is old for new, old in zip(items, value)):
             return value
         return getattr(kind, "_make", kind)(items)
+    if _generic_model_of(base) in kind.__mro__:  # a client may have left the type's variables open
+        return _projected_model(value, base)
     if base not in kind.__mro__ or inspect.isabstract(base):
         return value
     if _is_model(base):
@@ -57,6 +63,11 @@ def _projected(value: Any, hint: Any, in_model: bool = False) -> Any:
             object.__setattr__(record, name, _projected(getattr(value, name), own, in_model))
         return record
     return value
+
+
+def _generic_model_of(kind: Any) -> Any:
+    """Returns Page for the model Page[Item], and None for other types."""
+    return getattr(kind, "__pydantic_generic_metadata__", {}).get("origin")
 
 
 def _projected_model(value: Any, model: Any) -> Any:

@@ -15,6 +15,8 @@ from ._additions import _STANDARD, _class_in_tags, _name_in_tags
 from ._conversions import _conversion_of
 from ._hints import (
     _base_and_arguments,
+    _builds_itself,
+    _classes_in,
     _fields_left_to_dump,
     _hints_of_fields,
     _hints_of_items,
@@ -53,12 +55,14 @@ def _missing_in(dumped: Any, stored: Any, path: str) -> Iterator[str]:
 class _Tagger:
     """Writes the tags that _Converter reads. It tags only what the declared type does not tell."""
 
-    def __init__(self, is_own: bool, undeclared: _Undeclared, only_declared: bool = False) -> None:
+    def __init__(self, is_own: bool, undeclared: _Undeclared, only_declared: bool = False,
+                 skips_validation: bool = False) -> None:
         self.in_unions: set[int] = set()  # the ids of the parts whose declared type is a union
         self.hidden: list[_Loss] = []  # the fields in the tags that the dump of their model leaves out
         self._is_own = is_own
         self._undeclared = undeclared
         self._only_declared = only_declared
+        self._skips_validation = skips_validation
 
     def tags(self, value: Any, hint: Any, is_key: bool = False) -> Json:
         if not is_key and (value is None or (type(value) in _SCALARS and (hint is Any or hint is type(value)))):
@@ -144,8 +148,9 @@ class _Tagger:
     def _of_model(self, model: Any) -> Json:
         kind: Any = type(model)
         declared, fields = kind.model_fields, {}
+        built = self._way_past_validation(model) if self._skips_validation else {}
         with contextlib.suppress(ValueError):  # the check of the whole value reports that
-            copy = self._copy(_write_json(model), type(model))
+            copy = self._copy(_write_json(model), kind, built)
             for name, it in _fields_in(model).items():
                 other = getattr(copy, name)
                 may_be_secret = name in _fields_left_to_dump(kind) if self._only_declared else declared[name].exclude
@@ -154,7 +159,15 @@ class _Tagger:
                         fields[name] = self._of_field(it, other, declared[name].annotation)
                         if "json" in fields[name]:
                             self._note_hidden(model, name)
-        return {"unset": [it for it in declared if it not in model.model_fields_set], "fields": fields}
+        return {"unset": [it for it in declared if it not in model.model_fields_set], "fields": fields, **built}
+
+    def _way_past_validation(self, model: Any) -> Json:
+        kind: Any = type(model)
+        if _builds_itself(kind):
+            return {"built": kind.__name__}
+        return {"ready": {field.serialization_alias or name: [name, self.tags(getattr(model, name), field.annotation)]
+                          for name, field in kind.model_fields.items() if name not in _fields_left_to_dump(kind)
+                          and any(map(_builds_itself, filter(_is_model, _classes_in(field.annotation))))}}
 
     def _note_hidden(self, model: Any, name: str) -> None:
         path, stored = f"{type(model).__name__}.{name}", _plain(getattr(model, name))

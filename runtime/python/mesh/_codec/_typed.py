@@ -27,6 +27,7 @@ from ._hints import (
     _UNIONS,
     _bare,
     _base_and_arguments,
+    _builds_itself,
     _hints_of_fields,
     _hints_of_items,
     _is_model,
@@ -172,7 +173,7 @@ class _Converter:
             return data if data or hint is bytes else None
         data, tag = _split_additions(data)
         if hint is Any or hint is object:
-            if tag.keys() - {"kept", "unset", "lineage"}:
+            if tag.keys() - {"kept", "unset", "lineage", "built", "ready"}:
                 self.losses.append(_Loss("value", "was sent with classes, and is read as plain JSON", "name its type"))
             return _decode(data)
         try:
@@ -325,8 +326,8 @@ class _Converter:
         return self.convert(_parsed(text.encode()), hint, path, tag)
 
     def _model(self, value: Any, model: Any, path: str, tag: Json) -> Any:
-        made = model.model_validate_json(_json_text(value))
-        self._settle_defaults(made, value, path)
+        build = functools.partial(self._new_model, value, model, path, tag)
+        self._settle_defaults(made := build(), value, path, build)
         made = _with_ordered_sets(made, functools.partial(_ordered, may_order=self._may_order))
         for name, field in tag.get("fields", {}).items():
             if name in model.model_fields:
@@ -334,12 +335,19 @@ class _Converter:
         made.model_fields_set.difference_update(tag.get("unset", ()))
         return made
 
-    def _settle_defaults(self, model: Any, value: Any, path: str) -> None:
+    def _new_model(self, value: Any, model: Any, path: str, tag: Json) -> Any:
+        text = _json_text(value)
+        if tag.get("built") == model.__name__ and _builds_itself(model):
+            return model.model_construct(**json.loads(text))
+        ready = {key: self.convert(value[key], model.model_fields[name].annotation, f"{path}.{name}", tags)
+                 for key, (name, tags) in tag.get("ready", {}).items() if name in model.model_fields}
+        return model.model_validate({**json.loads(text), **ready}) if ready else model.model_validate_json(text)
+
+    def _settle_defaults(self, model: Any, value: Any, path: str, build: Callable[[], Any]) -> None:
         """Restores or notes what a model has generated. A hidden value counts only if a second reading has another."""
         generated, second = list(_generated_in_model(model, value, path)), {}
         if any(it.is_hidden and it.path not in self._defaults for it in generated):
-            again = type(model).model_validate_json(_json_text(value))
-            second = {it.path: it.get() for it in _generated_in_model(again, value, path)}
+            second = {it.path: it.get() for it in _generated_in_model(build(), value, path)}
         for it in generated:
             if it.path in self._defaults:
                 it.set(self._default(it.path, it.hint))

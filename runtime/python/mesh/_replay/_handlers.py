@@ -7,6 +7,7 @@ import functools
 import inspect
 from typing import Any, Callable
 
+from .._codec._class_names import _handler_module
 from .._codec._hints import _function_in, _hint_of, _signature_of
 from .._codec._kinds import Kind
 from .._core._errors import _Left
@@ -70,6 +71,7 @@ class _Handler:
                  interceptors: _Interceptors = _NO_INTERCEPTORS) -> None:
         self.interceptors = interceptors
         self._function = function
+        self._module = getattr(_function_in(function), "__module__", "")
         inner, parameters = _positional(function, True), _positional(function, False)
         self.is_async = (inspect.iscoroutinefunction(_function_in(function))
                          or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
@@ -98,6 +100,7 @@ class _Handler:
         For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
         Without a home, each wait ends the run, nothing is cached, and no other task of the key runs.
         """
+        _handler_module.set(self._module)
         history = _History(run)
         with contextlib.suppress(_Left):  # the execution reports that end
             await history.load(home.cache if home and run.has(_Feature.CACHES) else None)

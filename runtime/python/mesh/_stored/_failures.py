@@ -6,12 +6,14 @@ import contextlib
 import json
 from typing import Callable, Iterator
 
-from .._codec._classes import _attributes_of, _class_name
+from .._codec._class_names import _class_name
+from .._codec._classes import _attributes_of
 from .._codec._json_forms import _write_json
 from .._codec._losses import _log_once
 from .._core._errors import _describe, _text_of
 from .._core._values import _MAX_VALUE_BYTES, Json
 from ._freezer import _CUTS, _dump_failure, _Freezer, _Limits
+from ._library_objects import _without_secrets
 from ._old_releases import _in_form_of_0_3, _thaw_literals, _with_literals
 from ._thawer import _Thawer
 
@@ -22,9 +24,9 @@ from ._thawer import _Thawer
 
 
 def _freeze(error: Exception, needs_form_of_0_3: bool = False, keeps_library_objects: bool = False,
-            warn: Callable[[str], None] = _log_once, keeps_models: bool = False) -> bytes:
+            warn: Callable[[str], None] = _log_once, keeps_models: bool = False, keeps_clients: bool = False) -> bytes:
     """Writes a failure that _thaw() can read. Warns if the copy lacks something."""
-    for limits in (it._replace(keeps_models=keeps_models) for it in _CUTS):
+    for limits in (it._replace(keeps_models=keeps_models, keeps_clients=keeps_clients) for it in _CUTS):
         with contextlib.suppress(Exception):
             frozen = _Freezer(error, limits)
             stored = {"message": _text_of(error), "type": frozen.objects[0]["class"], "objects": frozen.objects}
@@ -58,7 +60,7 @@ def _plain_fields(error: Exception) -> Iterator[tuple[str, object]]:
     for name, value in _attributes_of(error).items():
         if not name.startswith("_"):
             with contextlib.suppress(Exception):
-                yield name, json.loads(_write_json(value))
+                yield name, json.loads(_write_json(_without_secrets(value)))
 
 
 def _add_whole(stored: Json, error: Exception, limits: _Limits) -> _Freezer | None:

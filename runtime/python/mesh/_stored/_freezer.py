@@ -12,6 +12,7 @@ import math
 import zoneinfo
 from typing import Any, Iterable, NamedTuple
 
+from .._codec._class_names import _class_name, _is_findable
 from .._codec._classes import (
     _COMPOSED,
     _IMMUTABLE,
@@ -21,9 +22,7 @@ from .._codec._classes import (
     _allocate,
     _attributes_of,
     _base_of,
-    _class_name,
     _declared_fields,
-    _is_findable,
     _is_plain_factory,
     _read_slot,
     _slots_of,
@@ -31,7 +30,7 @@ from .._codec._classes import (
 from .._codec._json_forms import _FixedOrder
 from .._core._errors import _GROUP, _MAX_TEXT, _text_of
 from .._core._values import _MAX_VALUE_BYTES, Json
-from ._library_objects import _Recipe, _recipe_for
+from ._library_objects import _diagnostics_in, _Recipe, _recipe_for, _without_secrets
 
 
 class _Limits(NamedTuple):
@@ -39,6 +38,7 @@ class _Limits(NamedTuple):
     items: int
     depth: int
     keeps_models: bool = False  # those of Pydantic, registered classes and httpx2, which release 0.5 cannot read
+    keeps_clients: bool = False  # the objects of aiohttp and psycopg, which release 0.6 stores as texts
 
 
 # A failure is written within the first of these limits that makes it fit into an entry.
@@ -79,6 +79,7 @@ class _Freezer:
     def _value(self, value: Any, depth: int) -> Any:
         if isinstance(value, _FixedOrder):
             value = value._base(value)
+        value = (self._limits.keeps_clients and _diagnostics_in(value)) or _without_secrets(value)
         kind = type(value)
         if kind in (str, bytes):
             value = self._cut(value, self._limits.text)
@@ -111,7 +112,7 @@ class _Freezer:
         return self._value(self._substitute(value), depth)
 
     def _recipe(self, kind: type) -> _Recipe | None:
-        recipe = _recipe_for(kind, self._limits.keeps_models)
+        recipe = _recipe_for(kind, self._limits.keeps_models, self._limits.keeps_clients)
         self.has_library_objects |= recipe is not None
         return recipe if self._uses_recipes else None
 

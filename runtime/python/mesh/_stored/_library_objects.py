@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import io
 import sys
 from typing import Any, Callable, Iterable, NamedTuple
 
-from .._codec._classes import _base_of, _is_findable
+from .._codec._class_names import _is_findable
+from .._codec._classes import _base_of
 from .._codec._conversions import _conversion_of
 from .._core._errors import _flat_name, _with_causes
 
@@ -38,7 +40,25 @@ def _read_http_bodies(failure: BaseException) -> None:
             http_error.__init__(error, error.url, error.code, error.reason, error.headers, _ReadBody(body))
 
 
-def _recipe_for(kind: type, keeps_models: bool = True) -> _Recipe | None:
+def _library_of(kind: type) -> str:
+    return str(getattr(kind, "__module__", "")).partition(".")[0]
+
+
+def _without_secrets(value: Any) -> Any:
+    """Returns an object of a client without its credentials, which even the text of that object would show."""
+    kind = type(value)
+    strip = _SECRET_HOLDERS.get((_library_of(kind), kind.__qualname__))
+    return strip(value) if strip else value
+
+
+def _diagnostics_in(value: Any) -> dict[int, bytes] | None:
+    """Returns the fields of a result of psycopg, which an error accepts in place of that result; else None."""
+    if type(value).__name__ != "PGresult" or not _library_of(type(value)).startswith("psycopg"):
+        return None
+    return {int(it): text for it in sys.modules["psycopg.pq"].DiagnosticField if (text := value.error_field(it))}
+
+
+def _recipe_for(kind: type, keeps_models: bool = True, keeps_clients: bool = True) -> _Recipe | None:
     model: Any = getattr(sys.modules.get("pydantic"), "BaseModel", None) if keeps_models else None
     if hasattr(model, "model_construct") and model in kind.__mro__ and _is_findable(kind):
         return _Recipe(lambda it: [sorted(type(it).model_fields), model.__getstate__(it)], _model)
@@ -46,7 +66,11 @@ def _recipe_for(kind: type, keeps_models: bool = True) -> _Recipe | None:
         return _Recipe(lambda it: [own.write(it)], lambda _, stored: own.read(stored))
     if kind is _ReadBody:
         return _Recipe(lambda it: [it.getvalue()], lambda _, body: _ReadBody(body))
-    library = str(kind.__module__).partition(".")[0]
+    library = _library_of(kind)
+    if keeps_clients and library == "psycopg2" and hasattr(kind, "pgcode") and _is_findable(kind):
+        return _Recipe(lambda it: (it.args, it.pgcode, it.pgerror), _psycopg2_error)
+    if keeps_clients and (recipe := _RECIPES_OF_LEVEL_5.get((library, kind.__qualname__))):
+        return recipe
     return _RECIPES.get(("httpx" if keeps_models and library == "httpx2" else library, kind.__qualname__))
 
 
@@ -85,6 +109,15 @@ def _http_message(kind: Any, headers: Any) -> Any:
     return _filled(kind(), _headers=headers)
 
 
+def _multidict(kind: Any, headers: Any) -> Any:
+    return kind(sys.modules["multidict"].CIMultiDict(headers))
+
+
+def _psycopg2_error(kind: Any, args: Any, code: str, text: str) -> Any:
+    (error := kind(*args)).__setstate__({"pgcode": code, "pgerror": text})
+    return error
+
+
 def _validation_parts(error: Any) -> Iterable[Any]:
     """The error shows its options only in its message, so this looks for those that give the same message."""
     hides_input = "input_type=" not in str(error)
@@ -118,5 +151,17 @@ _RECIPES = {
                     it._request), _httpx_response),
     ("httpx", "Request"): _Recipe(
         lambda it: (it.method, str(it.url.copy_with(userinfo=b""))), lambda kind, method, url: kind(method, url)),
-    ("http", "HTTPMessage"): _Recipe(lambda it: [_harmless_headers(it.items())], _http_message),
+    ("http", "HTTPMessage"): _Recipe(lambda it: [it.items()], _http_message),
+}
+_RECIPES_OF_LEVEL_5 = {
+    ("multidict", "CIMultiDictProxy"): _Recipe(lambda it: [[(f"{name}", text) for name, text in it.items()]],
+                                               _multidict),
+    ("yarl", "URL"): _Recipe(lambda it: [str(it)], lambda kind, text: kind(text, encoded=True)),
+}
+_SECRET_HOLDERS: dict[tuple[str, str], Callable[[Any], Any]] = {
+    ("aiohttp", "RequestInfo"): lambda it: type(it)(it.url, it.method, {}, it.real_url),
+    ("aiohttp", "ClientResponse"): lambda it: repr(it).partition("\n")[0],
+    ("http", "HTTPMessage"): lambda it: _http_message(type(it), _harmless_headers(it.items())),
+    ("multidict", "CIMultiDictProxy"): lambda it: _multidict(type(it), _harmless_headers(it.items())),
+    ("psycopg", "FinishedPGconn"): lambda it: dataclasses.replace(it, password=b""),
 }

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import enum
 from typing import Any
 
+from .._codec._class_names import _class_name, _load_class, _NotImported
 from .._codec._classes import (
     _COMPOSERS,
     _IMMUTABLE,
@@ -13,15 +15,27 @@ from .._codec._classes import (
     _TEXTUAL,
     _allocate,
     _base_of,
-    _class_name,
     _declared_fields,
-    _find_class,
     _is_plain_factory,
     _slots_of,
 )
-from .._core._errors import _GROUP
+from .._core._errors import _GROUP, WrongVersion
 from .._core._values import Json
 from ._library_objects import _recipe_for
+
+_CAUSES = ("__cause__", "__context__")
+
+
+def _stand_in_for(name: str) -> Any:
+    """Creates an exception of a class that has nothing but the name of another one."""
+    def refuse(self: object, attribute: str) -> Any:
+        if attribute.startswith("_"):
+            raise AttributeError(attribute)
+        raise WrongVersion(f"the handler reads '{attribute}' of a stored {name}; import that module at the start")
+
+    module, _, path = name.partition(":")
+    members = {"__module__": module, "__qualname__": path, "__getattr__": refuse}
+    return type(path.rpartition(".")[2], (Exception,), members)()
 
 
 class _Thawer:
@@ -30,6 +44,8 @@ class _Thawer:
     Calls no constructor, setter or __setstate__ that a class has in Python. The only such code that
     runs is __hash__ and __eq__, for the members of sets and the keys of dicts,
     and the recipes of _library_objects.
+
+    Only a cause may lack its class: a library may import that class at its first use, which a replay skips.
     """
 
     def __init__(self, objects: list[Json]) -> None:
@@ -44,9 +60,9 @@ class _Thawer:
         if tag == "object":
             return self._fill(parts[0])
         if tag == "class":
-            return _find_class(parts[0])
+            return _load_class(parts[0])
         if tag in ("enum", "flags"):
-            return self._member(_find_class(parts[0]), *[self.value(it) for it in parts[1:]])
+            return self._member(_load_class(parts[0]), *[self.value(it) for it in parts[1:]])
         return (_TEXTUAL.get(tag) or _COMPOSERS[tag])(*[self.value(it) for it in parts])
 
     @staticmethod
@@ -61,7 +77,7 @@ class _Thawer:
     def _make(self, number: int) -> Any:
         if number not in self._made:
             node = self._nodes[number]
-            kind = _find_class(node["class"])
+            kind = _load_class(node["class"])
             if _declared_fields(kind) != node.get("fields", []):
                 raise TypeError(f"{node['class']} had the fields {node.get('fields', [])}")
             if "parts" in node and (recipe := _recipe_for(kind)):
@@ -79,8 +95,23 @@ class _Thawer:
             return self.value(message), [self._make(number) for _, number in members]
         return [self.value(it) for it in node["new"]] if "new" in node else self.value(node["slots"]["args"])
 
+    def _fill_stand_in(self, number: int) -> Any:
+        node = self._nodes[number]
+        made = self._made[number] = _stand_in_for(node["class"])
+        self._filled.add(number)
+        for name, stored in {**node.get("slots", {}), **node.get("attributes", {})}.items():
+            with contextlib.suppress(_NotImported):
+                setattr(made, name, self.value(stored))
+        return made
+
     def _fill(self, number: int) -> Any:
-        made, node = self._make(number), self._nodes[number]
+        try:
+            made, node = self._make(number), self._nodes[number]
+        except _NotImported:
+            causes = [node.get("slots", {}).get(it) for node in self._nodes for it in _CAUSES]
+            if number and ["object", number] in causes:
+                return self._fill_stand_in(number)
+            raise
         if number in self._filled:
             return made
         self._filled.add(number)

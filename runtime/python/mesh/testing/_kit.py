@@ -5,32 +5,36 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import copy
+import functools
 import math
 import os
 import queue
 from datetime import datetime, timezone
-from typing import Any, Callable, ContextManager, Iterable
+from typing import Any, Awaitable, Callable, ContextManager, Iterable
 
 from .. import AsyncClient, Client, Interceptor, Worker
 from .._checks._dry_replay import _DryReplay
+from .._core._background import _running_loop
 from .._core._errors import _describe
 from .._core._modes import _finish
-from .._core._values import Json, Seconds, _millis, _seconds
+from .._core._values import Json, Seconds, T, _millis, _seconds
 from .._core._waiting import _Outcome, _outcome_of
 from .._http._interceptors import _Interceptors, _interceptors_of
 from .._http._transport import _Answer, _Call
 from .._replay._handlers import _Handler
+from .._replay.flow._tries import _current_try
 from .._replay.host._cache import _CachedClaim, _HistoryCache
 from .._replay.host._kept import _Home, _KeptRuns
 from .._replay.host._run import _Run
 from .._stored._entry_values import _CacheNote
 from .._stored._old_releases import _Compat
+from ._async_tests import _TestLoop
 from ._clocks import _later_clock, _shift
 from ._door import _Door
 from ._exports import ReplayResult, _replay_export
 from ._fixes import _FixLedger
 from ._new_process import _Recording, _replay_in_new_process
-from ._record import _unmodelled
+from ._record import _Record, _unmodelled
 from ._scheduler import _Scheduler
 
 _NO_ADDRESS = "http://test-kit.invalid"
@@ -51,6 +55,7 @@ class WorkflowKit:
     AssertionError if it can never end. Whatever the kit does not model raises NotImplementedError.
     A task that begins to wait for a fix raises AssertionError, too, and is tried again when the clock moves on.
     `worker` takes handlers, and needs no start. Async handlers run on an event loop in the background.
+    While `async_client` waits, the async steps of an exact async handler run on the loop of its caller.
 
     replay_every_step: runs each handler again from its top after every step, and fails if it goes another way
     keep_runs: keeps the run of a checked kind through its waits, for as long as the test itself waits
@@ -69,9 +74,11 @@ class WorkflowKit:
         self._recordings: dict[str, _Recording] = {}  # of the latest run of each task
         self._ledger = _FixLedger(_Compat.of_environment().is_0_4)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
+        self._step_hints: dict[str, Json] = {}  # by task
+        self._test_loop = _TestLoop(self._scheduler.give_up)
         door = _Door(self._ledger, self._scheduler, self._is_exact_kind)
         self.client: Client = _KitClient(door)
-        self.async_client: AsyncClient = _AsyncKitClient(door)
+        self.async_client: AsyncClient = _AsyncKitClient(door, self._test_loop)
         self.worker: Worker = _KitWorker(self.client, lease_process=False)
         self._interceptors = _Interceptors(interceptors)
         self._intercept_clients(self._interceptors)
@@ -88,6 +95,10 @@ class WorkflowKit:
     def _is_exact_kind(self, kind: str) -> bool:
         handler = self.worker._handlers.get(kind)
         return bool(handler and handler.serves_exact_kind)
+
+    def _uses_test_loop(self, kind: str) -> bool:
+        """Any other handler may share a thread or a loop with its steps."""
+        return self._is_exact_kind(kind) and self.worker._handlers[kind].is_async
 
     def _intercept_clients(self, interceptors: _Interceptors) -> None:
         for client in (self.client, self.async_client, self.async_client._plain):
@@ -133,7 +144,8 @@ class WorkflowKit:
 
     def _execute(self, claimed: Json) -> Json | None:
         run = self._scheduler.run = _KitRun(self, claimed)
-        end = run.execute(self.worker._handlers[claimed["kind"]])
+        execute = functools.partial(run.execute, self.worker._handlers[claimed["kind"]])
+        end = execute() if self._uses_test_loop(claimed["kind"]) else self._test_loop.on_thread(execute)
         run.has_returned = True
         if end and end.get("error") == _describe(KeyboardInterrupt()):  # Ctrl-C ends the test, not only the attempt
             raise KeyboardInterrupt
@@ -170,15 +182,21 @@ class _KitClient(Client):
 
 
 class _AsyncKitClient(AsyncClient):
-    def __init__(self, door: _Door) -> None:
+    def __init__(self, door: _Door, test_loop: _TestLoop) -> None:
         super().__init__(_NO_ADDRESS)
+        self._test_loop = test_loop
         self._door, self._plain, self._team_prefix = door, _KitClient(door), ""
 
     def _limit_runs(self, timeout: Seconds | None) -> ContextManager[None]:
         return self._door._scheduler.limit_runs(timeout)
 
     async def _try(self, call: _Call) -> _Answer:
-        return self._door.answer(call)
+        """Answers at once during a run, but lets a second wait of the test follow the first one."""
+        test = self._test_loop
+        is_of_test = test.call and _running_loop() is test.loop and not _current_try.get()
+        if not _running_loop() or (self._door._scheduler.running and not (is_of_test and "wait=" in call.path)):
+            return self._door.answer(call)
+        return await test.drive(lambda: self._door.answer(call))
 
 
 class _KitWorker(Worker):
@@ -196,6 +214,8 @@ class _KitRun(_Run):
         self._task = kit._ledger.find(self.id)
         self._kit = kit
         self.acts_as_0_4 = kit._ledger.acts_as_0_4
+        self.step_hints = kit._step_hints.setdefault(self.id, {})
+        self._loop_of_test = kit._test_loop.usable_loop() if kit._uses_test_loop(self._task.kind) else None
         self.holds_results = not kit._scheduler._replays_every_step
         self._chores: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
         self._test_context = contextvars.copy_context()
@@ -240,12 +260,15 @@ class _KitRun(_Run):
         known = list(task.history)[:length]
         if not self.undoes_many:  # a check for each undo would be quadratic
             self._check(wait)
-        if self._kit._scheduler.outlast(task, wait) and known == list(task.history)[:length]:
+        if self._kit._scheduler.outlast(task, wait, self._may_nest) and known == list(task.history)[:length]:
             steps = _CachedClaim(self.token, length, {}, task.page(length)).steps()
             claimed = {**self.claimed, "tags": {}, **task.summary(), "token": task.token, "steps": steps}
             if self._kept.resume(claimed, seat):
                 return
         self._kept.close()
+
+    def _may_nest(self, other: _Record) -> bool:
+        return not (self._kit._test_loop.is_blocked_by_plain_work() and self._kit._uses_test_loop(other.kind))
 
     def _call(self, handler: _Handler, home: _Home | None) -> Json | None:
         context = self._new_context()
@@ -256,6 +279,17 @@ class _KitRun(_Run):
         for chore in iter(self._chores.get, None):
             chore()
         return end.result()
+
+    def loop_of_steps(self) -> asyncio.AbstractEventLoop:
+        return self._loop_of_test if self._loop_of_test and self.mode.is_exact else super().loop_of_steps()
+
+    def call_work(self, work: Callable[[], T]) -> T:
+        return self._kit._test_loop.on_thread(work)
+
+    def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True,
+                      on_start: Callable[[asyncio.Task[Any]], object] = bool) -> Any:
+        with self._kit._test_loop.running():
+            return super().await_on_loop(work, is_cancellable, on_start)
 
     def do_chore(self, work: Callable[[], object]) -> None:
         self._chores.put(work)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextvars
 import math
 import threading
 from typing import Callable, Container, Iterator
@@ -18,6 +19,7 @@ from ._replays import _Replays
 _MAX_WORK = 400_000  # for one wait, in replayed entries
 _WORK_OF_A_RUN = 20
 _MAX_KEPT = 5  # each kept run lies on the stack
+_run_limit = contextvars.ContextVar("run_limit", default=math.inf)  # in real seconds
 
 
 class _Scheduler:
@@ -39,22 +41,21 @@ class _Scheduler:
         self._is_over: Callable[[], object] = bool
         self._kept: list[_Record] = []
         self._defect: AssertionError | None = None  # raised when all kept runs have ended
-        self._run_limit = math.inf  # in real seconds
 
     @_block
     def limit_runs(self, timeout: Seconds | None) -> Iterator[None]:
         """Gives each run at least a second, so that a short time-out leaves a test deterministic."""
-        outer, self._run_limit = self._run_limit, math.inf if timeout is None else max(_seconds(timeout), 1)
+        outer = _run_limit.set(math.inf if timeout is None else max(_seconds(timeout), 1))
         try:
             yield
         finally:
-            self._run_limit = outer
+            _run_limit.reset(outer)
 
     def _watch(self, limit: float, ended: threading.Event) -> None:
         while not ended.wait(limit):  # after a stall, the run may not have begun at the first look
-            self._give_up()
+            self.give_up()
 
-    def _give_up(self) -> None:
+    def give_up(self) -> None:
         """Ends an exact run from another thread. Tests of other kinds may rely on runs that outlast a time-out."""
         if (run := self.run) and self.running and run.mode.is_exact:
             self.fault = AssertionError(
@@ -115,7 +116,7 @@ class _Scheduler:
         self._ledger.claim(task)
         self.running, self._began_at = task, self._ledger.now
 
-    def outlast(self, task: _Record, wait: Json) -> bool:
+    def outlast(self, task: _Record, wait: Json, may_nest: Callable[[_Record], bool]) -> bool:
         """Takes the report of a wait, and runs other tasks inside that wait. Returns whether the task is claimed again.
 
         So a kept run needs no thread. It ends when the test goes on, or when a run below it on the stack is due.
@@ -131,7 +132,7 @@ class _Scheduler:
                 if (due := self._next_due()) is task:
                     self._claim(task, is_replayed=not (run and run.undoes_many))
                     return True
-                if due in self._kept or not self._turn(self._end):
+                if due in self._kept or (due and not may_nest(due)) or not self._turn(self._end):
                     break
         except BaseException as error:
             self.fault = error
@@ -150,8 +151,8 @@ class _Scheduler:
         self._claim(task)
         self._replays = replays = _Replays(task) if self._replays_every_step else None
         ended = threading.Event()
-        if self._run_limit < threading.TIMEOUT_MAX:
-            threading.Thread(target=self._watch, args=(self._run_limit, ended)).start()
+        if _run_limit.get() < threading.TIMEOUT_MAX:
+            threading.Thread(target=self._watch, args=(_run_limit.get(), ended)).start()
         try:
             while task.token:
                 if replays:

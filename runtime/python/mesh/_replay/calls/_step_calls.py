@@ -12,6 +12,7 @@ from typing import Any, Awaitable, Callable, TypedDict, Union
 from ..._codec._classes import _UNSET
 from ..._codec._hints import _function_in, _signature_of
 from ..._codec._kinds import Kind, _error_classes, _ErrorClasses, _Unnamed
+from ..._codec._mocks import _RESULT_OF_MOCK, _is_mocked
 from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
 from ..._stored._old_releases import _Feature, _LooseAnnotation
@@ -116,6 +117,15 @@ def _check_repeatable(flow: _Flow, step: _Step) -> None:
         raise flow.run.refuse(f"step '{step.name}' is repeatable, but {conflict}; leave out one of the two")
 
 
+def _hint_despite_mock(known: Json | None, entry: str, work: Callable[..., Any], hint: Any) -> Any:
+    """A test may mock a function after a step has called it. The stored result then keeps its type."""
+    if hint is Any and _is_mocked(work):
+        return (known or {}).get(entry, _RESULT_OF_MOCK)
+    if known is not None:
+        known[entry] = hint
+    return hint
+
+
 def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
                 options: _StepOptions, is_own: bool = False) -> _Step:
     """Adds a step to the run, or fails the task for good if the step cannot work. is_own: like now()"""
@@ -153,6 +163,8 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
         flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
     entry = flow.names.of_step(name, work, args, keywords, is_at_most_once, call_id)
+    if returns is _UNSET and flow.run.mode.is_exact:
+        hint = _hint_despite_mock(flow.run.step_hints, entry, work, hint)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     _check_undo(flow, entry, undo)
     _give_undo(flow, step, undo)

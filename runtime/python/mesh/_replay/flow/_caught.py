@@ -6,6 +6,7 @@ import contextlib
 import json
 from typing import Any
 
+from ..._codec._class_names import _find_class
 from ..._core._errors import Cancelled, NotCompleted, _log, _with_causes
 from ..._http._transport import OutcomeUnknown
 from ..._stored._entries import _EntryKind, _kind_of
@@ -110,5 +111,6 @@ class _CaughtFailures:
         """Returns the exception of a child of a typed kind, if the handler gets it and knows its class."""
         if self._rules.gets_exceptions_of_children and (cause := self._stored_cause(child)):
             with contextlib.suppress(Exception):
+                _find_class(json.loads(cause)["type"])  # a parent without that import expects a NotCompleted
                 return self._values.freeze(_thaw(cause), f"the failure of '{child}'")
         return None

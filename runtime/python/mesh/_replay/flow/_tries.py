@@ -14,10 +14,10 @@ from typing import Any, Awaitable, Callable, ContextManager, Coroutine, NamedTup
 
 from ..._codec._hints import _function_in, _hint_of
 from ..._codec._json_forms import _write_json
+from ..._codec._mocks import _RESULT_OF_MOCK, _without_mock
 from ..._codec._packing import _Place
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _is_beyond_json
-from ..._core._background import _shared
 from ..._core._errors import Cancelled, PermanentFailure, StepStopped, WrongVersion, _flat_name, _Left
 from ..._core._values import _MAX_LARGE_BYTES, _check_size, _checked, _dump
 from ..._core._waiting import _call_on
@@ -116,6 +116,8 @@ class _Step(_Effect[Any], _StepHandle[Any]):
         if type(result) is self._hint and self._hint in (str, int, bool) and not self.loose:
             self._scalar = result
             return _checked(subject, result, _dump, _MAX_LARGE_BYTES)
+        if self._hint is Any or self._hint is _RESULT_OF_MOCK:
+            result = _without_mock(result, subject)
         if self.loose and (plain := self.loose.write_misfit(result, values.warn)):
             return _check_size(subject, plain, _MAX_LARGE_BYTES)
         place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False,
@@ -284,7 +286,8 @@ class _Try:
                 self.is_over, self.is_in_work = not self.rest, False
 
     def _work(self) -> Any:
-        return self.step.loose.call(self.step.work) if self.step.loose else self.step.work()
+        step = self.step
+        return step.loose.call(step.work) if step.loose else step._flow.run.call_work(step.work)
 
     async def _unless_over(self, work: Coroutine[Any, Any, Any]) -> Any:
         """Checks again, because a busy event loop may come to the work much later."""
@@ -360,7 +363,7 @@ def _jobs_of_try() -> _Jobs | None:
 
 def _watch_executors(run: _Run) -> None:
     if run.mode.is_exact:
-        _WatchedExecutors.install(run.loop or _shared.loop(), _jobs_of_try)
+        _WatchedExecutors.install(run.loop_of_steps(), _jobs_of_try)
 
 
 def _value_of(returned: Any, run: _Run, is_cancellable: bool = True,

@@ -82,7 +82,7 @@ class _RunValues:
                 pass
         place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
         if is_strict or self._is_strict:
-            place = place._replace(undeclared=_Undeclared.ALL,
+            place = place._replace(undeclared=_Undeclared.ALL, may_skip_validation=self._keeps_client_objects(),
                                    only_declared=place.only_declared or self._run.mode.is_exact)
         is_plain = self._is_plain and place.is_known_to_0_4 and not is_strict
         try:
@@ -91,6 +91,9 @@ class _RunValues:
             raise _explaining_json(subject or place.name, error) from None
         _check_size(subject or place.name, packed.data, place.max_bytes)
         return self._accept(packed, place, is_strict) if packed.losses or packed.hidden else packed.data
+
+    def _keeps_client_objects(self) -> bool:
+        return self._run.mode.is_exact and self._run.has(_Feature.CLIENT_OBJECTS)
 
     def _accept(self, packed: _Packed, place: _Place, is_strict: bool = False) -> bytes:
         refuses = (is_strict or self._is_strict) and self._may_refuse_losses
@@ -152,7 +155,7 @@ class _RunValues:
         is_silent = self._is_plain or self._run.mode.is_exact
         return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
                        lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"),
-                       keeps_models=self._run.mode.is_exact)
+                       keeps_models=self._run.mode.is_exact, keeps_clients=self._keeps_client_objects())
 
     def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
         """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""

@@ -97,6 +97,7 @@ class _Run:
         self.on_late_call: Callable[[], None] | None = None  # is told of each call that comes after the end
         self.on_call: Callable[[str, object], None] | None = None  # gets each step's partial and each child's payload
         self.on_mistake: Callable[[str], None] | None = None  # of a checked run; gets the rule that it breaks
+        self.step_hints: Json | None = None  # in a kit, the types of the results in all runs of the task, by entry
         self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
         self.cancels_once = False  # whether async work gets no second cancel, which could cut its `finally`
         self.holds_results = True  # whether repeatable steps may follow each other without a report
@@ -170,8 +171,9 @@ class _Run:
     def cancel_async_work(self) -> None:
         """Cancels all in one round of the run's loop. A cancel that came later could cut the `finally` of a step."""
         self._is_cancelling = True
-        if tasks := [it for it, is_cancellable in self._on_loop.copy().items() if is_cancellable]:
-            _call_on(tasks[0].get_loop(), self._cancel, *tasks)
+        tasks = [it for it, is_cancellable in self._on_loop.copy().items() if is_cancellable]
+        for loop in {it.get_loop() for it in tasks}:  # a kit may have two
+            _call_on(loop, self._cancel, *(it for it in tasks if it.get_loop() is loop))
 
     def cancel_soon(self, task: asyncio.Task[Any]) -> None:
         _call_on(task.get_loop(), self._cancel, task)
@@ -327,6 +329,13 @@ class _Run:
         self.loop, self.is_async = self.loop or _shared.loop(), True
         return self.loop
 
+    def loop_of_steps(self) -> asyncio.AbstractEventLoop:
+        return self.loop or _shared.loop()
+
+    def call_work(self, work: Callable[[], T]) -> T:
+        """Calls the function of a step. A kit may choose another thread."""
+        return work()
+
     def may_suspend(self) -> bool:
         """Returns whether the caller is a coroutine on the loop of an async run. Any other caller blocks."""
         return self.is_async and _running_loop() is self.loop and not self._blocks_loop
@@ -399,7 +408,7 @@ class _Run:
             self.let_go()
 
         with self._lock:
-            self._users += _call_on(self.loop or _shared.loop(), use)
+            self._users += _call_on(self.loop_of_steps(), use)
 
     def spawn_on_loop(self, work: Coroutine[Any, Any, Any], is_cancellable: bool,
                       on_cancel: Callable[[], None]) -> asyncio.Task[Any]:
@@ -432,7 +441,7 @@ class _Run:
     def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True,
                       on_start: Callable[[asyncio.Task[Any]], object] = bool) -> Any:
         """Blocks until async work that plain code has returned has ended on the event loop."""
-        loop = self.loop or _shared.loop()
+        loop = self.loop_of_steps()
         inbox: queue.SimpleQueue[_Outcome] = queue.SimpleQueue()
 
         def start() -> None:
