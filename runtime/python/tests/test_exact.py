@@ -281,8 +281,8 @@ class Times(Case):
 
     def test_the_time_out_of_a_result_ends_a_run_that_begins_late(self) -> None:
         scheduler, looked = self.kit._scheduler, threading.Event()
-        give_up, execute = scheduler._give_up, scheduler._execute
-        with mock.patch.multiple(scheduler, _give_up=lambda: (give_up(), looked.set()),
+        give_up, execute = scheduler.give_up, scheduler._execute
+        with mock.patch.multiple(scheduler, give_up=lambda: (give_up(), looked.set()),
                                  _execute=lambda claim: looked.wait(PATIENCE) and execute(claim)):
             self.test_the_time_out_of_a_result_ends_an_endless_step()
 

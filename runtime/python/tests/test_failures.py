@@ -313,14 +313,14 @@ class Failures(unittest.TestCase):
                 self.assertRaises((LookupError, TypeError), internals._thaw, entry)
 
     def test_an_entry_cannot_have_code_called_or_imported(self) -> None:
-        for node in [{"class": "subprocess:Popen"}, {"class": "os:getpid"}, {"class": "colorsys:Error"},
+        for node in [{"class": "subprocess:Popen"}, {"class": "os:getpid"}, {"class": "tabnanny:Error"},
                      {"class": "builtins:ValueError", "slots": {"args": ["tuple", ["eval", "1"]]}},
                      {"class": "collections:defaultdict", "items": [],
                       "slots": {"default_factory": ["class", "subprocess:Popen"]}}]:
             objects = [{"class": "builtins:ValueError", "attributes": {"it": ["object", 1]}}, node]
             with self.subTest(node):
                 self.assertRaises((LookupError, TypeError), internals._thaw, json.dumps({"objects": objects}).encode())
-        self.assertNotIn("colorsys", sys.modules)
+        self.assertNotIn("tabnanny", sys.modules)
 
 
 if __name__ == "__main__":
