@@ -277,6 +277,7 @@
               <sourceFileExclude>dev/mesh/workflow/Door.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/workflow/HandledKinds.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/workflow/KindHandler.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/workflow/JobStep.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/workflow/Values.java</sourceFileExclude>
             </sourceFileExcludes>
           </configuration>
