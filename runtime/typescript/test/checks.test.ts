@@ -1,11 +1,12 @@
 /** The kit's checks find typical mistakes, and never fail a program that keeps the rules. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { mock, test } from "node:test";
 import { kind, type TaskContext } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { type mistakes, register, world } from "./mistakes.js";
-import { random } from "./peer.js";
+import { mockTimeouts, random } from "./peer.js";
 import { seedCount } from "./timing.js";
 
 type Mistake = keyof typeof mistakes;
@@ -53,6 +54,35 @@ test("a run may end right after the signal that has woken it", () => WorkflowKit
   await task.signal("go", 1);
   assert.equal(await task.result(), 1);
 }));
+
+test("parallel branches pass at each timing of their mocks", async () => {
+  const answer = async (rounds: number): Promise<void> => {
+    while (rounds-- > 0) await new Promise(setImmediate);
+  };
+  for (let timing = 0; timing < 64; timing++) {
+    await WorkflowKit.bothWays(async (kit) => {
+      kit.worker.handle(kind.workflow("it"), (_, task) => Promise.all([0, 1, 2].map(async (id) => {
+        await task.step("reserve", () => answer((timing >> (2 * id)) & 3), { id });
+        return task.step("ship", () => id, { id, atMostOnce: id === 1 });
+      })));
+      assert.deepEqual(await kit.client.run("it", null), [0, 1, 2]);
+    });
+  }
+});
+
+test("under fake timers, dates travel, and a signal reaches a handler whose step works", async (t) => {
+  const real = new Date(5);
+  mockTimeouts(t);
+  globalThis.Date = class FakeDate extends Date {} as DateConstructor;
+  t.after(() => (globalThis.Date = real.constructor as DateConstructor));
+  const kit = new WorkflowKit();
+  kit.worker.handle(kind.workflow("it"), async (_, task) => {
+    const slow = task.step("slow", ({ signal }) => Promise.all([once(signal, "abort"), kit.client.task(task.id).signal("go", 1)]).then(String));
+    await task.first("race", [slow, task.signal("go")]);
+    return task.step("dates", () => [real, new Date(7)]);
+  });
+  assert.deepEqual(await kit.client.run("it", null), [new Date(5), new Date(7)]);
+});
 
 function correctCalls(task: TaskContext, seen: string[], sent: string[]): ((id: string) => Promise<unknown>)[] {
   const own = { count: 0, notes: [0], send: mock.fn(), log: console };

@@ -169,3 +169,14 @@ test("a replay goes on behind an added undo, and finds a signal at the end of a 
   assert.equal((await replay("go")).passed, 1);
   await assert.rejects(replay("ok"), /waits for the signal 'go'/);
 });
+
+test("a task that waits for a fix passes only with that fix", async () => {
+  write(task("t", { "mesh.exact": "true", "note:fix": "kind", pay: "1", "note:stack": "TypeError: typo" }));
+  const replay = (between: () => unknown) => {
+    const kit = new WorkflowKit();
+    kit.worker.handle(kind.workflow("order"), (_, it) => it.step("pay", () => 1).then(between));
+    return kit.replay(file);
+  };
+  await assert.rejects(replay(() => Promise.reject(new TypeError("typo"))), /1 of 1.*typo/s);
+  assert.equal((await replay(String)).passed, 1);
+});

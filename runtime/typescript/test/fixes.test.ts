@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
+import { dryRun } from "../src/checks/dry-replay.js";
 import { type ExactKind, kind, PermanentFailure, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
+import { execute } from "../src/replay/execution.js";
 import type { WorkflowKit } from "../src/testing/index.js";
 import { atPeer, direct, unique, until } from "./peer.js";
 import { book, decline, ledgerAt, testInKit } from "./saga-kit.js";
@@ -26,7 +28,6 @@ function afterPayment(log: unknown[], code: Code): SagaHandler {
 }
 
 function start(kit: WorkflowKit, log: unknown[], code: Code, declared = order, options?: TaskOptions) {
-  deploy(kit, decline, kind.workflow("declining"));
   deploy(kit, afterPayment(log, code), declared);
   return kit.client.start(declared, null, { id: "t", ...options });
 }
@@ -70,12 +71,13 @@ for (const [name, [error, code]] of Object.entries(DEFECTS)) {
 const DECISIONS: Record<string, [Code, ExactKind?, TaskOptions?]> = {
   "a permanent failure": [decline],
   "a permanent failure of a step": [(task) => task.step("ship", decline)],
+  "the wrapped permanent failure of a step": [(task) => Promise.any([task.step("ship", decline)])],
   doNotRetry: [() => "".repeat(-1)],
   "a final step": [(task) => task.step("ship", typo, { finalFailure: true })],
   "the named retries of a step": [(task) => task.step("ship", typo, { retries: 10 }).catch((cause: unknown) => Promise.reject(new Error("wrapped", { cause })))],
   "the named retries of the kind": [typo, kind.workflow("order", { retries: 10, backoff })],
   "the named retries of the task": [typo, order, { retries: 0 }],
-  "a failed child": [(task) => task.child("ship", "declining", null, { deadline: "1s", notBefore: "1s" })],
+  "an expired child": [(task) => task.child("ship", "unserved", null, { deadline: "1s" })],
   "an unwind for a failure": [(task) => task.step("ship", typo).finally(() => task.unwind())],
   "a refusal that the handler calls permanent": [(task) => task.signalTask("tell", "nobody", "news", typo).catch((cause: unknown) => Promise.reject(new PermanentFailure("no", { cause })))],
 };
@@ -95,6 +97,15 @@ for (const [name, [code, declared = order, options]] of Object.entries(DECISIONS
   });
 }
 
+test("a workflow that waits with a lock waits for a fix", atPeer, async (t) => {
+  const declared = kind.workflow(unique());
+  const worker = new Worker(direct).handle(declared, (_, it) => direct.lock(unique()).then(() => it.sleep("1h"))).start();
+  t.after(() => worker.stop());
+  const task = await direct.start(declared, null);
+  await until(async () => (await task.describe()).why?.match(/a fix.*holds lock/));
+  await task.terminate();
+});
+
 testInKit("a waiting task shows the real error, takes signals, and keeps its choice under older code", async (kit, log) => {
   const task = await start(kit, log, typo);
   await assert.rejects(kit.runUntilIdle(), (it: Error) => it.cause === bug);
@@ -112,6 +123,20 @@ testInKit("a typo in an undo waits, and a decision there leaves the task stuck",
   undo = decline;
   await assert.rejects(task.result(), { name: "NotCompleted" });
   assert.deepEqual([(await task.describe()).stuck, log], [true, []]);
+});
+
+testInKit("a failure that each try of an undo would replay leaves the task stuck", async (kit, log) => {
+  const task = await start(kit, log, (it) => it.step("ship", decline, { undo: () => it.step("recall", typo).finally(() => it.step("tell", () => 1)) }));
+  await assert.rejects(task.result(), { name: "NotCompleted", message: /run this task again from 'recall'/ });
+});
+
+testInKit("the pauses between the tries grow to 30 s, and a termination ends them", async (kit, log) => {
+  const [task, began] = [await start(kit, log, typo), Number(kit.now())];
+  while (log.length < 8) await assert.rejects(task.result(), () => log.push((Number(kit.now()) - began) / 1000) > 0);
+  assert.match(String((await task.describe()).why), /a fix.*typo/);
+  await task.terminate();
+  await kit.runUntilIdle();
+  assert.deepEqual(log, [0, 1, 2, 4, 8, 16, 32, 62]);
 });
 
 testInKit("a cancel waits behind a typo, but ends a task whose failure each try replays", async (kit, log) => {
@@ -174,6 +199,12 @@ test("the mark goes with the first report, and a decision is noted once", async 
   assert.equal(await requestsOf((_, task) => task.child("c", "any", 1)), "note:fix child:c");
   assert.equal(await requestsOf(afterPayment([], decline)), "note:fix note:decided unwind: note:settled");
   assert.equal(await requestsOf((_, task) => task.step("a", typo, { retries: 0 })), "note:fix note:last note:decided note:settled");
+});
+
+test("the very first step of a marked child does not wait for the mesh", async () => {
+  const claimed = { id: "t", kind: "order", token: 1, attempt: 1, notes: true, level: 5, steps: [{ name: "note:fix", value: "parent" }] };
+  const run = { ...dryRun(claimed, typo, typo), work: () => 7, store: typo };
+  assert.equal((await execute(run, order, (_, task) => task.step("a", typo)).report)?.result, "7");
 });
 
 test("below level 5, a workflow sends no new note, undoes nothing after a typo, and warns once", async () => {

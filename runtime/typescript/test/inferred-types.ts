@@ -1,5 +1,6 @@
 /** Only compiled, never run: an inferred `task` is an ExactContext only if the type of its kind says that it is exact. */
 
+import { z } from "zod";
 import { type ExactContext, type ExactHandler, kind, type SagaContext, type Worker } from "../src/index.js";
 import type { WorkflowKit } from "../src/testing/index.js";
 
@@ -27,4 +28,10 @@ export function callWithOwnTask(worker: Worker, handler: ExactHandler, own: Omit
   worker.handle(kind("exact", { exact: true }), handler);
   worker.handle(kind("exact", { exact: true }), (_, task) => task.dropUndos());
   return handler(1, own);
+}
+
+/** The presets take their types from their schemas. */
+export function registerPresets(worker: Worker): void {
+  worker.handle(kind.workflow("order", { payload: z.string() }), (name, task) => task.untag(name));
+  worker.handle(kind.job("mail", { payload: z.string(), result: z.number() }), (to, job) => to.length + job.tryNumber);
 }

@@ -55,7 +55,7 @@ function describe(path: string, type: ts.Type, isGiven: boolean, outer: readonly
 function needs(path: string, type: ts.Type): void {
   const fields = type.getProperties().filter(isOurs);
   // The compiler's number of a symbol changes with every new export. The list has the one of release 0.4.
-  const needed = fields.filter((it) => !isOptional(it)).map((it) => it.name.replace(/^__@toStringTag@\d+$/, "__@toStringTag@143"));
+  const needed = fields.filter((it) => !isOptional(it)).map((it) => it.name.replace(/^(__@\w+)@\d+$/, "$1@143"));
   if (fields.length > 0 && !type.getSymbol()?.valueDeclaration) lines.add(`${path} | needs {${needed.sort().join(", ")}}`);
 }
 

@@ -230,6 +230,7 @@ function view(task: TaskRecord, withState = true): object {
     status: statusOf(task),
     stopping: task.isStopping || (task.isStopPutOff && !task.end) || undefined,
     stuck: task.isStuck || undefined,
+    ...(task.hasDefect && !task.end && { why: `waits for a fix: ${task.error}`, whyCode: "fix" }),
     state: withState && task.text(STATE.entry) ? parseJson(task.text(STATE.entry)) : undefined,
     warnings: task.warnings.length > 0 ? task.warnings : undefined,
     stack: (task.end !== "completed" && task.text(STACK.entry)) || undefined,

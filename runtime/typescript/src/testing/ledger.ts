@@ -22,7 +22,6 @@ import { whyFull } from "./room.js";
 const VOTE_KIND = "mesh.vote";
 const KEY_WAIT_OF_04_MILLIS = 60_000;
 const CLEANUP_WAIT_MILLIS = 600_000;
-const FIX_PAUSE_MILLIS = 1000;
 const MAX_ERROR_LENGTH = 2000;
 
 /** All tasks and keys, and the clock. It runs no handler. */
@@ -196,6 +195,7 @@ export class Ledger {
     this.open.add(task);
     [task.token, task.awaited, task.cleansAfter, task.givesUpAt] = [++this.#numbers, [], [], Infinity];
     task.attempt++;
+    if (!task.hasDefect) task.defectSince = undefined;
     [task.isLastAttempt, task.hasDefect, task.hasUnseenCancel, task.settled] = [false, false, false, undefined];
     if (!task.hasExactMark) task.history.delete(NEXT_KEY_STATE.entry);
     for (const note of [STATE_COUNTS.entry, LAST_FAILURE.entry]) task.history.delete(note);
@@ -289,10 +289,7 @@ export class Ledger {
     [task.token, task.error] = [0, end.error?.slice(0, MAX_ERROR_LENGTH)];
     if (task.isStopPutOff && !task.hasExactMark) return this.endStopped(task, task.stopsAs);
     if (task.hasUnseenCancel && !task.history.has(UNWIND.entry) && !task.history.has(CANCELLED.entry)) return;
-    if (task.isDefect(end)) {
-      [task.hasDefect, task.notBefore] = [true, this.now + FIX_PAUSE_MILLIS];
-      return;
-    }
+    if (task.isDefect(end)) return task.waitForFix(this.now);
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;

@@ -18,6 +18,7 @@ import { readPolicy } from "../workflow/policies.js";
 import { check, checkModelled, checkName, Refusal, type Rejection } from "./refusals.js";
 
 export const MONTH_MILLIS = millis("30d");
+const FIX_PAUSE_MILLIS = { first: 1000, longest: 30_000 };
 const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags taskHeaders traceparent tracestate";
 
 export type Ended = "completed" | "failed" | "cancelled" | "expired";
@@ -142,6 +143,8 @@ export class TaskRecord {
   isLastAttempt = false;
   /** Whether the latest run has ended in a wait for a fix. */
   hasDefect = false;
+  /** When the first of the latest such runs in a row has ended. */
+  defectSince: number | undefined;
   /** How an exact task with `cancel:` ends. */
   stopsAs: "cancelled" | "expired" = "cancelled";
   /** Whether a cancel waits for the first report of this child, whose parent may have to undo it. */
@@ -266,6 +269,13 @@ export class TaskRecord {
   isDefect({ permanent, wrongVersion }: End): boolean {
     const isCounted = readFixMark(this.text(FIX.entry)).isCounted || this.ownRetries !== undefined;
     return this.waitsForFix && (wrongVersion === true || !(permanent || this.isLastAttempt || isCounted));
+  }
+
+  /** Puts the next try off for as long as the task has waited already. */
+  waitForFix(now: number): void {
+    this.hasDefect = true;
+    this.defectSince ??= now;
+    this.notBefore = now + Math.min(Math.max(now - this.defectSince, FIX_PAUSE_MILLIS.first), FIX_PAUSE_MILLIS.longest);
   }
 
   get warnings(): string[] {

@@ -49,7 +49,9 @@ export class Replays {
       const move = end ? describeEnd(end) : `went on to step '${steps.join("' and '")}'`;
       this.#compare(move);
       this.isDue = this.#lastStep !== "" && this.#working.size === 0 && end?.error === undefined;
-      this.#expected = this.isDue ? { move, after: this.#lastStep } : undefined;
+      // A result may overtake the note. The handler has then moved without that result, which a replay has from its start.
+      const isOvertaken = steps.length < noted.length;
+      this.#expected = this.isDue && !isOvertaken ? { move, after: this.#lastStep } : undefined;
     }
     if (this.isDue) {
       const stored = kept.filter((it) => it.name !== NOTE.entry && !isAnyOf(it.name, NEXT_KEY_STATE, SETTLED) && !isMark(it));

@@ -2,8 +2,8 @@
 
 import { AssertionError, fail } from "node:assert";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { nextLoop } from "../replay/flow/turns.js";
 import { Orders } from "../replay/host/orders.js";
+import { nextLoop } from "../replay/host/real-timers.js";
 import type { End, Execution, Run, StepRequest } from "../replay/host/run.js";
 import { field } from "../values/data.js";
 import { outsideCaller } from "../workflow/contexts.js";

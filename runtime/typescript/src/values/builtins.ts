@@ -68,6 +68,7 @@ export function isRecord(it: unknown): it is Record<string, unknown> {
 }
 
 export function classNameOf(it: object): string {
+  if (Object.getPrototypeOf(it) === Date.prototype) return "Date"; // fake timers put a subclass in its place
   return (Object.getPrototypeOf(it) as object | null)?.constructor?.name ?? "Object";
 }
 

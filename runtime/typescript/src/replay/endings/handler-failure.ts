@@ -41,8 +41,7 @@ export class HandlerFailure {
     const { flow } = this;
     if (this.isMismatch || this.isRefused) return false;
     if (countsAttempts(flow)) return flow.isStuck || isLastAttempt(flow) || isRetryFutile(flow, this.sources) || this.isForGood;
-    const hasSpentRetries = this.sources.some((it) => (it instanceof Step ? it.plan.namesRetries : it instanceof ChildTask && it.isOwned));
-    return this.isPermanentByUser || this.error instanceof Cancelled || hasSpentRetries || this.isBeyondFix;
+    return this.isPermanentByUser || this.error instanceof Cancelled || this.chain.some((it) => this.isOfDecidedCall(it)) || this.isBeyondFix;
   }
 
   /** Whether the task's retries cannot help. */
@@ -79,16 +78,23 @@ export class HandlerFailure {
     return [...(this.undoable ? [] : this.stored), ...this.sources.filter((it) => !isStep(it)).map((it) => it.entry)];
   }
 
-  /** Whether each try would replay a failure, although the task has a cancel or has unwound for that failure. */
+  /** Whether each try would replay a failure, and the task has a cancel, is in an undo, or has unwound for that failure. */
   private get isBeyondFix(): boolean {
-    const { history } = this.flow;
+    const { history, undoing } = this.flow;
     const unwoundAt = history.position([...history.entries.keys()].findLast((it) => UNWIND.has(it) && it !== UNWIND.entry) ?? "");
     const hasUnwound = (call: string): boolean => history.has(FAILED.of(call)) && history.position(FAILED.of(call)) < unwoundAt;
-    return history.isReplayed && this.replayed.some((it) => history.has(CANCEL.entry) || hasUnwound(it));
+    return history.isReplayed && this.replayed.some((it) => history.has(CANCEL.entry) || undoing?.failure !== undefined || hasUnwound(it));
   }
 
   private get isPermanentByUser(): boolean {
     return (this.isPermanent(this.error) && !isRefusal(this.error)) || this.chain.some((it) => this.isFinalByUser(it));
+  }
+
+  /** Returns whether this is the failure of an owned child, or of a step for which the user wants no further try. */
+  private isOfDecidedCall(error: unknown): boolean {
+    const failed = this.flow.failedSources.get(error);
+    if (failed instanceof Step) return !isRefusal(error) && (failed.plan.namesRetries || this.isPermanent(error));
+    return failed instanceof ChildTask && failed.isOwned;
   }
 
   private isPermanent(error: unknown): boolean {

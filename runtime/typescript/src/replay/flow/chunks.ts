@@ -1,6 +1,7 @@
 import { sizeOf } from "../../values/data.js";
 import type { History } from "../history/history.js";
 import type { Host } from "../host/host.js";
+import { nextLoop } from "../host/real-timers.js";
 
 const MAX_CHUNK_BYTES = 64 * 1024;
 
@@ -37,7 +38,7 @@ export class Chunks {
       if (sizeOf(whole) > MAX_CHUNK_BYTES) throw host.refuse(`a chunk has ${sizeOf(whole)} bytes, more than ${MAX_CHUNK_BYTES}; split it`);
       if (whole.length > 0) await this.history.requests.addChunk(step, whole);
     } catch {
-      await new Promise(setImmediate); // the run is over, and a loop of chunks must not starve its end
+      await new Promise(nextLoop); // the run is over, and a loop of chunks must not starve its end
     }
   }
 }

@@ -12,7 +12,8 @@ import type { Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
 import { ADDITIONS, ANNOUNCED } from "../host/entries.js";
 import { readAnnouncement } from "../host/entry-values.js";
-import { type Host, LEFT } from "../host/host.js";
+import { type Host, ignore, LEFT } from "../host/host.js";
+import { afterRealTime } from "../host/real-timers.js";
 import { runIn, stepScope } from "../host/scope.js";
 import { type Chunks, Halves } from "./chunks.js";
 import { Deadlines } from "./deadlines.js";
@@ -267,9 +268,9 @@ export class Tries {
     for (const { source, returned, timedOutAt = -Infinity } of this.working.values()) {
       const leftMillis = timedOutAt + OBEY_MILLIS - performance.now();
       if (!source.plan.hasUndo || source.stands || leftMillis <= 0) continue;
-      let timer: NodeJS.Timeout | undefined;
-      await Promise.race([Promise.allSettled([returned]), new Promise((resolve) => (timer = setTimeout(resolve, leftMillis)))]);
-      clearTimeout(timer);
+      let stopTimer = ignore;
+      await Promise.race([Promise.allSettled([returned]), new Promise<void>((resolve) => (stopTimer = afterRealTime(leftMillis, resolve)))]);
+      stopTimer();
     }
   }
 

@@ -2,6 +2,7 @@ import { type Soon, soon } from "../../values/soon.js";
 import { Cancelled } from "../../workflow/errors.js";
 import { isStep, NextSignal, type Source } from "../history/sources.js";
 import { type Host, ignore, RunEnded } from "../host/host.js";
+import { nextLoop, nextTick } from "../host/real-timers.js";
 import type { End } from "../host/run.js";
 import { type Scope, shielded } from "../host/scope.js";
 import { STOPPED } from "./cancellation.js";
@@ -18,9 +19,6 @@ const TURNS_IN_A_ROW = 256;
 /** An unwound handler that catches so many rejections does so in a loop without end. */
 const MAX_REJECTIONS = 10_000;
 
-// The fake timers of a user's test must not stop the engine.
-const nextTick = process.nextTick.bind(process);
-export const nextLoop = setImmediate;
 // Bun runs the first tick of a process before the pending microtasks, so that tick must not end a turn.
 nextTick(ignore);
 

@@ -128,6 +128,7 @@ export const UNKEPT = define("unkept:");
 export const UNKNOWN = define("unknown:");
 export const SUPPLIED = define("supplied:");
 export const KEY_STATE = define("key:");
+export const DEFECT = define("note:defect");
 export const RETRIED = define("retried:");
 export const CANCEL = define("cancel:", "event");
 export const UPGRADED = define("upgraded:");

@@ -5,6 +5,7 @@ import { Cancelled, MeshError, withCauses } from "../../workflow/errors.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
 import { UNWATCHED } from "./branch-observer.js";
 import { BEGUN, EXACT } from "./entries.js";
+import { afterRealTime } from "./real-timers.js";
 import { RunMode } from "./run-mode.js";
 import type { End, Run, StepRequest } from "./run.js";
 import { mainScope, type Owner, type Scope, scopes } from "./scope.js";
@@ -115,16 +116,14 @@ export class Host implements Owner {
   async pause(millis?: number): Promise<void> {
     this.checkGoesOn();
     const woken = new Promise<void>((resolve) => (this.wake = resolve));
-    const timer = millis === undefined ? undefined : setTimeout(this.wake, millis);
+    const stopTimer = millis === undefined ? ignore : afterRealTime(millis, this.wake);
     await woken;
-    clearTimeout(timer);
+    stopTimer();
     this.checkGoesOn();
   }
 
   later(millis: number, action: () => void): () => void {
-    if (this.run.later) return this.run.later(millis, action);
-    const timer = setTimeout(action, millis);
-    return () => clearTimeout(timer);
+    return this.run.later ? this.run.later(millis, action) : afterRealTime(millis, action);
   }
 
   /** Writes or reads the history. */
