@@ -5,7 +5,7 @@ import { z } from "zod";
 const Order = z.object({ customer: z.string(), parcels: z.int() });
 type Order = z.infer<typeof Order>;
 
-export const ORDER = kind<Order, string>("order", { payload: Order, exact: true });
+export const ORDER = kind.workflow<Order, string>("order", { payload: Order });
 
 export async function fulfil(order: Order, task: TaskContext): Promise<string> {
   const receipt = await task.step("charge", () => charge(order.customer));
