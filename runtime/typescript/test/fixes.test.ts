@@ -1,12 +1,12 @@
 /** Only a decision ends a workflow with a failure. After a defect, the task waits for a fix. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { describe, test } from "node:test";
 import { z } from "zod";
 import { dryRun } from "../src/checks/dry-replay.js";
 import { type ExactKind, kind, PermanentFailure, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
 import { execute } from "../src/replay/execution.js";
 import type { WorkflowKit } from "../src/testing/index.js";
-import { atPeer, direct, unique, until } from "./peer.js";
+import { all, atPeer, direct, unique, until } from "./peer.js";
 import { book, decline, ledgerAt, testInKit } from "./saga-kit.js";
 
 type Code = (task: SagaContext) => unknown;
@@ -54,18 +54,6 @@ for (const [name, [error, code]] of Object.entries(DEFECTS)) {
     await task.result();
     assert.deepEqual(log, []);
   });
-
-  test(`a peer keeps a workflow open after ${name}`, atPeer, async (t) => {
-    const [declared, log] = [{ ...order, name: unique() }, []];
-    let isFixed = false;
-    const worker = new Worker(direct).handle(declared, afterPayment(log, (it) => code(it, isFixed))).start();
-    t.after(() => worker.stop());
-    const task = await direct.start(declared, null);
-    await until(async () => (await task.describe()).why?.includes("a fix"));
-    isFixed = true;
-    await task.result();
-    assert.deepEqual(log, []);
-  });
 }
 
 const DECISIONS: Record<string, [Code, ExactKind?, TaskOptions?]> = {
@@ -87,24 +75,7 @@ for (const [name, [code, declared = order, options]] of Object.entries(DECISIONS
     await assert.rejects((await start(kit, log, code, declared, options)).result(), { name: "NotCompleted" });
     assert.deepEqual(log, ["pay"]);
   });
-
-  test(`a peer takes ${name} for a decision`, atPeer, async (t) => {
-    const [own, log] = [{ ...declared, name: unique() }, []];
-    const worker = new Worker(direct).handle(own, afterPayment(log, code)).start();
-    t.after(() => worker.stop());
-    await assert.rejects(direct.run(own, null, options), { name: "NotCompleted" });
-    assert.deepEqual(log, ["pay"]);
-  });
 }
-
-test("a workflow that waits with a lock waits for a fix", atPeer, async (t) => {
-  const declared = kind.workflow(unique());
-  const worker = new Worker(direct).handle(declared, (_, it) => direct.lock(unique()).then(() => it.sleep("1h"))).start();
-  t.after(() => worker.stop());
-  const task = await direct.start(declared, null);
-  await until(async () => (await task.describe()).why?.match(/a fix.*holds lock/));
-  await task.terminate();
-});
 
 testInKit("a waiting task shows the real error, takes signals, and keeps its choice under older code", async (kit, log) => {
   const task = await start(kit, log, typo);
@@ -201,6 +172,14 @@ test("the mark goes with the first report, and a decision is noted once", async 
   assert.equal(await requestsOf((_, task) => task.step("a", typo, { retries: 0 })), "note:fix note:last note:decided note:settled");
 });
 
+test("a decision shares its report with the ending, wherever a batch is full", async () => {
+  for (let bytes = 126_000; bytes < 131_000; bytes += 400) {
+    const ledger = Object.assign(ledgerAt(5), { later: () => String });
+    ledger.onWire = async () => assert.equal(ledger.requests.includes("note:decided"), ledger.has("unwind:"));
+    assert((await ledger.run(order, (_, task) => book(task, [], "pay", () => "x".repeat(bytes)).then(decline)))?.permanent);
+  }
+});
+
 test("the very first step of a marked child does not wait for the mesh", async () => {
   const claimed = { id: "t", kind: "order", token: 1, attempt: 1, notes: true, level: 5, steps: [{ name: "note:fix", value: "parent" }] };
   const run = { ...dryRun(claimed, typo, typo), work: () => 7, store: typo };
@@ -218,4 +197,40 @@ test("below level 5, a workflow sends no new note, undoes nothing after a typo, 
 test("a workflow is a preset of options", () => {
   assert.deepEqual(kind.workflow("it"), kind("it", { exact: true, waitForFix: true, undoGrace: "30s" }));
   assert.throws(() => kind("it", { waitForFix: true }), /is not exact/);
+});
+
+describe("at a peer", atPeer, () => {
+  for (const [name, [, code]] of Object.entries(DEFECTS)) {
+    test(`a peer keeps a workflow open after ${name}`, async (t) => {
+      const [declared, log] = [{ ...order, name: unique() }, []];
+      let isFixed = false;
+      const worker = new Worker(direct).handle(declared, afterPayment(log, (it) => code(it, isFixed))).start();
+      t.after(() => worker.stop());
+      const task = await direct.start(declared, null);
+      await until(async () => (await task.describe()).why?.includes("a fix"));
+      assert((await all(task.history())).some((it) => it.name === "pay"));
+      isFixed = true;
+      await task.result();
+      assert.deepEqual(log, []);
+    });
+  }
+
+  for (const [name, [code, declared = order, options]] of Object.entries(DECISIONS)) {
+    test(`a peer takes ${name} for a decision`, async (t) => {
+      const [own, log] = [{ ...declared, name: unique() }, []];
+      const worker = new Worker(direct).handle(own, afterPayment(log, code)).start();
+      t.after(() => worker.stop());
+      await assert.rejects(direct.run(own, null, options), { name: "NotCompleted" });
+      assert.deepEqual(log, ["pay"]);
+    });
+  }
+
+  test("a workflow that waits with a lock waits for a fix", async (t) => {
+    const declared = kind.workflow(unique());
+    const worker = new Worker(direct).handle(declared, (_, it) => direct.lock(unique()).then(() => it.sleep("1h"))).start();
+    t.after(() => worker.stop());
+    const task = await direct.start(declared, null);
+    await until(async () => (await task.describe()).why?.match(/a fix.*holds lock/));
+    await task.terminate();
+  });
 });

@@ -193,9 +193,7 @@ export class RemoteRun implements Run, Head {
     try {
       await this.#report("result", this.#checkLocks(report)).catch(async (refusal: unknown) => {
         if (!isInvalid(refusal)) throw refusal;
-        const steps = this.#withoutEnd(report);
-        // Finished steps must not run again when somebody retries the task.
-        if (steps.length > 0) await this.#tell("steps", { steps });
+        await this.#keepResults(this.#withoutEnd(report));
         await this.#report("result", { ...this.#refusal, error: messageOf(refusal) });
       });
       return true;
@@ -204,6 +202,13 @@ export class RemoteRun implements Run, Head {
       this.#noteFailure(error);
       return false;
     }
+  }
+
+  /** Stores the requests of a refused end, so that the next try repeats no finished step. A child or a timer may be what the mesh refuses. */
+  async #keepResults(steps: readonly StepRequest[]): Promise<void> {
+    if (steps.length === 0 || (await this.#tell("steps", { steps }))) return;
+    const start = steps.findIndex((it) => it.task ?? it.timerMillis);
+    if (start > 0) await this.#tell("steps", { steps: steps.slice(0, start) });
   }
 
   #checkLocks(report: Report): Report {

@@ -128,7 +128,8 @@ export class RunReport {
     const remedy = call === undefined ? "" : remedyFor(call, history.has(FAILED.of(call)));
     const error = (place + this.text).slice(0, MAX_ERROR - remedy.length) + remedy;
     this.undo(failure);
-    return isRefused ? { error, wrongVersion: true } : { error, permanent: false };
+    // Each try stores a removed failure again. After a wrong version, the mesh would take that for progress, and raise no alert.
+    return isRefused && (!this.hasUndone || countsAttempts(this.flow)) ? { error, wrongVersion: true } : { error, permanent: false };
   }
 
   /** A job's own error has its class even if the kind does not list that class. */

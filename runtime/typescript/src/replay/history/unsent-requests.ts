@@ -1,5 +1,5 @@
 import { type Data, field, sizeOf } from "../../values/data.js";
-import { ADDITIONS, BEGUN, CHILD, CHUNK, FIX, isByHandler, NOTE, START, WORKING } from "../host/entries.js";
+import { ADDITIONS, BEGUN, CHILD, CHUNK, DECIDED, FIX, isByHandler, NOTE, START, WORKING } from "../host/entries.js";
 import { type Host, ignore } from "../host/host.js";
 import type { End, StepRequest } from "../host/run.js";
 
@@ -61,12 +61,12 @@ function sized(requests: Unsent[]): Promise<unknown> {
   return Promise.allSettled(requests.map(async (it) => it.body));
 }
 
-/** Returns how many requests go into the next report. ADDITIONS stays with the result after it. */
+/** Returns how many requests go into the next report. ADDITIONS and DECIDED stay with the request after them. */
 function batchLength(requests: Unsent[]): number {
   let size = 0;
   const count = requests.findIndex((it, index) => (size += it.size) > BATCH_BYTES && index > 0);
   if (count < 0) return requests.length;
-  if (requests[count - 1]?.entry !== ADDITIONS) return count;
+  if (![ADDITIONS, DECIDED.entry].includes(requests[count - 1]?.entry ?? "")) return count;
   return count > 1 ? count - 1 : 2;
 }
 
