@@ -246,6 +246,8 @@ public enum Behaviour {
 
   /** A signal of a backlog keeps its place in the history. Before, outcomes can overtake it. */
   SIGNALS_IN_PLACE(LEVEL_5),
+  /** A submission can take the id of an ended task. Before, that is refused. */
+  START_AGAIN(LEVEL_5),
   /** A handler can drop the undo of a call. Before, that is refused. */
   STANDING_WORK(LEVEL_5),
   /** A task can wait for a fix. Before, it fails or is stuck after its retries. */

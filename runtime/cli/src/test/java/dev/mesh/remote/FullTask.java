@@ -2,6 +2,7 @@ package dev.mesh.remote;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
+import dev.mesh.task.json.NewTask;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -46,7 +47,7 @@ final class FullTask {
   private Object fill(String name, Type type) {
     if (type instanceof ParameterizedType it) {
       Optional<Object> value =
-          empty.contains(name)
+          empty.contains(name) || name.equals(NewTask.AGAIN) // no stored task has that
               ? Optional.empty()
               : Optional.of(fill(name, it.getActualTypeArguments()[0]));
       if (it.getRawType() == Map.class) {

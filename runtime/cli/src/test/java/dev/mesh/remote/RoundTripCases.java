@@ -306,7 +306,9 @@ abstract class RoundTripCases extends RemoteFixture {
     assertHasMetadata(other, agent().call("task_status", "id: \"%s\"".formatted(other.id())));
     String printed = node.run(0, "task", other.id());
     assertHas("\"key\":\"by-mcp-limit-0\"", printed);
-    Wire.fields(TaskMetadata.class).forEach(field -> assertHas("\n" + field + " ", printed));
+    Wire.fields(TaskMetadata.class).stream()
+        .filter(field -> !field.equals(NewTask.AGAIN))
+        .forEach(field -> assertHas("\n" + field + " ", printed));
   }
 
   private static void assertHasMetadata(Task task, JsonNode json) {

@@ -24,6 +24,7 @@ final class WorkflowRoutes {
     continueAndFail(second);
     predecessors();
     keysAndTenants();
+    reusedId();
   }
 
   private void submit(String json) {
@@ -119,6 +120,16 @@ final class WorkflowRoutes {
     JsonNode passed = report(run, "result", "'error':'old','wrongVersion':true").expect(200);
     assertEquals("queued", passed.path("status").asText());
     peer.ok("DELETE /v1/tasks/{id=f-next}");
+  }
+
+  private void reusedId() {
+    for (String request : List.of("first", "second")) {
+      String task =
+          "{'id':'reused','kind':'echo','payload':'%1$s','startAgain':'%1$s'}".formatted(request);
+      assertEquals(
+          request,
+          peer.ok("POST /v1/tasks?wait=30s&withStartAgain=true", task).path("result").asText());
+    }
   }
 
   private void keysAndTenants() {

@@ -81,6 +81,8 @@ record Failure(
         "this request has no query parameter '" + SignalFields.WITH_HEADERS)) {
       message =
           "the peer at %s knows no headers of signals; upgrade all peers to 0.6".formatted(peer);
+    } else if (message.startsWith("this request has no query parameter '" + NewTask.WITH_AGAIN)) {
+      message = "the peer at %s cannot start an id again; upgrade all peers to 0.7".formatted(peer);
     } else if (NEW_PARAMETER.matcher(message).lookingAt()
         && response.headers().firstValue(SafeForm.API_HEADER).isEmpty()) {
       message =

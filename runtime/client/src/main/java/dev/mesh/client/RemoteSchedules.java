@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
 import dev.mesh.task.json.NewTask;
+import dev.mesh.task.ledger.ArgumentChecks;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -137,6 +138,9 @@ public final class RemoteSchedules {
 
   @API(status = API.Status.INTERNAL)
   public Instant put(String name, Request request) {
+    if (request.task().hasNonNull(NewTask.AGAIN)) {
+      throw ArgumentChecks.againInSchedule(name);
+    }
     String query = TaskCalls.query(List.of(request.task()), Optional.empty());
     return read(client.put(path(name) + query, Wire.write(request)), Stored.class).next();
   }

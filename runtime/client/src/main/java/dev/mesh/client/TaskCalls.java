@@ -123,6 +123,9 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
     if (anyHas(NewTask.HEADERS, tasks)) {
       query.add(NewTask.WITH_HEADERS + "=true");
     }
+    if (tasks.stream().anyMatch(it -> it.hasNonNull(NewTask.AGAIN))) {
+      query.add(NewTask.WITH_AGAIN + "=true");
+    }
     return query.toString();
   }
 

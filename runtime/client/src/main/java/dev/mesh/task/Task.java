@@ -195,6 +195,7 @@ public record Task(
     TaskChecks.checkRange("retries", retries, 0, MAX_RETRIES);
     TaskChecks.checkDerivedIds(id, peer, relations);
     TaskChecks.checkTurns(metadata.turns(), peer, relations);
+    TaskChecks.checkAgain(id, metadata, peer, relations);
     metadata = metadata.withTrace(relations.traceparent(), relations.tracestate());
   }
 
@@ -266,6 +267,26 @@ public record Task(
 
   public Task id(String value) {
     return new Task(value, kind, payload, peer, priority, timing, relations, retries, metadata);
+  }
+
+  /**
+   * Lets the task take its id from a task of its kind that has ended. That one stays readable as
+   * {@code ID:earlier.N}. While the id is open, the option changes nothing. Each call that submits
+   * this task starts at most one. Needs feature level 5.
+   */
+  public Task again() {
+    return metadata(metadata.withStartAgain(Optional.of("")));
+  }
+
+  /**
+   * Works like {@link #again()}, but all calls with this request id together start at most one
+   * task.
+   *
+   * @param requestId 1 to 100 characters of {@code [A-Za-z0-9._-]}, such as a step's idempotency
+   *     key
+   */
+  public Task again(String requestId) {
+    return metadata(metadata.withStartAgain(Optional.of(TaskChecks.checkRequestId(requestId))));
   }
 
   public Task payload(byte[] bytes) {

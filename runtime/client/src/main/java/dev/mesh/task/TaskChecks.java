@@ -217,4 +217,21 @@ final class TaskChecks {
   static String brief(String text) {
     return text.length() <= 60 ? text : text.substring(0, 60) + "...";
   }
+
+  static String checkRequestId(String id) {
+    return checkName("the request id", id);
+  }
+
+  /** These options refer to tasks by their ids, and could take an earlier task for the new one. */
+  static void checkAgain(
+      String id, TaskMetadata metadata, Task.PeerChoice peer, Relations relations) {
+    if (metadata.startAgain().isPresent()
+        && (!relations.after().isEmpty()
+            || peer.agreement().isPresent()
+            || metadata.turns().mode().isPresent())) {
+      throw new InvalidTaskException(
+          "task '%s' cannot have 'again' with after, agree, debounce or singleton; leave that out, or choose a new id"
+              .formatted(id));
+    }
+  }
 }

@@ -3,6 +3,7 @@ package dev.mesh.task;
 import dev.mesh.wire.Wire;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.apiguardian.api.API;
 
 /**
@@ -16,6 +17,8 @@ import org.apiguardian.api.API;
  * @param tags see {@link Task#tag}. A listed or claimed task also has those that its handler has
  *     set
  * @param headers see {@link Task#header}. A child also has those of its parent
+ * @param startAgain the request id of {@link Task#again(String)}; an empty text if each call gets
+ *     its own. Only a task to submit has this field
  */
 @Wire.Sparse
 public record TaskMetadata(
@@ -23,7 +26,8 @@ public record TaskMetadata(
     Optional<String> tracestate,
     @Wire.Flat Turns turns,
     Map<String, String> tags,
-    @Wire.Name("taskHeaders") Map<String, String> headers) {
+    @Wire.Name("taskHeaders") Map<String, String> headers,
+    Optional<String> startAgain) {
 
   public static final TaskMetadata NONE =
       new TaskMetadata(Optional.empty(), Optional.empty(), Turns.NONE, Map.of(), Map.of());
@@ -33,6 +37,18 @@ public record TaskMetadata(
     tracestate = tracestate.filter(it -> !it.isEmpty());
     tags = TaskChecks.checkTags(tags);
     headers = TaskChecks.checkHeaders(headers);
+    startAgain.filter(it -> !it.isEmpty()).ifPresent(TaskChecks::checkRequestId);
+  }
+
+  /** Creates the fields of a task that leaves an ended one its id. */
+  @API(status = API.Status.INTERNAL)
+  public TaskMetadata(
+      Optional<String> traceparent,
+      Optional<String> tracestate,
+      Turns turns,
+      Map<String, String> tags,
+      Map<String, String> headers) {
+    this(traceparent, tracestate, turns, tags, headers, Optional.empty());
   }
 
   /** Creates the fields of a task without headers. */
@@ -53,22 +69,35 @@ public record TaskMetadata(
 
   /** Returns the same fields with another trace. */
   public TaskMetadata withTrace(Optional<String> parent, Optional<String> state) {
-    return new TaskMetadata(parent, state, turns, tags, headers);
+    return new TaskMetadata(parent, state, turns, tags, headers, startAgain);
   }
 
   /** Returns the same fields with other turns. */
   public TaskMetadata with(Turns other) {
-    return new TaskMetadata(traceparent, tracestate, other, tags, headers);
+    return new TaskMetadata(traceparent, tracestate, other, tags, headers, startAgain);
   }
 
   /** Returns the same fields with other tags. */
   public TaskMetadata withTags(Map<String, String> others) {
-    return new TaskMetadata(traceparent, tracestate, turns, others, headers);
+    return new TaskMetadata(traceparent, tracestate, turns, others, headers, startAgain);
   }
 
   /** Returns the same fields with other headers. */
   public TaskMetadata withHeaders(Map<String, String> others) {
-    return new TaskMetadata(traceparent, tracestate, turns, tags, others);
+    return new TaskMetadata(traceparent, tracestate, turns, tags, others, startAgain);
+  }
+
+  @API(status = API.Status.INTERNAL)
+  public TaskMetadata withStartAgain(Optional<String> requestId) {
+    return new TaskMetadata(traceparent, tracestate, turns, tags, headers, requestId);
+  }
+
+  /** Returns the fields for all tries of one call, with a new request id if the call needs one. */
+  @API(status = API.Status.INTERNAL)
+  public TaskMetadata forOneCall() {
+    return startAgain.filter(String::isEmpty).isPresent()
+        ? withStartAgain(Optional.of(UUID.randomUUID().toString()))
+        : this;
   }
 
   /** Returns the same fields without a trace. */

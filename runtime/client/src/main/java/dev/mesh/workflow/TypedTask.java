@@ -32,6 +32,16 @@ public final class TypedTask<R> {
     return with(it -> it.id(Objects.requireNonNull(id, "the task's id is null")));
   }
 
+  /** Lets the task take its id from one that has ended, see {@link Task#again()}. */
+  public TypedTask<R> again() {
+    return with(Task::again);
+  }
+
+  /** Does the same at most once for a request id, see {@link Task#again(String)}. */
+  public TypedTask<R> again(String requestId) {
+    return with(it -> it.again(Objects.requireNonNull(requestId, "the request id is null")));
+  }
+
   /** Overrides the kind's retries for this task, but not for its steps. */
   public TypedTask<R> retries(int count) {
     // A task that names no pauses and no retries leaves both to its kind.

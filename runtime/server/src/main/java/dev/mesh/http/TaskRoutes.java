@@ -78,7 +78,7 @@ final class TaskRoutes {
   List<Route> routes() {
     return List.of(
         Route.post("/v1/tasks", this::submit)
-            .taking("wait", NewTask.TAGGED, NewTask.WITH_HEADERS)
+            .taking("wait", NewTask.TAGGED, NewTask.WITH_HEADERS, NewTask.WITH_AGAIN)
             .with(Route.Trait.OWN_BODY)
             .scoped(ScopeRule.IN_HANDLER),
         Route.get("/v1/tasks/{id}", this::readOne).taking("wait").scoped(reach.reads()),

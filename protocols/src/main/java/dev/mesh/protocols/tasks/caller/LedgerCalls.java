@@ -215,9 +215,9 @@ public final class LedgerCalls {
     } else if (open.held != null && !(answer instanceof Answer.Sealed)) {
       open.held = open.held instanceof Answer.Refused ? answer : open.held; // a copy may succeed
       return false;
-    } else if (answer instanceof Answer.Refused it && it.reason() == Reason.FULL) {
+    } else if (answer instanceof Answer.Refused it && it.reason().isForNow()) {
       forget(answer.call());
-      refused.add(open.call, now);
+      refused.add(open.call, it.reason(), now);
       queuedBytes += bytesOf(open.call);
       return false;
     }

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.caller;
 
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -22,7 +23,10 @@ import java.util.stream.Stream;
 final class RefusedCalls {
   private static final long PROBE_EVERY_MILLIS = 50;
 
-  /** The calls by kind (with its tenant) and number. Signals have the empty kind. */
+  /**
+   * The calls by kind (with its tenant) and number. Signals have the empty kind, and each id that
+   * is not free yet counts as a kind.
+   */
   private final Map<String, NavigableMap<Long, Call>> byKind = new HashMap<>();
 
   /** The kinds of the probes that are under way, by their numbers. */
@@ -30,10 +34,13 @@ final class RefusedCalls {
 
   private long probeAt;
 
-  void add(Call call, long now) {
+  void add(Call call, Reason reason, long now) {
     probeAt = byKind.isEmpty() ? now + PROBE_EVERY_MILLIS : probeAt;
     probes.remove(call.number());
-    String kind = taskIn(call).map(RefusedCalls::shareOf).orElse("");
+    String kind =
+        reason == Reason.ENDING && call instanceof Call.Submit it
+            ? "/" + it.id()
+            : taskIn(call).map(RefusedCalls::shareOf).orElse("");
     byKind.computeIfAbsent(kind, any -> new TreeMap<>()).put(call.number(), call);
   }
 

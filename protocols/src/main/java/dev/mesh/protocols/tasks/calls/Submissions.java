@@ -96,6 +96,14 @@ final class Submissions {
     submitBehind(caller, call.submit(), inOrder.contains(new Sender(caller, call.previousCall())));
   }
 
+  private static Optional<Change.StartAgain> asStartAgain(Call.Submit call) {
+    return call.again().map(it -> new Change.StartAgain(call.id(), call.content(), it));
+  }
+
+  private boolean isRepeated(Change.StartAgain change) {
+    return state.reusedIds().verdictOnRepeat(change).isPresent();
+  }
+
   private boolean isSubmitted(String id) {
     return uncommitted.containsKey(id) || state.isKnown(id);
   }
@@ -103,7 +111,8 @@ final class Submissions {
   /** Only a repeated task may overtake the caller's previous one, because it changes nothing. */
   private void submitBehind(PeerId caller, Call.SubmitAfter call, boolean isInOrder) {
     String id = call.submit().id();
-    if (isInOrder || isSubmitted(id)) {
+    if (isInOrder
+        || asStartAgain(call.submit()).map(this::isRepeated).orElseGet(() -> isSubmitted(id))) {
       submit(caller, call.submit(), isInOrder);
     } else {
       String message =
@@ -132,11 +141,16 @@ final class Submissions {
     String kind = Requirement.kindOf(spec.requirement());
     long bytes = TaskRecord.bytes(call.id(), call.content());
     boolean isKnown = state.isKnown(call.id());
+    boolean addsTask = asStartAgain(call).map(state.reusedIds()::needsNewTask).orElse(!isKnown);
     Optional<Answer.Refused> refusal =
         references
             .refusal(call.content().payload())
             .map(why -> new Answer.Refused(call.number(), Reason.INVALID, why))
-            .or(() -> isKnown ? Optional.empty() : objection(call, spec, kind, bytes));
+            .or(
+                () ->
+                    addsTask
+                        ? obstacle(call).or(() -> objection(call, spec, kind, bytes))
+                        : Optional.empty());
     if (refusal.isPresent()) {
       answers.send(caller, refusal.get());
     } else {
@@ -145,6 +159,16 @@ final class Submissions {
         rememberInOrder(new Sender(caller, call.number()));
       }
     }
+  }
+
+  /** Returns why a task cannot take the id of an ended one, if it asks for that. */
+  private Optional<Answer.Refused> obstacle(Call.Submit call) {
+    return call.again()
+        .flatMap(any -> state.reusedIds().obstacle(call.id(), call.content().readKind()))
+        .map(
+            it ->
+                new Answer.Refused(
+                    call.number(), it.isTemporary() ? Reason.ENDING : Reason.CONFLICT, it.text()));
   }
 
   private void rememberInOrder(Sender call) {
@@ -240,8 +264,9 @@ final class Submissions {
         key.isEmpty()
             || (joining.merge(key.get(), 1, Integer::sum) == 1
                 && state.keys().head(key.get()).isEmpty());
+    Optional<Change.StartAgain> again = asStartAgain(call);
     Optional<Winner> winner =
-        mayStart
+        mayStart && again.isEmpty()
             ? queue.choose(
                 call.id(),
                 spec,
@@ -251,12 +276,16 @@ final class Submissions {
     shares.addUncommitted(kind, spec.tenant(), bytes);
     int stateBytes =
         key.filter(any -> mayStart).map(it -> state.keys().state(it).length()).orElse(0);
-    Draft draft = drafts.latest(Drafts.workOfAdding(call.content()) + stateBytes);
+    long movedBytes = again.isPresent() && isKnown ? state.bounds().lotBytes() : 0;
+    Draft draft = drafts.latest(Drafts.workOfAdding(call.content()) + stateBytes + movedBytes);
     Optional<WorkerId> worker = winner.map(Winner::worker);
     if (worker.isEmpty() && mayStart) {
       unplaced.merge(kind, 1, Integer::sum);
     }
-    draft.entry.add(new Change.Submit(call.id(), call.content(), worker, isNew));
+    draft.entry.add(
+        again.isPresent()
+            ? again.get()
+            : new Change.Submit(call.id(), call.content(), worker, isNew));
     if (isNew && !mayStart && call.untilEnd() && joinsBacklog(spec.serial().orElseThrow())) {
       draft.markNotUrgent();
     }
@@ -292,7 +321,11 @@ final class Submissions {
 
   private void submitted(PeerId caller, Call.Submit call, TaskSpec spec, Verdict verdict) {
     if (verdict == Verdict.CONFLICT) {
-      answers.send(caller, call.conflict());
+      answers.send(caller, conflict(call));
+    } else if (verdict == Verdict.STALE && call.again().isPresent()) {
+      inOrder.remove(new Sender(caller, call.number()));
+      submit(caller, call); // names the obstacle, unless that has gone with the end of the entry
+
     } else if (verdict == Verdict.NO_PREDECESSOR) {
       answers.refuse(caller, call, Reason.NO_PREDECESSOR, noPredecessor(call.id(), spec.after()));
     } else {
@@ -308,6 +341,19 @@ final class Submissions {
         answers.send(caller, taken(call, spec));
       }
     }
+  }
+
+  private Answer conflict(Call.Submit call) {
+    return asStartAgain(call)
+        .map(
+            it ->
+                isRepeated(it)
+                    ? "the request '%s' has asked for another task '%s' before; choose another request id"
+                        .formatted(it.requestId(), it.id())
+                    : "another task with the id '%s' is open; wait for its end, or cancel it"
+                        .formatted(it.id()))
+        .<Answer>map(it -> new Answer.Refused(call.number(), Reason.CONFLICT, it))
+        .orElseGet(call::conflict);
   }
 
   /** The answer to a debounced task is that task, because it names the one that it has replaced. */

@@ -138,6 +138,13 @@ public final class EndedTasks {
     endPageIfFull();
   }
 
+  /** Remembers the name of a request for as long as the id of a task that ends now. */
+  public void addRequest(String name, long now) {
+    addId(IdHash.of(name), false, now);
+    current.addArchived();
+    endPageIfFull();
+  }
+
   private static boolean isCompleted(TaskRecord ended) {
     return ended.end().orElseThrow().status() == Status.COMPLETED;
   }

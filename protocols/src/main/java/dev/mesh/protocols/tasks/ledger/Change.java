@@ -345,6 +345,10 @@ public sealed interface Change {
 
   // ---- from level 5 on
 
+  /** Adds a task, also in the place of an ended one, unless the request's id is known. */
+  @Code(76)
+  record StartAgain(String id, TaskContent content, String requestId) implements OfTask {}
+
   /**
    * Stops a run, and lets its task run again with more signals of its backlog.
    *

@@ -39,7 +39,7 @@ public final class LedgerEntry {
     NO_PREDECESSOR,
     /** There is no room for one more paused kind or step, or the task's limit is reached. */
     TOO_MANY,
-    /** The task has the signal of a {@link Change.Post} from an earlier call. */
+    /** An earlier call has made this {@link Change.Post} or {@link Change.StartAgain}. */
     REPEATED;
 
     /** Returns the verdict on a change that has had its effect, or else has come too late. */

@@ -415,7 +415,14 @@ public sealed interface Answer {
     /** The task's key has no room for it. Unlike {@link #FULL}, this is final. */
     KEY_FULL,
     /** The kind's share of the disk has no room for a large value. This is final, too. */
-    NO_ROOM
+    NO_ROOM,
+    /** An ended task needs its id for a little longer. Only from level 5 on. */
+    ENDING;
+
+    /** Returns whether the calling peer sends the call again until its caller gives up. */
+    public boolean isForNow() {
+      return this == FULL || this == ENDING;
+    }
   }
 
   /**

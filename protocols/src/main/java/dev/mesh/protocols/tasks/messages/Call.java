@@ -75,10 +75,23 @@ public sealed interface Call
    * Submits a task.
    *
    * @param untilEnd whether the ledger answers a second time, when the task has ended
+   * @param again the id of a request that may take the id of an ended task. It needs level 5, and
+   *     excludes {@code untilEnd}
    */
   @Code(1)
-  record Submit(long number, String id, TaskContent content, boolean untilEnd)
+  record Submit(
+      long number, String id, TaskContent content, boolean untilEnd, Optional<String> again)
       implements Call, Change {
+    public Submit(long number, String id, TaskContent content, boolean untilEnd) {
+      this(number, id, content, untilEnd, Optional.empty());
+    }
+
+    /** A late copy of a refused request could find the task ended. */
+    @Override
+    public boolean needsSeal() {
+      return again.isPresent();
+    }
+
     /** Returns the refusal of this task because its id is in use. */
     public Answer conflict() {
       String message = "another task already has the id '" + id + "'; choose another id";
@@ -93,6 +106,11 @@ public sealed interface Call
   @Code(33)
   record SubmitAfter(Submit submit, String previous) implements Call, Change {
     @Override
+    public boolean needsSeal() {
+      return submit.needsSeal();
+    }
+
+    @Override
     public long number() {
       return submit.number();
     }
@@ -105,6 +123,11 @@ public sealed interface Call
    */
   @Code(49)
   record SubmitAfterCall(SubmitAfter submit, long previousCall) implements Call, Change {
+    @Override
+    public boolean needsSeal() {
+      return submit.needsSeal();
+    }
+
     @Override
     public long number() {
       return submit.number();

@@ -56,6 +56,9 @@ public final class TaskCodec {
   /** The prefix of the name in a brief {@link ContentCall.Signal}. No signal begins with it. */
   private static final String BRIEF = "+";
 
+  /** Stands for the flag of a {@link Call.Submit} if the id of a request follows. */
+  private static final int AGAIN = 2;
+
   /** The flags for the optional parts of a worker's report. */
   private static final int HAS_BID = 1;
 
@@ -82,6 +85,10 @@ public final class TaskCodec {
   private static Family<Call> calls() {
     Forms forms =
         new Forms()
+            .with(
+                Call.Submit.class,
+                (it, out) -> writeFields(it, out.i64(it.number())),
+                in -> readSubmit(in.i64(), in))
             .with(Call.SubmitAfterCall.class, TaskCodec::write, TaskCodec::readSubmitAfterCall)
             .with(ContentCall.Signal.class, TaskCodec::write, TaskCodec::readSignal)
             .with(WorkerCall.ListReady.class, TaskCodec::write, TaskCodec::readListReady)
@@ -89,16 +96,29 @@ public final class TaskCodec {
     return new Family<>(Call.class, forms, code -> unknown("call", code));
   }
 
+  private static void writeFields(Call.Submit call, BinaryWriter out) {
+    call.content().writeTo(out.text(call.id()));
+    call.again().ifPresentOrElse(it -> out.u8(AGAIN).text(it), () -> out.flag(call.untilEnd()));
+  }
+
+  private static Call.Submit readSubmit(long number, BinaryReader in) {
+    String id = in.text();
+    TaskContent content = TaskContent.readFrom(in);
+    int flag = in.u8();
+    return flag == AGAIN
+        ? new Call.Submit(number, id, content, false, Optional.of(in.text()))
+        : new Call.Submit(number, id, content, flag != 0);
+  }
+
   private static void write(Call.SubmitAfterCall call, BinaryWriter out) {
-    Call.Submit submit = call.submit().submit();
-    submit.content().writeTo(out.i64(call.number()).i64(call.previousCall()).text(submit.id()));
-    out.flag(submit.untilEnd()).text(call.submit().previous());
+    writeFields(call.submit().submit(), out.i64(call.number()).i64(call.previousCall()));
+    out.text(call.submit().previous());
   }
 
   private static Call.SubmitAfterCall readSubmitAfterCall(BinaryReader in) {
     long number = in.i64();
     long previousCall = in.i64();
-    Call.Submit submit = new Call.Submit(number, in.text(), TaskContent.readFrom(in), in.flag());
+    Call.Submit submit = readSubmit(number, in);
     return new Call.SubmitAfterCall(new Call.SubmitAfter(submit, in.text()), previousCall);
   }
 

@@ -65,7 +65,7 @@ public final class LedgerImport {
   }
 
   private void removeFailed(String id) {
-    state.find(id).ifPresent(state.tasks::removeFailed);
+    state.find(id).ifPresent(it -> state.tasks.removeFailed(it, /* keepsStreams= */ false));
   }
 
   /** Stores what has gathered in the heap, if that is much. */

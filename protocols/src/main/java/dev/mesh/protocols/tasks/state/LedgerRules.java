@@ -32,6 +32,7 @@ import dev.mesh.protocols.tasks.workflows.FixWaits;
 import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
+import dev.mesh.protocols.tasks.workflows.ReusedIds;
 import dev.mesh.protocols.tasks.workflows.Signals;
 import dev.mesh.protocols.tasks.workflows.Stops;
 import java.util.List;
@@ -59,6 +60,7 @@ import java.util.function.UnaryOperator;
  *   <tr><td>any, if exact</td><td>{@link Stops}</td><td>stopping, or stuck</td></tr>
  *   <tr><td>any</td><td>{@link Repairs}</td><td>waiting, the same, or unknown</td></tr>
  *   <tr><td>unknown, ended on a page</td><td>{@link Signals#queueOrStart}, {@link NextTasks}</td><td>waiting</td></tr>
+ *   <tr><td>unknown, failed, ended on a page</td><td>{@link ReusedIds#start}</td><td>waiting</td></tr>
  * </table>
  *
  * <p>The guarantees for tasks are enforced here:
@@ -88,6 +90,7 @@ final class LedgerRules {
     return new RuleTable()
         // a task's way
         .on(Change.Submit.class, it -> submit(it, this::awarded))
+        .on(Change.StartAgain.class, state.reusedIds()::start)
         .on(Change.Award.class, this::award)
         .on(Change.Started.class, this::started)
         .on(Change.End.class, this::end)
@@ -681,7 +684,7 @@ final class LedgerRules {
         tasks
             .find(change.id())
             .filter(it -> it.record().isFailedOrStuck() && it.record().order() == change.order());
-    task.ifPresent(tasks::removeFailed);
+    task.ifPresent(it -> tasks.removeFailed(it, /* keepsStreams= */ false));
     task.ifPresent(state.failures::dropped);
     return doneIf(task.isPresent());
   }

@@ -66,6 +66,7 @@ import dev.mesh.protocols.tasks.workflows.OwedEnds;
 import dev.mesh.protocols.tasks.workflows.OwnIds;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
+import dev.mesh.protocols.tasks.workflows.ReusedIds;
 import dev.mesh.protocols.tasks.workflows.SignalWindows;
 import dev.mesh.protocols.tasks.workflows.Signals;
 import dev.mesh.protocols.tasks.workflows.Stops;
@@ -143,6 +144,7 @@ public final class LedgerState {
   final SharedResults shared;
   final Children children;
   final NextTasks nextTasks;
+  private final ReusedIds reusedIds;
   final Workflows workflows;
   final Cleanups cleanups;
   final Stops stops;
@@ -249,6 +251,7 @@ public final class LedgerState {
     windows = rules.windows;
     exactKinds = rules.exactKinds;
     nextTasks = rules.nextTasks;
+    reusedIds = rules.reusedIds;
     cleanups = rules.cleanups;
     stops = rules.stops;
     earlyStops = rules.earlyStops;
@@ -449,6 +452,10 @@ public final class LedgerState {
 
   public Lanes lanes() {
     return lanes;
+  }
+
+  public ReusedIds reusedIds() {
+    return reusedIds;
   }
 
   public KeptTasks kept() {

@@ -150,7 +150,9 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
   }
 
   private static Answer ended(Call call, TaskRecord task) {
-    if (call instanceof Call.Submit submit && !task.content().mayBeRepeatedBy(submit.content())) {
+    if (call instanceof Call.Submit submit
+        && submit.again().isEmpty()
+        && !task.content().mayBeRepeatedBy(submit.content())) {
       return submit.conflict();
     }
     return found(call, TaskView.of(task));

@@ -210,7 +210,7 @@ final class StoredTasks implements TaskStore {
   }
 
   @Override
-  public void removeFailed(TaskRow failed) {
+  public void removeFailed(TaskRow failed, boolean keepsStreams) {
     table.remove(failed);
     state.dependencies.forget(failed);
     state.children.forget(failed);
@@ -219,6 +219,8 @@ final class StoredTasks implements TaskStore {
     state.kinds.remove(failed.kind(), failed.record());
     state.attachments.removed(failed);
     state.blockedHeads.removed(failed);
-    state.attachments.streams().of(failed.id()).forEach(EventLog::delete);
+    if (!keepsStreams) {
+      state.attachments.streams().of(failed.id()).forEach(EventLog::delete);
+    }
   }
 }

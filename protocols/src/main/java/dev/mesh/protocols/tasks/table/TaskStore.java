@@ -48,5 +48,5 @@ public interface TaskStore {
   void replaceKept(TaskRow before, TaskRow after);
 
   /** Removes a failed task for good. */
-  void removeFailed(TaskRow failed);
+  void removeFailed(TaskRow failed, boolean keepsStreams);
 }

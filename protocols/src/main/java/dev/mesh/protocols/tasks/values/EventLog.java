@@ -258,6 +258,18 @@ public final class EventLog {
     store();
   }
 
+  /** Gives the log to another task, which must have none of this channel. */
+  public void giveTo(String id) {
+    Key target = Streams.keyOf(Table.STREAM_BLOCKS, id, channel);
+    for (Row block :
+        all.rows.first(blocks.plus(first), blocks.plus(latestBlock + 1), Integer.MAX_VALUE)) {
+      all.rows.put(target.plus(block.key().partsAfter(blocks).i64()), block.value());
+      all.rows.delete(block.key());
+    }
+    all.rows.put(Streams.keyOf(Table.STREAMS, id, channel), all.rows.get(headKey).orElseThrow());
+    all.rows.delete(headKey);
+  }
+
   public void delete() {
     all.rows
         .first(blocks.plus(first), blocks.plus(latestBlock + 1), Integer.MAX_VALUE)

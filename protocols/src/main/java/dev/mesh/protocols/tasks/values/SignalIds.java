@@ -82,6 +82,16 @@ public final class SignalIds {
     table.store();
   }
 
+  /** Remembers an id that no history has, for an open task. */
+  public void add(String task, String kind, String name, int checksum) {
+    EventLog table = streams.open(task, Channel.IDS, kind);
+    IdHash hash = IdHash.of(name);
+    List<Known> ids = read(table, bucketOf(hash));
+    ids.add(new Known(hash.low(), checksum, (int) table.nextNumber()));
+    write(table, bucketOf(hash), ids);
+    table.store();
+  }
+
   private static long bucketOf(IdHash hash) {
     return 1L + Math.floorMod(hash.high(), BUCKETS);
   }

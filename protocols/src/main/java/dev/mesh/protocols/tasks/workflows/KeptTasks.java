@@ -22,6 +22,7 @@ import dev.mesh.protocols.tasks.values.EventLog;
 import dev.mesh.protocols.tasks.values.Retentions;
 import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.values.Space;
+import dev.mesh.protocols.tasks.values.Streams;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -158,13 +159,30 @@ public final class KeptTasks {
   /**
    * Works like {@link #keepEarlier} for an ended task, and frees its id. The task stays in its
    * group, and its streams stay under the id. A notification that is still under way stays, too.
+   *
+   * @return the new id of the task
    */
-  void moveAside(TaskRecord task) {
+  String moveAside(TaskRecord task) {
     List<String> companions =
         companionsOf(task.id()).stream().filter(it -> ownObstacle(it).isEmpty()).toList();
-    keepUnderFreeId(task);
+    // A group has counted the failure, and must not list a cancelled task for it.
+    String earlier = task.isFailedOrStuck() ? keepEarlier(task) : keepUnderFreeId(task);
     deleteOne(task.id(), /* keepsStreams= */ true);
     companions.forEach(it -> deleteOne(it, false));
+    return earlier;
+  }
+
+  /** Lets the chunks under an id follow the task that was moved aside. */
+  void moveChunks(String id, String earlier) {
+    Optional<EventLog> chunks = attachments.streams().find(id, Streams.Channel.CHUNKS);
+    if (chunks.isPresent()) {
+      Archive.Entry kept = archive.find(earlier).orElseThrow();
+      entry.charge(chunks.get().bytes());
+      chunks.get().giveTo(earlier);
+      TaskRow task = rowOf(kept);
+      attachments.space().remove(task.kind(), shelfOf(kept), earlier, kept.at());
+      attachments.space().put(task.kind(), shelfOf(kept), attachments.itemOf(task));
+    }
   }
 
   /** Keeps the ended clean-up and notification of a forgotten task under other ids. */
@@ -359,20 +377,9 @@ public final class KeptTasks {
   /** Returns why a signal can neither reach a task of this kind nor start one. */
   public Optional<String> obstacleToStart(String id, String kind) {
     Optional<TaskRecord> task = tasks.findRecord(id);
-    Optional<String> failed =
-        Stream.of(id, Cleanups.idFor(id))
-            .filter(
-                it -> tasks.findBrief(it).filter(row -> row.record().isFailedOrStuck()).isPresent())
-            .findFirst();
-    if (task.filter(it -> !it.content().readKind().equals(kind)).isPresent()) {
-      return Optional.of(
-          "task '"
-              + id
-              + "' is of the kind '"
-              + task.get().content().readKind()
-              + "', not '"
-              + kind
-              + "'; choose another id");
+    Optional<String> otherKind = task.flatMap(it -> otherKind(it, kind));
+    if (otherKind.isPresent()) {
+      return otherKind;
     } else if (task.filter(TaskRecord::isOpen).isPresent()) {
       return task.filter(TaskRecord::isStopping)
           .map(
@@ -380,13 +387,26 @@ public final class KeptTasks {
                   "task '%s' is stopping, and would leave the signal unread; send it again when the task has ended"
                       .formatted(id));
     }
-    return failed
+    return failureOf(id).or(() -> failureOf(Cleanups.idFor(id))).or(() -> obstacleToDelete(id));
+  }
+
+  static Optional<String> otherKind(TaskRecord task, String wanted) {
+    return Optional.of(task.content().readKind())
+        .filter(it -> !it.equals(wanted))
         .map(
             it ->
-                "task '"
-                    + it
-                    + "' has failed, and a new start would lose its history; retry or delete it first")
-        .or(() -> obstacleToDelete(id));
+                "task '%s' is of the kind '%s', not '%s'; choose another id"
+                    .formatted(task.id(), it, wanted));
+  }
+
+  Optional<String> failureOf(String id) {
+    return tasks
+        .findBrief(id)
+        .filter(it -> it.record().isFailedOrStuck())
+        .map(
+            any ->
+                "task '%s' has failed, and a new start would lose its history; retry or delete it first"
+                    .formatted(id));
   }
 
   // ---- removing
@@ -420,7 +440,7 @@ public final class KeptTasks {
   }
 
   private void deleteOne(String id, boolean keepsStreams) {
-    tasks.find(id).ifPresent(tasks::removeFailed);
+    tasks.find(id).ifPresent(it -> tasks.removeFailed(it, keepsStreams));
     archive.find(id).ifPresent(this::remove);
     removeFromPage(id);
     endedTasks.freeId(id, entry.steady());

@@ -58,10 +58,11 @@ public final class NextTasks {
   }
 
   /**
-   * Starts a task with one signal. There must be no {@link KeptTasks#obstacleToStart}.
+   * Starts a task. There must be no {@link KeptTasks#obstacleToDelete}.
    *
    * @param known the ended task with this id
-   * @param pair the id of the signal, and the signal
+   * @param pair the id of a signal, and that signal. Without these, the task continues no
+   *     conversation, so its stream begins empty
    */
   void start(String id, Optional<TaskRecord> known, TaskContent content, List<HistoryEntry> pair) {
     Optional<TaskRecord> cleanup = known.flatMap(rules.signals::cleanupOf);
@@ -70,7 +71,10 @@ public final class NextTasks {
       entry.charge(attachments.replies().takeOver(cleanup.get().id(), id, content.readKind()));
     }
     if (known.isPresent() && entry.has(Behaviour.EARLIER_TASKS)) {
-      rules.kept.moveAside(known.get());
+      String earlier = rules.kept.moveAside(known.get());
+      if (pair.isEmpty()) {
+        rules.kept.moveChunks(id, earlier);
+      }
     } else {
       if (entry.has(Behaviour.EARLIER_TASKS)) {
         rules.kept.keepCompanions(id);

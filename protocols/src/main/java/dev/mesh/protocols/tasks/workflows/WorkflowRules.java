@@ -28,6 +28,7 @@ public final class WorkflowRules {
   public final Signals signals;
   public final SignalWindows windows;
   public final NextTasks nextTasks;
+  public final ReusedIds reusedIds;
   public final Cleanups cleanups;
   public final Stops stops;
   public final EarlyStops earlyStops;
@@ -71,6 +72,7 @@ public final class WorkflowRules {
     signals = new Signals(this, entry, bounds, tasks, attachments);
     windows = new SignalWindows(entry, tasks, attachments.backlogs());
     nextTasks = new NextTasks(this, entry, bounds, rows, tasks, attachments);
+    reusedIds = new ReusedIds(this, entry, tasks, ended, attachments);
     cleanups = new Cleanups(this, entry, tasks, ended, shared);
     stops = new Stops(this, entry, tasks);
     earlyStops = new EarlyStops(this, entry, tasks);

@@ -56,6 +56,9 @@ final class AnswerChecks {
 
   void check(Call call, Answer answer) {
     world.coverage.add(answer.getClass());
+    if (call instanceof Call.Submit it && it.again().isPresent()) {
+      new ReusedIdChecks(world, ledger).checkAnswer(it, answer);
+    }
     if (answer instanceof Answer.Found it) {
       checkFound(call, it.task().record());
     } else if (answer instanceof Answer.Taken && call instanceof Call.Submit it) {

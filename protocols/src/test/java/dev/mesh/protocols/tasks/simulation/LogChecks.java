@@ -281,6 +281,7 @@ final class LogChecks implements LedgerEntry.Applier {
     on(Change.Signal.class, it -> signal(it.id(), it.signal(), Optional.empty()));
     on(Change.QueueSignal.class, it -> signal(it.id(), it.signal(), Optional.of(it.signalId())));
     on(Change.SignalOrStart.class, this::signalOrStart);
+    on(Change.StartAgain.class, it -> new ReusedIdChecks(world, ledger).follow(it, verdict));
     on(Change.RepairTask.class, this::repair);
     on(Change.PutPiece.class, this::putPiece);
     on(

@@ -44,6 +44,9 @@ final class Model {
 
   final Set<String> repairs = new HashSet<>();
 
+  /** The requests to start an id again that have counted. */
+  final Set<String> requests = new HashSet<>();
+
   /** The proxies of the children with keys, by the ids of these children. */
   final Map<String, ModelTask> proxies = new HashMap<>();
 

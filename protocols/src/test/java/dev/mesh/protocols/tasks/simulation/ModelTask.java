@@ -198,6 +198,9 @@ final class ModelTask {
   /** The task that these signals start; null if there is none. */
   TaskContent next;
 
+  /** The requests to start this id again that the ledger must know, with their digests. */
+  final Map<String, Long> requests = new HashMap<>();
+
   final Map<String, String> tags;
 
   /** The tags that a repair leaves: those of the submission, and of earlier generations. */

@@ -163,6 +163,11 @@ record Scenario(
     return hasLittleRoomForEnded() && highestLevel >= Build.LEVEL_4 && faultMillis % 3 == 0;
   }
 
+  /** Returns whether callers start ids again. */
+  boolean reusesIds() {
+    return highestLevel >= Build.LEVEL_5 && faultMillis / 11 % 3 == 0;
+  }
+
   boolean has(Feature feature) {
     return features.contains(feature);
   }

@@ -135,9 +135,12 @@ final class SignalChecks {
         .anyMatch(it -> !world.model.withId(it).isEmpty());
   }
 
-  private void start(
+  /** Follows a start under an id that an ended task may have. Only a signal continues its text. */
+  void start(
       String id, TaskContent content, Optional<ModelTask> old, List<ModelTask.Signal> first) {
-    assertFalse(old.filter(ModelTask::isFailed).isPresent(), () -> "a signal replaces " + old);
+    assertFalse(
+        !first.isEmpty() && old.filter(ModelTask::isFailed).isPresent(),
+        () -> "a signal replaces " + old);
     boolean isWhole = old.filter(this::isWhole).isPresent();
     old.flatMap(this::cleanupOf)
         .filter(it -> ledger.isAtLevel4() && !it.isDeleted)
@@ -167,6 +170,13 @@ final class SignalChecks {
                       (isWhole && ended.received.contains(it) && !unusedOf(ended).contains(it))
                           || ledger.knowsSignal(id, "sent:" + it.name() + ":" + it.id().get()))
               .forEach(task.received::add);
+          if (isWhole) {
+            task.requests.putAll(ended.requests);
+          }
+          if (first.isEmpty()) {
+            task.stream.replies.addAll(ended.stream.replies);
+            return;
+          }
           task.stream = ended.stream;
           task.stream.startAfresh(
               ended.award == null ? 0 : ended.award.token,

@@ -121,6 +121,10 @@ final class SimulatedLedger {
     return observer.hasWorkLeft();
   }
 
+  boolean isAtLevel5() {
+    return highestLevel >= 5;
+  }
+
   boolean isAtLevel4() {
     return highestLevel >= 4;
   }

@@ -9,7 +9,6 @@ import dev.mesh.protocols.tasks.caller.CallQueues;
 import dev.mesh.protocols.tasks.caller.KnownLeader;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
@@ -179,7 +178,7 @@ final class SimulatedPeer {
       if (answer instanceof Answer.Delivered it) {
         world.ledgers.forEach(sender -> sender.delivered(ledger, it));
       } else {
-        if (answer instanceof Answer.Refused it && it.reason() == Reason.FULL) {
+        if (answer instanceof Answer.Refused it && it.reason().isForNow()) {
           world.callers.refusedForNow(it);
         }
         calls.answered(ledger.id.number(), answer, world.now());

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -36,6 +38,9 @@ final class Submitters {
 
   /** The ids that callers have used more than once. */
   private final Set<String> reused = new HashSet<>();
+
+  /** The requests to start an id again, which may be repeated. */
+  private final List<Plan> requests = new ArrayList<>();
 
   private int others;
 
@@ -99,6 +104,25 @@ final class Submitters {
     }
   }
 
+  /**
+   * Asks for a new task under any id, or repeats such a request, now and then with another task.
+   */
+  void startAgain() {
+    if (!world.ledgers.stream().allMatch(SimulatedLedger::isAtLevel5)) {
+      return;
+    }
+    boolean repeats = !requests.isEmpty() && draws.chance(35);
+    if (!repeats) {
+      requests.add(planForSignal());
+    }
+    int number = repeats ? draws.below(requests.size()) : requests.size() - 1;
+    Plan plan = draws.chance(90) ? requests.get(number) : plans.root(requests.get(number).root);
+    if (plan.spec.after().isEmpty()
+        && plan.spec.serial().filter(it -> it.mode() != Serial.Mode.QUEUE).isEmpty()) {
+      submit(world.anyPeer(), plans.rootId(plan.root), plan, Optional.of("request" + number));
+    }
+  }
+
   /** Returns the plan of a task that a signal may start; mostly its id is used already. */
   Plan planForSignal() {
     int root = roots.isEmpty() || draws.chance(25) ? plans.nextRoot(40) : draws.below(roots.size());
@@ -114,6 +138,10 @@ final class Submitters {
   }
 
   private void submit(SimulatedPeer peer, String id, Plan plan) {
+    submit(peer, id, plan, Optional.empty());
+  }
+
+  private void submit(SimulatedPeer peer, String id, Plan plan, Optional<String> again) {
     TaskContent content = plan.content();
     String caller = peer.id + "/" + peer.incarnation();
     Consumer<Answer> then =
@@ -136,7 +164,9 @@ final class Submitters {
             world.callers.call(
                 peer,
                 world.ledgerOf(id),
-                number -> new Call.Submit(number, id, content, draws.chance(50)),
+                number ->
+                    new Call.Submit(
+                        number, id, content, again.isEmpty() && draws.chance(50), again),
                 then));
   }
 

@@ -47,6 +47,9 @@ final class Workload {
     if (world.scenario.hasTeam()) {
       possible.add(operator::setTeam);
     }
+    if (world.scenario.reusesIds()) {
+      possible.addAll(Collections.nCopies(4, submitters::startAgain));
+    }
     add(Feature.RETENTIONS, operator::setRetention);
     add(Feature.REPAIRS, operator::repairAny);
     add(Feature.REPAIRS, operator::repairAny);

@@ -70,6 +70,14 @@ public final class SubmitCommand implements Callable<Integer> {
               + " random.")
   private String id;
 
+  @Option(names = "--again", description = "Start a new task if the one with this --id has ended.")
+  private boolean again;
+
+  @Option(
+      names = "--request-id",
+      description = "With --again: sending the same id again has no effect. Default: random.")
+  private String requestId;
+
   @Option(
       names = "--capabilities",
       split = ",",
@@ -174,7 +182,10 @@ public final class SubmitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (signal != null || signalId != null) {
+    if (again ? id == null || "".equals(requestId) : requestId != null) {
+      throw CliException.wrongUsage(
+          "--again needs --id, and --request-id needs --again and a value; add what is missing");
+    } else if (signal != null || signalId != null) {
       return signalOrStart();
     } else if (wait != null) {
       return WaitForEnd.submitAndPrint(mesh, task(), wait);
@@ -189,8 +200,10 @@ public final class SubmitCommand implements Callable<Integer> {
         .ifPresent(it -> mesh.console().report("mesh: the task is dropped in favour of " + it));
     if (answer.value().status() == TaskStatus.QUEUED) {
       warnIfUnhandled(tasks, answer.value().id());
-    } else if (accepted.status() == TaskStatus.COMPLETED) {
-      mesh.console().report("mesh: the task has completed already; give a new --id to run another");
+    } else if (accepted.status() == TaskStatus.COMPLETED && !again) {
+      mesh.console()
+          .report(
+              "mesh: the task has completed already; give a new --id to run another, or add --again");
     }
     return ExitCode.DONE;
   }
@@ -265,7 +278,11 @@ public final class SubmitCommand implements Callable<Integer> {
             Optional.ofNullable(group),
             Optional.ofNullable(agree).map(SubmitCommand::agreement),
             Optional.ofNullable(notify).map(it -> JsonFields.url("notify", it)),
-            tags.toMetadata().with(turns.toTurns())));
+            tags.toMetadata()
+                .with(turns.toTurns())
+                .withStartAgain(
+                    again ? Optional.of(requestId == null ? "" : requestId) : Optional.empty())
+                .forOneCall()));
   }
 
   /** A peer of 0.3 refuses such an id, and so does not run a keyed task out of its order. */

@@ -41,7 +41,8 @@ public final class ForeignFields {
    */
   private static final Set<String> LATER =
       Stream.concat(
-              Wire.fields(Turns.class).stream(), Stream.of("tags", NewTask.HEADERS, "payloadTypes"))
+              Wire.fields(Turns.class).stream(),
+              Stream.of("tags", NewTask.HEADERS, NewTask.AGAIN, "payloadTypes"))
           .collect(Collectors.toUnmodifiableSet());
 
   private static final Set<String> RELEASED =
@@ -212,7 +213,9 @@ public final class ForeignFields {
         .or(
             () ->
                 LATER.stream()
-                    .filter(it -> it.replaceFirst("^(serial|fair|task)", "").equalsIgnoreCase(name))
+                    .filter(
+                        it ->
+                            it.replaceFirst("^(serial|fair|task|start)", "").equalsIgnoreCase(name))
                     .findAny());
   }
 
@@ -262,6 +265,8 @@ public final class ForeignFields {
       case "tags", NewTask.HEADERS ->
           value.isObject() && value.valueStream().allMatch(JsonNode::isTextual);
       case "fairWeight" -> value.isIntegralNumber();
+      case NewTask.AGAIN -> true; // an ignored value would return the earlier result
+
       case "payloadTypes" -> TypeNotes.isValid(value.asText());
       default -> value.isTextual();
     };

@@ -60,7 +60,15 @@ public record NewTask(
    */
   public static final String WITH_HEADERS = "withHeaders";
 
-  /** Writes a task with its id. Leaves out the fields that have their default. */
+  public static final String AGAIN = "startAgain";
+
+  /**
+   * A query parameter that makes peers of 0.6 refuse a request, in which they would ignore {@link
+   * #AGAIN}.
+   */
+  public static final String WITH_AGAIN = "withStartAgain";
+
+  /** Writes a task with its id, for one call. Leaves out the fields that have their default. */
   public static ObjectNode write(Task task) {
     Task.PeerChoice peer = task.peer();
     if (!peer.avoided().isEmpty()) {
@@ -88,7 +96,7 @@ public record NewTask(
             relations.group(),
             peer.agreement(),
             relations.notifyUrl(),
-            task.metadata()));
+            task.metadata().forOneCall()));
   }
 
   /** Writes a child or the task of a schedule, whose id the mesh chooses. */

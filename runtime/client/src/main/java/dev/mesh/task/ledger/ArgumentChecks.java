@@ -18,6 +18,11 @@ public final class ArgumentChecks {
   private ArgumentChecks() {}
 
   public static Optional<TasksException> obstacleToStart(Task task) {
+    if (task.metadata().startAgain().isPresent()) {
+      return Optional.of(
+          new InvalidTaskException(
+              "a signal starts task '%s' again by itself; leave out 'again'".formatted(task.id())));
+    }
     boolean isPlain =
         task.relations().after().isEmpty()
             && task.relations().notifyUrl().isEmpty()
@@ -29,6 +34,12 @@ public final class ArgumentChecks {
             new InvalidTaskException(
                 "a signal cannot start task '%s', which has after, notify, agree, debounce or singleton; leave that out, or submit the task first"
                     .formatted(task.id())));
+  }
+
+  /** Returns the refusal of a schedule whose task has {@link Task#again()}. */
+  public static InvalidTaskException againInSchedule(String name) {
+    return new InvalidTaskException(
+        "each task of schedule '%s' gets a new id; leave out 'again'".formatted(name));
   }
 
   /** Returns the ledger's form of a repair, or throws if the repair is invalid. */

@@ -25,7 +25,8 @@ public final class LedgerRefusals {
       case CONFLICT -> new TasksException(Code.CONFLICT, refused.message());
       case GONE -> new TasksException(Code.GONE, refused.message());
       case NO_ROOM -> new TasksException.NoRoom(refused.message());
-      case FULL, KEY_FULL, OVERTAKEN -> new TasksException(Code.TOO_MUCH, refused.message());
+      case FULL, ENDING, KEY_FULL, OVERTAKEN ->
+          new TasksException(Code.TOO_MUCH, refused.message());
     };
   }
 }

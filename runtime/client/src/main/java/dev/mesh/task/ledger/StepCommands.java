@@ -41,6 +41,12 @@ public record StepCommands(Function<Task, Optional<TasksException>> refusal, Int
   }
 
   private StepCommand of(String parent, StepRequest.Child child) {
+    if (child.task().metadata().startAgain().isPresent()) {
+      return new StepCommand.RefuseChild(
+          child.name(),
+          child.check(),
+          "a child cannot have 'again'; start that task in a step, with the step's idempotency key as the request id");
+    }
     try {
       // This id serves only the checks, which put the key before it. The ledger chooses the true
       // one.

@@ -59,7 +59,7 @@ final class PendingCalls {
   /** Notes that the ledger has no room for a task yet. The call stays pending. */
   void refusedForNow(Answer.Refused refused) {
     TaskCall call = calls.get(refused.call());
-    if (call != null && refused.reason() == Answer.Reason.FULL) {
+    if (call != null && refused.reason().isForNow()) {
       call.refusedForNow(refused.message());
     }
   }

@@ -96,7 +96,7 @@ final class SubmitCalls {
     }
     String id = task.id();
     CompletionStage<Answer> end =
-        notification(task).isEmpty()
+        notification(task).isEmpty() && task.metadata().startAgain().isEmpty()
             ? open(task, true, Optional.empty())
             : enqueueNow(task).thenCompose(submitted -> awaitEnd(id));
     return end.thenCompose(answer -> values.shown(TaskViews.found(answer)))
@@ -134,6 +134,7 @@ final class SubmitCalls {
     if (wait.isZero()
         || !task.relations().after().isEmpty()
         || task.relations().notifyUrl().isPresent()
+        || task.metadata().startAgain().isPresent()
         || values.batches().isBusy()
         || values.delays(task.id(), List.of(), task.payload())
         || refusal(task).isPresent()) {
@@ -311,21 +312,25 @@ final class SubmitCalls {
 
   private CompletionStage<Answer> open(
       Task task, Optional<Trace> trace, boolean untilEnd, Optional<Duration> limit) {
-    return send(task.id(), TaskContents.of(task, trace), untilEnd, limit)
+    return send(task, TaskContents.of(task, trace), untilEnd, limit)
         .thenCompose(
             answer ->
                 answer instanceof Refused it && it.reason() == Answer.Reason.CONFLICT
                     ? RepeatedPayloads.find(ledgers, task)
                         .thenCompose(
                             old ->
-                                old.map(same -> send(task.id(), same, untilEnd, limit))
+                                old.map(same -> send(task, same, untilEnd, limit))
                                     .orElse(CompletableFuture.completedStage(answer)))
                     : CompletableFuture.completedStage(answer));
   }
 
   private CompletionStage<Answer> send(
-      String id, TaskContent content, boolean untilEnd, Optional<Duration> limit) {
+      Task task, TaskContent content, boolean untilEnd, Optional<Duration> limit) {
+    String id = task.id();
+    Optional<String> again = task.metadata().forOneCall().startAgain();
     return ledgers.open(
-        ledgers.ledgerOf(id), number -> new Call.Submit(number, id, content, untilEnd), limit);
+        ledgers.ledgerOf(id),
+        number -> new Call.Submit(number, id, content, untilEnd, again),
+        limit);
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.task.schedule;
 
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
+import dev.mesh.task.ledger.ArgumentChecks;
 import dev.mesh.task.schedule.rules.Times;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -52,7 +53,9 @@ public record Schedule(
   public Schedule {
     Task.checkSchedule(name);
     Times.parse(when, zone);
-    if (task.timing().notBefore().isPresent() || !task.relations().after().isEmpty()) {
+    if (task.metadata().startAgain().isPresent()) {
+      throw ArgumentChecks.againInSchedule(name);
+    } else if (task.timing().notBefore().isPresent() || !task.relations().after().isEmpty()) {
       throw new InvalidTaskException(
           "the task of schedule '%s' starts at the times of the schedule; leave out notBefore and after"
               .formatted(name));

@@ -90,6 +90,11 @@ public record TaskSettings(
         sizeRefusal("the payload of task", task.id(), task.payload(), level);
     if (tooLarge.isPresent()) {
       return tooLarge;
+    } else if (!Behaviour.START_AGAIN.isAt(level) && task.metadata().startAgain().isPresent()) {
+      return Optional.of(
+          new InvalidTaskException(
+              "task '%s' has 'again', which needs feature level %d, and the mesh is at level %d; finish the upgrade first, so that all peers have 0.7"
+                  .formatted(task.id(), Behaviour.START_AGAIN.level(), level)));
     } else if (!Behaviour.HEADERS.isAt(level) && !task.metadata().headers().isEmpty()) {
       return Optional.of(
           new InvalidTaskException(

@@ -127,7 +127,10 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
     TaskMetadata own = task.metadata();
     TaskMetadata old =
         TaskMetadata.NONE.withTrace(own.traceparent(), own.tracestate()).withHeaders(own.headers());
-    if (!own.equals(old) && own.turns().key().isEmpty() && mayHaveTasksOf03(tasks)) {
+    if (!own.equals(old)
+        && own.startAgain().isEmpty()
+        && own.turns().key().isEmpty()
+        && mayHaveTasksOf03(tasks)) {
       String both = warning.map(it -> it + "; ").orElse("") + STORED_WITHOUT;
       return new Submission(task.metadata(old), isPayloadJson, Optional.of(both)).enqueue(tasks);
     }

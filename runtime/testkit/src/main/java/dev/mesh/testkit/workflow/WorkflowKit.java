@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.ReusedIds;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Interceptor;
@@ -225,9 +226,24 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
 
   String submitIntercepted(Task task) {
     TaskContent content = contentOf(task);
-    call(number -> new Call.Submit(number, task.id(), content, false));
+    Optional<String> again = task.metadata().forOneCall().startAgain();
+    if (again.isPresent() && isEnding(task)) {
+      runUntil(Long.MAX_VALUE, () -> !isEnding(task));
+    }
+    call(number -> new Call.Submit(number, task.id(), content, false, again));
     task.relations().notifyUrl().ifPresent(url -> submitIntercepted(Notification.after(task, url)));
     return task.id();
+  }
+
+  /** Returns whether a peer would let a task wait for its id. */
+  private boolean isEnding(Task next) {
+    return !isOpen(next.id())
+        && ledger
+            .state()
+            .reusedIds()
+            .obstacle(next.id(), next.kind())
+            .filter(ReusedIds.Obstacle::isTemporary)
+            .isPresent();
   }
 
   TaskContent contentOf(Task task) {
