@@ -11,7 +11,7 @@ from typing import Awaitable, Callable
 
 from .._core._errors import MeshError, _log
 from .._core._values import Json
-from .._http._headers import _announcing_headers
+from .._http._headers import _guarded, _guards_of
 from .._http._transport import _Call, _Peers
 from .._http._type_fields import _ASKS_FOR_TYPES
 
@@ -26,7 +26,7 @@ class _Submission:
 
     def __init__(self, task: Json | None) -> None:
         self.line = b"" if task is None else json.dumps(task).encode() + b"\n"  # empty if the call is made alone
-        self.has_headers = bool(task and task.get("taskHeaders"))
+        self.guards = _guards_of(task or {})
         self.is_first = asyncio.Event()
         self.is_accepted = False
         self.error: MeshError | None = None
@@ -83,8 +83,7 @@ async def _send_first(client: _Peers, key: str, queue: deque[_Submission],
 async def _send_lines(client: _Peers, batch: list[_Submission]) -> None:
     """Marks the accepted tasks. The others are then sent alone, which repeats or explains their refusals."""
     call = _Call("POST", "/v1/tasks", b"".join(it.line for it in batch), headers=_LINES, wants="bytes")
-    if any(it.has_headers for it in batch):
-        call = _announcing_headers(call)
+    call = _guarded(call, *sorted({guard for it in batch for guard in it.guards}))
     answers: list[Json] = []
     try:
         with contextlib.suppress(ValueError):

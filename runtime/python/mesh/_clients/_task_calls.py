@@ -53,6 +53,8 @@ class _TaskCalls(_Peers):
     async def submit(self, /, kind: str | Kind[Any, Any], payload: Any = None, **fields: Any) -> str:
         """Returns the id of a new task once it is stored. The fields are those of POST /v1/tasks, and:
 
+        again: whether a new task begins if the one with this id has ended. A text is a request id, such as a step's
+            idempotency key: all calls with that text start at most one task
         key: tasks with the same key run one at a time and in order, and share a state; the id becomes KEY~ID
         debounce: whether the task replaces the debounced task of its key and kind that has not started
         singleton: whether the task is cancelled at once while a singleton of its key and kind is open
@@ -69,7 +71,9 @@ class _TaskCalls(_Peers):
         return str((await self._submit(kind, payload, fields))["id"])
 
     async def _submit(self, kind: str | Kind[Any, Any], payload: Any, fields: Json, wait: float = 0) -> Json:
-        data, task = self._payload_for(kind, payload), _new_task(kind, fields, self._team_prefix)
+        data, task = self._payload_for(kind, payload), _new_task(kind, {**fields, "again": None}, self._team_prefix)
+        if request_id := _request_id(fields.get("again")):
+            task["startAgain"] = request_id
         # The interceptors wrap only the start, so its request does not wait for the result.
         wait = 0 if self._interceptors.starts else wait
         return await self._intercept(task, lambda it: self._send_new(kind, it, data, payload, wait))
@@ -332,6 +336,15 @@ def _new_task(kind: str | Kind[Any, Any], fields: Json, team_prefix: str) -> Jso
     else:
         task["id"] = _id_with_team(team_prefix, task["id"])
     return task
+
+
+def _request_id(again: object) -> str:
+    """Returns the id that all tries of one call share; empty without the option."""
+    if again is None or isinstance(again, bool):
+        return str(uuid.uuid4()) if again else ""
+    if not (again and isinstance(again, (str, uuid.UUID))):
+        raise ValueError(f"again is {again!r:.120}; give True, or a request id as text")
+    return str(again)
 
 
 def _not_completed(task: Json) -> NotCompleted:

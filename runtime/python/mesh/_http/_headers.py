@@ -16,6 +16,7 @@ from ._transport import _Call, _Peers
 _MAX_HEADERS = 16
 _MAX_HEADER_BYTES = 8192  # of all names and values
 _WITH_HEADERS = "withHeaders"
+_WITH_AGAIN = "withStartAgain"
 _WITH_SIGNAL_HEADERS = "withSignalHeaders"
 _SIGNAL_HEADERS = "Mesh-Signal-Headers"
 
@@ -43,18 +44,26 @@ def _with_checked_headers(task: Json) -> Json:
     return {**task, "taskHeaders": _checked_headers(task["taskHeaders"])} if task.get("taskHeaders") else task
 
 
-def _announcing_headers(call: _Call, parameter: str = _WITH_HEADERS) -> _Call:
-    """Adds the parameter with which a peer refuses headers that it would not store."""
-    return call._replace(path=f"{call.path}{'&' if '?' in call.path else '?'}{parameter}=true")
+def _guarded(call: _Call, *parameters: str) -> _Call:
+    """Adds the parameters with which a peer refuses what it would not store."""
+    for it in parameters:
+        call = call._replace(path=f"{call.path}{'&' if '?' in call.path else '?'}{it}=true")
+    return call
+
+
+def _guards_of(task: Json) -> list[str]:
+    """Returns the parameters that keep an older peer from ignoring fields of a task."""
+    return [it for field, it in (("taskHeaders", _WITH_HEADERS), ("startAgain", _WITH_AGAIN)) if task.get(field)]
 
 
 async def _send_task(client: _Peers, call: _Call, task: Json) -> Json:
     """Makes a request that carries a task, and returns its JSON."""
-    if not task.get("taskHeaders"):
-        return await client._json(call)
     try:
-        return await client._json(_announcing_headers(call))
+        return await client._json(_guarded(call, *_guards_of(task)))
     except MeshError as error:
+        if error.status == 400 and f"parameter '{_WITH_AGAIN}'" in str(error):
+            raise MeshError("the task has 'again', for which all peers need release 0.7; finish the upgrade first",
+                            error.status, error.code) from error
         if error.status == 400 and f"'{_WITH_HEADERS}'" in str(error):  # 0.4 names the parameter only in words
             raise MeshError("the task has headers, for which all peers need release 0.5; finish the upgrade, or leave"
                             " the headers out", error.status, error.code) from error
@@ -65,7 +74,7 @@ def _with_signal_headers(call: _Call, headers: Mapping[str, str] | None) -> _Cal
     if headers is None:
         return call
     own = {**call.headers, _SIGNAL_HEADERS: json.dumps(dict(headers))}
-    return _announcing_headers(call._replace(headers=own), _WITH_SIGNAL_HEADERS)
+    return _guarded(call._replace(headers=own), _WITH_SIGNAL_HEADERS)
 
 
 @contextlib.contextmanager

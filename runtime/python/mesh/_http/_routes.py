@@ -75,6 +75,8 @@ def _task_fields(kind: object, fields: Json) -> Json:
     if isinstance(kind, Kind):
         _warn_of_other_policy(kind)
     fields = _in_camel_case(fields)
+    if fields.pop("again", None):
+        raise ValueError("a child, a schedule or a signal cannot have 'again'; leave it out, or use a client's start()")
     task: Json = _with_time_fields(fields, "timeout", "notBefore", "deadline", "serialTtl", "serialWait")
     if isinstance(task.get("backoff"), (tuple, list)) and len(task["backoff"]) == 2:
         task["backoff"] = dict(zip(("first", "longest"), task["backoff"]))

@@ -20,6 +20,7 @@ from ._ledger import _conflict
 from ._mailbox import _Mailbox, _redeliver, _with_unread
 from ._record import _check_modelled, _duration, _Record, _require, _unmodelled
 from ._scheduler import _Scheduler
+from ._starts import _Starts
 
 _STATUSES = ("queued", "awarded", "running", "completed", "failed", "cancelled", "expired")
 
@@ -31,9 +32,10 @@ class _Door:
         mailbox = _Mailbox(ledger, scheduler, is_exact_kind)
         self._ledger = ledger
         self._scheduler = scheduler
+        self._starts = _Starts(ledger, scheduler)
         self._values: dict[str, bytes] = {}
         self._routes: dict[str, tuple[Callable[..., Any], str]] = {  # with the parameters that are modelled
-            "POST /v1/tasks": (self._submit, "wait tagged withHeaders"),
+            "POST /v1/tasks": (self._submit, "wait tagged withHeaders withStartAgain"),
             "GET /v1/tasks": (self._list, "kind status tag idPrefix withState newestFirst"),
             "GET /v1/tasks/*": (self._get, "wait"),
             "DELETE /v1/tasks/*": (self._cancel, "ifOpen"),
@@ -107,12 +109,7 @@ class _Door:
         return view
 
     def _submit(self, query: Json, body: Json) -> Json:
-        task = _Record(body, self._ledger.now)
-        known = self._ledger.tasks.get(task.id) or self._ledger.accept(task)
-        ignored = dict.fromkeys(("notBefore", "deadline", "taskHeaders", "traceparent", "tracestate"))
-        if {**known.fields, **ignored} != {**task.fields, **ignored}:
-            raise _conflict(f"task '{task.id}' exists with other content; choose another id")
-        return self._get(query, None, task.id)
+        return self._get(query, None, self._starts.submit(body))
 
     def _get(self, query: Json, body: None, task_id: str) -> Json:
         if (own := self._ledger.find_addressed(task_id)).id != task_id:

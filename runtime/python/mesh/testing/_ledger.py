@@ -78,8 +78,11 @@ class _Ledger:
             self._supersede(rival, task)
         return task
 
-    def replace(self, ended: _Record, new: _Record) -> None:
-        """Adds a task in the place of an ended one, which hands its signals' ids, its replies and its stream on."""
+    def replace(self, ended: _Record, new: _Record) -> _Record:
+        """Adds a task in the place of an ended one, which hands its signals' ids, its replies and its stream on.
+
+        Returns the ended task under its new id.
+        """
         earlier = f"{ended.id[:200]}:earlier.{len(self.tasks)}"
         for suffix in ("", ":cleanup"):
             if (old := self.tasks.get(ended.id + suffix)) and old.end:
@@ -90,6 +93,7 @@ class _Ledger:
         new.signals, new.replies = {it: value for it, value in last.signals.items() if it not in unused}, ended.replies
         new.stream.events = ended.stream.events
         self.accept(new)
+        return self.tasks[earlier]
 
     def _pass_signals_on(self, task: _Record) -> None:
         if left := [it for it in task.unused_signals() if it in task.starting]:

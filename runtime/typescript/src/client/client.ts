@@ -27,7 +27,10 @@ import { awaitReply, interceptSignal, signalCall, withSignalHeaders } from "./si
 import type { BlockedKeys, DecisionView, KeyView, ListedKey, TaskStatus, TaskView, TenantView } from "./views.js";
 
 /** An abort ends only the call. The task goes on. */
-export interface StartOptions extends TaskOptions, Abortable {}
+export interface StartOptions extends TaskOptions, Abortable {
+  /** Starts a new task if the one with this id has ended. A text is a request id, such as a step's idempotency key: all calls with it start at most one task. */
+  readonly again?: boolean | string;
+}
 
 export interface TaskFilter extends Abortable {
   readonly kind?: Kind | string;
@@ -64,6 +67,13 @@ function idOf({ id = randomUUID(), key }: TaskOptions, teamPrefix: string): stri
   return id.startsWith(`${key}~`) ? id : `${checkName(key)}~${id}`;
 }
 
+/** Returns the field with the request id that all tries of one call share. */
+function requestOf(again: StartOptions["again"] = false): { startAgain?: string } {
+  if (typeof again === "boolean") return again ? { startAgain: randomUUID() } : {};
+  if (typeof again !== "string" || !again) throw new InvalidValue(`again is '${String(again)}'; give true, or a request id as text`);
+  return { startAgain: again };
+}
+
 /** Internal: gives a worker the routes of its client. */
 export let apiOf: (client: Client) => Api;
 
@@ -95,7 +105,7 @@ export class Client {
     this.schedules = new Schedules(this.#api);
   }
 
-  /** Returns once a majority has stored the task. A task that is started again under its id does not run again. Tasks of a key keep the order of the calls. */
+  /** Returns once a majority has stored the task. A task that is started again under its id runs again only with `again`. Tasks of a key keep the order of the calls. */
   async start<P, R>(kind: Kind<P, R> | string, payload: NoInfer<P>, options: StartOptions = {}): Promise<TaskHandle<R>> {
     return this.task((await this.#submit(this.#kindToSubmit(kind), payload, options)).id, kind);
   }
@@ -183,11 +193,13 @@ export class Client {
   }
 
   /** A task with a key is submitted without a wait for its end, which would hold up the later ones. */
-  async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<Pick<TaskView, "id">> {
+  async #submit(kind: Kind, payload: unknown, { signal, again, ...options }: StartOptions, poll?: typeof POLL): Promise<Pick<TaskView, "id">> {
     checked("a task", { signal });
     const id = idOf(options, this.#api.teamPrefix);
+    const request = requestOf(again);
     const isAlone = this.#orderingKey(kind, options) === undefined;
-    const answer = await this.#begin(kind, id, options, this.#encodePayload(kind, payload), signal, (task, data) => {
+    const answer = await this.#begin(kind, id, options, this.#encodePayload(kind, payload), signal, (fields, data) => {
+      const task = { ...fields, ...request };
       const line = isAlone || needsReference(data) ? undefined : JSON.stringify({ ...task, ...field("payload", data) });
       return { line, task, send: () => this.#post(kind, task, data, signal, isAlone ? poll : undefined) };
     });

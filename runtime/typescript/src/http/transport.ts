@@ -63,6 +63,9 @@ export function refusalOf(answer: Answer): MeshError {
   if (String(message).includes("no query parameter 'withHeaders'")) { // peers of 0.4 have no code for that
     return new MeshError("a task has headers, for which all peers need release 0.5; finish the upgrade first", status, error);
   }
+  if (String(message).includes("no query parameter 'withStartAgain'")) {
+    return new MeshError("a task has 'again', for which all peers need release 0.7; finish the upgrade first", status, error);
+  }
   if (String(message).includes("no query parameter 'withSignalHeaders'")) {
     return new MeshError("a signal has headers, for which all peers need release 0.6; finish the upgrade first", status, error);
   }

@@ -1,7 +1,6 @@
 /** Answers the HTTP routes from memory, so that the real client works unchanged. */
 
 import { Buffer } from "node:buffer";
-import { isDeepStrictEqual } from "node:util";
 import type { Repair } from "../client/repairs.js";
 import type { Answer, Call, Transport } from "../http/transport.js";
 import { LAST_FAILURE, STACK, STATE } from "../replay/host/entries.js";
@@ -18,6 +17,7 @@ import { type Fields, TaskRecord } from "./record.js";
 import { check, checkModelled, checkName, NotModelled, Refusal, Rejection } from "./refusals.js";
 import { checkRoom } from "./room.js";
 import type { Scheduler } from "./scheduler.js";
+import { startAgain, submit } from "./starts.js";
 
 const STATUSES = ["queued", "awarded", "running", "completed", "failed", "cancelled", "expired"];
 
@@ -34,7 +34,7 @@ interface Asked {
 export class Door implements Transport {
   /** Each with the parameters that are modelled. */
   readonly #routes: Record<string, [route: (asked: Asked) => unknown, parameters?: string]> = {
-    "POST /v1/tasks": [(it) => this.#submit(it), "wait tagged withHeaders"],
+    "POST /v1/tasks": [(it) => this.#submit(it), "wait tagged withHeaders withStartAgain"],
     "GET /v1/tasks": [(it) => this.#list(it), "kind status tag idPrefix withState newestFirst stuck"],
     "GET /v1/tasks/*": [(it) => this.#get(it), "wait"],
     "DELETE /v1/tasks/*": [(it) => this.#change(it, (task) => this.#cancel(task, it.query)), "ifOpen"],
@@ -91,12 +91,12 @@ export class Door implements Transport {
   }
 
   #submit(asked: Asked): Promise<object> {
-    const task = new TaskRecord(JSON.parse(textOf(asked.body)) as Fields, this.ledger.now);
-    const known = this.ledger.tasks.get(task.id) ?? this.ledger.accept(task);
-    const ignored = { notBefore: "", deadline: "", taskHeaders: "", traceparent: "", tracestate: "" };
-    if (!isDeepStrictEqual({ ...known.fields, ...ignored }, { ...task.fields, ...ignored })) {
-      throw new Refusal(`task '${task.id}' exists with other content; choose another id`);
-    }
+    const { startAgain: request, ...fields } = JSON.parse(textOf(asked.body)) as Fields & { startAgain?: string };
+    const task = new TaskRecord(fields, this.ledger.now);
+    const cleanup = this.ledger.tasks.get(task.id)?.cleanup;
+    if (request === undefined) submit(this.ledger, task);
+    else if (!cleanup || cleanup.end) startAgain(this.ledger, task, request);
+    else return this.scheduler.runUntil(cleanup, () => !!cleanup.end).then(() => this.#submit(asked));
     return this.#get({ ...asked, id: task.id });
   }
 

@@ -11,8 +11,8 @@ interface Tasks {
   accept(task: TaskRecord): TaskRecord;
 }
 
-/** Adds a task in the place of an ended one, which hands its signals' ids, its replies and its stream on. */
-export function replace(ledger: Tasks, ended: TaskRecord, fresh: TaskRecord): void {
+/** Adds a task in the place of an ended one, which hands its signals' ids, its replies and its stream on. Returns that one under its new id. */
+export function replace(ledger: Tasks, ended: TaskRecord, fresh: TaskRecord): TaskRecord {
   const earlier = `${ended.id.slice(0, 200)}:earlier.${ledger.tasks.size}`;
   for (const suffix of ["", ":cleanup"]) {
     const old = ledger.tasks.get(ended.id + suffix);
@@ -25,7 +25,9 @@ export function replace(ledger: Tasks, ended: TaskRecord, fresh: TaskRecord): vo
   const unused = unusedSignals(last);
   fresh.signals = new Map([...last.signals].filter(([sender]) => ledger.isAs04(ended) || !unused.has(sender)));
   [fresh.replies, fresh.stream.events] = [ended.replies, ended.stream.events];
+  fresh.startRequests = ended.startRequests;
   ledger.accept(fresh);
+  return ledger.tasks.get(earlier)!;
 }
 
 /** Returns the entries of the signals without an effect, by sender. A task that takes none of its first ones uses up the oldest. */

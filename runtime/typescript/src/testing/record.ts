@@ -177,6 +177,8 @@ export class TaskRecord {
   readonly firstSignals = new Set<string>();
   /** The task that these signals start if the handler leaves them. */
   nextFields?: Fields;
+  /** What each request with `again` has asked for under this id. */
+  startRequests = new Map<string, Fields>();
   readonly stream = new Stream();
   parent?: TaskRecord;
   /** Gets the result in the parent's history. */

@@ -80,6 +80,7 @@ const FIELDS: Record<keyof TaskOptions, { name?: string; write?: (value: never) 
 
 /** Translates options into the fields of POST /v1/tasks, without kind and payload. Throws InvalidValue. */
 export function taskFields(options: TaskOptions): Record<string, unknown> {
+  if ("again" in options) throw new InvalidValue("a child, a schedule or a signal cannot have 'again'; leave it out, or use a client's start()");
   checkOptions("a task", options, Object.keys(FIELDS));
   if (options.backoff !== undefined) checkBackoff("a task", options.backoff);
   const fields: Record<string, unknown> = {};
@@ -93,7 +94,8 @@ export function taskFields(options: TaskOptions): Record<string, unknown> {
   return fields;
 }
 
-/** Returns the query parameters that keep an older peer from dropping the tags or the headers of these tasks. */
-export function guardsOf(...tasks: readonly object[]): { tagged?: true; withHeaders?: true } {
-  return { tagged: tasks.some((it) => "tags" in it) || undefined, withHeaders: tasks.some((it) => "taskHeaders" in it) || undefined };
+/** Returns the query parameters that keep an older peer from ignoring fields of these tasks. */
+export function guardsOf(...tasks: readonly object[]): { tagged?: true; withHeaders?: true; withStartAgain?: true } {
+  const has = (field: string): true | undefined => tasks.some((it) => field in it) || undefined;
+  return { tagged: has("tags"), withHeaders: has("taskHeaders"), withStartAgain: has("startAgain") };
 }

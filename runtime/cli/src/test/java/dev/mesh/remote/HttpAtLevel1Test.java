@@ -79,6 +79,11 @@ class HttpAtLevel1Test {
   }
 
   @Test
+  void refusesToStartAnIdAgain() {
+    assertHas("needs feature level 5", run(2, "submit --kind=echo --id=sync --again"));
+  }
+
+  @Test
   void refusesAPausedSchedule() {
     assertHas("needs feature level 4", run(2, "schedule add @daily --kind=echo --paused"));
   }

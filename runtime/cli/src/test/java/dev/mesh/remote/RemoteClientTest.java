@@ -52,6 +52,9 @@ class RemoteClientTest {
   class Mailboxes extends MailboxCases {}
 
   @Nested
+  class ReusedIds extends ReusedIdCases {}
+
+  @Nested
   class Conversations extends ConversationCases {}
 
   @Nested

@@ -94,6 +94,24 @@ class ScopedTokensTest {
   }
 
   @Test
+  void aTeamStartsOnlyItsOwnTasksAgain() {
+    String again = "id: %s, kind: billing.mail, startAgain: r";
+    for (String id : List.of("shop.sync", "billing.sync")) {
+      billing
+          .report(billing.claim(peer.admin.submit(id, "billing.mail", "")), "result", "result: old")
+          .ok();
+    }
+    shop.post("/v1/tasks", again.formatted("billing.sync")).is("forbidden");
+    billing.post("/v1/tasks", again.formatted("shop.sync")).is("forbidden");
+    peer.admin.ended(peer.admin.submit("billing.echo", "echo", ""));
+    billing.post("/v1/tasks", again.formatted("billing.echo")).is("forbidden");
+
+    shop.post("/v1/tasks", again.formatted("shop.sync")).ok();
+    billing.report(billing.claim("shop.sync"), "result", "result: new").ok();
+    assertEquals("new", shop.ended("shop.sync").path("result").asText());
+  }
+
+  @Test
   void aVoterNeedsATokenOfTheTeamBeforeTheVote() {
     JsonNode parent = shop.claim(shop.submit("shop.ask", "shop.job", ""));
     String vote =

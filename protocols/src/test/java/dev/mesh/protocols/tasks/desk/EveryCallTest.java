@@ -57,6 +57,8 @@ class EveryCallTest {
       Map.of(
           "StartChild.isOwned",
           false,
+          "Submit.again",
+          Optional.empty(),
           "Repair.value",
           Bytes.EMPTY,
           "RepairPlan.skips",
@@ -122,6 +124,18 @@ class EveryCallTest {
 
     assertEquals(repair, BinaryReader.readWhole(bytes(repair::writeTo), Repair::readFrom));
     assertEquals(plan, BinaryReader.readWhole(bytes(plan::writeTo), RepairPlan::readFrom));
+  }
+
+  @Test
+  void aSubmissionKeepsItsRequestIdAndNeedsASeal() {
+    Call.Submit submit = new Call.Submit(1, "t", task.content(), false, Optional.of("r"));
+    Call.SubmitAfter after = new Call.SubmitAfter(submit, "s");
+    for (Call call : List.of(submit, after, new Call.SubmitAfterCall(after, 2))) {
+      assertEquals(
+          call,
+          BinaryReader.readWhole(bytes(out -> TaskCodec.write(call, out)), TaskCodec::readCall));
+      assertTrue(call.needsSeal());
+    }
   }
 
   @Test

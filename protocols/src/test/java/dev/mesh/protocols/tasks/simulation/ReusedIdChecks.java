@@ -55,7 +55,9 @@ record ReusedIdChecks(World world, SimulatedLedger ledger) {
     String id = call.id();
     boolean hasCounted = world.model.requests.contains(call.again().orElseThrow());
     if (!(answer instanceof Answer.Refused refusal)) {
-      assertTrue(hasCounted, () -> "a confirmed request has not reached " + id);
+      assertTrue(
+          hasCounted || answer instanceof Answer.Sealed,
+          () -> "a confirmed request has not reached " + id);
     } else if (refusal.reason() == Answer.Reason.ENDING) {
       assertTrue(mayBeEnding(id), refusal::message);
     } else if (refusal.reason() == Answer.Reason.CONFLICT) {

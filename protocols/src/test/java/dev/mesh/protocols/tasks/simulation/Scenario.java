@@ -165,7 +165,7 @@ record Scenario(
 
   /** Returns whether callers start ids again. */
   boolean reusesIds() {
-    return highestLevel >= Build.LEVEL_5 && faultMillis / 11 % 3 == 0;
+    return highestLevel >= Build.LEVEL_5 && faultMillis % 4 == 2;
   }
 
   boolean has(Feature feature) {
