@@ -95,7 +95,7 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   if (options.retention !== undefined) checkRange(`the retention of ${what} in ms`, millis(options.retention), 1_000, millis("3650d"));
   if (options.concurrency !== undefined) checkRange(`the concurrency of ${what}`, options.concurrency, 1, 10_000);
   if (options.keepAlive !== undefined) checkRange(`'keepAlive' of ${what}`, options.keepAlive, 0, 10_000);
-  if (new Set(errors.map((it) => it.name)).size < new Set(errors).size) {
+  if (new Set(errors.map((it) => `${familyOf(it)} ${it.name}`)).size < new Set(errors).size) {
     throw new InvalidValue(`${what} has two classes of errors with one name; rename one`);
   }
   checkExactOptions(what, options);
@@ -194,4 +194,10 @@ export function checkSchemas(what: string, ...schemas: unknown[]): void {
   if (schemas.some((it) => it !== undefined && !("~standard" in Object(it)))) {
     throw new InvalidValue(`${what} has a schema without '~standard'; use a Standard Schema, such as one of Zod`);
   }
+}
+
+/** Returns the name of the topmost base class below Error, which tells OpenAI's APIError from Anthropic's. */
+export function familyOf(type: ErrorClass): string {
+  const base = Object.getPrototypeOf(type) as ErrorClass;
+  return base.prototype instanceof Error ? familyOf(base) : type.name;
 }

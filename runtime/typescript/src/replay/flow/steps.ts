@@ -124,7 +124,7 @@ export class Steps implements TryListener {
       return { position, error: this.thaw(name, frozen), frozen };
     }
     const isRefused = this.host.waitsForFix && isRefusal(thrown);
-    const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.mode, isRefused && this.host.isAtLevel5);
+    const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.mode, { isAtLevel5: this.host.isAtLevel5, isRefusal: isRefused });
     const { add: warn } = this.values.warnings;
     if (losses.length > 0 && this.host.mode.warnsOfCopies) {
       warn(

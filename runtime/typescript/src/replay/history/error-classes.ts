@@ -1,6 +1,6 @@
 import { InvalidValue } from "../../values/errors.js";
 import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, Rejected, RetryAfter, StepStopped, TimedOut, WrongVersion } from "../../workflow/errors.js";
-import type { ErrorClass, Kind } from "../../workflow/kinds.js";
+import { type ErrorClass, familyOf, type Kind } from "../../workflow/kinds.js";
 
 /** By fixed names, which a minifier leaves alone. */
 const BUILT_IN = Object.entries<ErrorClass>({
@@ -21,6 +21,8 @@ export interface ClassLabel {
   readonly name?: string;
   /** `KIND INDEX/COUNT`: the place of a minified class among the errors of its kind. */
   readonly listed?: string;
+  /** Decides between known classes of one name. */
+  readonly family?: string;
 }
 
 /**
@@ -33,12 +35,14 @@ export class ErrorClasses {
   private readonly own: readonly ErrorClass[];
   private readonly known: readonly ErrorClass[];
   private readonly byName: Map<string, ErrorClass>;
+  private readonly storesFamilies: boolean;
 
   /** @param guesses whether the source of a class may be read */
-  constructor(private readonly kind: Listing, private readonly guesses: boolean) {
+  constructor(private readonly kind: Listing, private readonly guesses: boolean, isExactAtLevel5 = false) {
     this.own = kind.errors ?? [];
     this.known = [...(kind.doNotRetry ?? []).filter((type) => !BUILT_IN.some(([, it]) => it === type)), ...this.own];
     this.byName = new Map([...BUILT_IN, ...this.known.map((it) => [it.name, it] as const)]);
+    this.storesFamilies = isExactAtLevel5 || new Set(this.own.map((it) => it.name)).size < new Set(this.own).size; // which release 0.6 refused
   }
 
   /** Returns the nearest known class of a thrown value, and whether that is its own class. */
@@ -50,6 +54,8 @@ export class ErrorClasses {
     for (let prototype = own; prototype; prototype = Object.getPrototypeOf(prototype)) {
       const found = [...this.byName].findLast(([, it]) => it.prototype === prototype);
       if (found) return { className: found[0], type: found[1], isOwnClass: prototype === own };
+      const namesake = this.storesFamilies && this.known.find((it) => it.prototype === prototype && this.inFamily(it.name, familyOf(it)) === it);
+      if (namesake) return { className: namesake.name, type: namesake, isOwnClass: prototype === own };
     }
     return { className: "Error", type: Error, isOwnClass: false };
   }
@@ -60,15 +66,25 @@ export class ErrorClasses {
     return isMinified && this.namedAs(name) !== type ? `${this.kind.name} ${this.own.indexOf(type)}/${this.own.length}` : undefined;
   }
 
+  /** Returns the family of a listed class, even without a namesake, because a deploy may add one. */
+  familyToStore(type: ErrorClass): string | undefined {
+    return this.storesFamilies && this.known.includes(type) ? familyOf(type) : undefined;
+  }
+
+  private inFamily(className: string, family: string | undefined): ErrorClass | undefined {
+    return this.known.findLast((it) => it.name === className && familyOf(it) === family);
+  }
+
   /** Throws WrongVersion if the class is unknown. */
-  find({ className, name, listed }: ClassLabel): ErrorClass {
+  find({ className, name, listed, family }: ClassLabel): ErrorClass {
     const [, kind, index, count] = /^(.*) (\d+)\/(\d+)$/.exec(listed ?? "") ?? [];
     if (kind === this.kind.name) {
       const type = this.own[Number(index)];
       if (type && Number(count) === this.own.length) return type;
       throw new WrongVersion(`its minified class is known only by its place among ${count} errors; keep the 'errors' of the kind as they were`);
     }
-    const type = (this.guesses && className.length <= MAX_MINIFIED_NAME && !listed && this.renamed(className, name)) || this.byName.get(className);
+    const type = (this.guesses && className.length <= MAX_MINIFIED_NAME && !listed && this.renamed(className, name))
+      || (this.inFamily(className, family) ?? this.byName.get(className));
     if (type) return type;
     if (className === "OutcomeUnknown") return OutcomeUnknown; // not in BUILT_IN, because release 0.4 reads a client's one only as a MeshError
     throw new WrongVersion(`the class ${className} is unknown; keep it in the 'errors' of the kind`);

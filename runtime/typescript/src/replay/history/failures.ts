@@ -43,6 +43,7 @@ interface Stored {
   type?: string;
   name?: string;
   listed?: string;
+  family?: string;
   /** The class that was thrown, if `type` names only its base. */
   thrownAs?: string;
   /** Whether the library has made this PermanentFailure. */
@@ -71,6 +72,13 @@ function isError(it: unknown): it is Error {
   return it instanceof Error || types.isNativeError(it);
 }
 
+/** Returns the method and the URL of a request, without the user and the query, which may be credentials. */
+function targetOf(request: unknown): object | undefined {
+  if (!isObject(request)) return undefined;
+  const texts = ["method", "baseURL", "url"].map((it) => [it, request[it]]).filter((it): it is [string, string] => typeof it[1] === "string");
+  return Object.fromEntries(texts.map(([key, text]) => [key, text.replace(/[?#].*/s, "").replace(/\/\/[^/]*@/, "//")]));
+}
+
 /** Writes one error with its causes, and collects what the copy lacks. */
 class Writer {
   readonly losses = new Set<string>();
@@ -78,7 +86,7 @@ class Writer {
   private errors = 0;
   private room = MAX_BYTES;
 
-  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean, private readonly mode: RunMode) {}
+  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean, private readonly mode: RunMode, private readonly keepsRequests: boolean) {}
 
   write(thrown: unknown): Stored {
     const whole = messageOf(thrown);
@@ -103,11 +111,14 @@ class Writer {
       this.losses.delete("the field 'response'");
       this.losses.add("the rest of the field 'response' besides its status and data");
     }
+    for (const key of this.keepsRequests && source["isAxiosError"] === true ? ["config", "request"] : []) {
+      if (!(key in stored.fields) && this.fits(`the field '${key}'`, () => targetOf(source[key]))) stored.fields[key] = targetOf(source[key]);
+    }
     const original = this.mode.namesErrors && isError(thrown) && (thrownAs.get(thrown) ?? simpleNameOf(thrown));
     if (original && original !== className) stored.thrownAs = original;
     const listed = this.classes.placeOf(type, stored.name);
     this.hasNamelessClass ||= listed !== undefined;
-    return this.isAtLevel3 ? { ...stored, listed } : stored;
+    return this.isAtLevel3 ? { ...stored, listed, family: this.classes.familyToStore(type) } : stored;
   }
 
   private fields(source: Record<string, unknown>, keys: string[], prefix: string): Record<string, unknown> {
@@ -136,10 +147,11 @@ class Writer {
   }
 }
 
-export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, mode = RunMode.TYPED, isRefusal = false): Frozen {
+export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, mode = RunMode.TYPED, { isAtLevel5 = false, isRefusal = false } = {}): Frozen {
   try {
-    const writer = new Writer(new ErrorClasses(kind, mode.guesses), isAtLevel3, mode);
-    const entry = write("the error", { ...writer.write(thrown), ...(isRefusal && { refusal: true }) }, isAtLevel3).text;
+    const isExactAtLevel5 = isAtLevel5 && mode.keepsResponses;
+    const writer = new Writer(new ErrorClasses(kind, mode.guesses, isExactAtLevel5), isAtLevel3, mode, isExactAtLevel5);
+    const entry = write("the error", { ...writer.write(thrown), ...(isRefusal && isAtLevel5 && { refusal: true }) }, isAtLevel3).text;
     return { entry, losses: [...writer.losses], hasNamelessClass: writer.hasNamelessClass };
   } catch {
     return { ...freeze(messageOf(thrown), kind), losses: ["everything but its message"] };
@@ -147,8 +159,8 @@ export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false, mode 
 }
 
 /** Returns the value of `note:failure`, if it fits. An exact run leaves parts out until it does. */
-export function failureNote(token: number, thrown: unknown, kind: Listing, { isAtLevel3, mode }: Host): string | undefined {
-  const { entry } = freeze(thrown, kind, isAtLevel3, mode);
+export function failureNote(token: number, thrown: unknown, kind: Listing, { isAtLevel3, isAtLevel5, mode }: Host): string | undefined {
+  const { entry } = freeze(thrown, kind, isAtLevel3, mode, { isAtLevel5 });
   const forms = mode.namesErrors ? formsWithSummary(parseTagged(entry) as Stored) : [entry];
   return forms.map((it) => writeLastFailure(token, it)).find((it) => sizeOf(it) <= MAX_NOTE_BYTES);
 }
@@ -189,7 +201,7 @@ export function thaw(entry: string, kind: Listing, mode = RunMode.TYPED): Error 
 function build(stored: Stored, classes: ErrorClasses): Error {
   if (!stored.type?.startsWith(LANGUAGE)) return buildForeign(stored);
   const className = stored.type.slice(LANGUAGE.length);
-  const type = classes.find({ className, name: stored.name, listed: stored.listed });
+  const type = classes.find({ className, name: stored.name, listed: stored.listed, family: stored.family });
   const bare = Reflect.construct(Error, [stored.message], type) as Error;
   // No constructor is called, except where `instanceof` needs it: Zod's takes the issues.
   const issues = stored.fields?.["issues"];
