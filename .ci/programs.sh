@@ -35,7 +35,7 @@ provide MESH_TEST_NEWEST_JDK lib/jvm openjdk
 provide MESH_TEST_MYSQLD bin/mysqld mysql-server # Debian has only MariaDB
 provide MESH_TEST_OLDEST_PYTHON bin python=3.9
 provide MESH_TEST_EXACT_PYTHON bin python=3.10 # the oldest for exact kinds
-provide MESH_TEST_NEWEST_PYTHON bin python=3.14 'pydantic>=2' requests httpx opentelemetry-sdk pytest
+provide MESH_TEST_NEWEST_PYTHON bin python=3.14 'pydantic>=2' requests httpx opentelemetry-sdk pytest aiohttp sqlalchemy anthropic openai
 provide MESH_TEST_OLDEST_NODE bin "nodejs=$(jq -r '.engines.node | ltrimstr(">=")' runtime/typescript/package.json)"
 provide MESH_TEST_NEWEST_NODE bin nodejs
 if [[ -z ${MESH_TEST_BUN:-} || -z ${MESH_TEST_DENO:-} ]]; then # those of conda-forge are older
