@@ -84,7 +84,6 @@ class Libraries(Kit):
         self.stored = self.history(task)["failed:work"]
         return runs[-1]
 
-    @unittest.skipIf(sys.version_info < (3, 10), "exact kinds need Python 3.10")
     def test_the_answers_and_errors_of_real_clients_arrive_and_replay_in_a_new_process(self) -> None:
         done = subprocess.run([sys.executable, Path(__file__).with_name("real_clients.py")], capture_output=True,
                               env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}, text=True, timeout=300)

@@ -28,8 +28,6 @@ from timing import PATIENCE
 
 
 def setUpModule() -> None:
-    if sys.version_info < (3, 10):
-        raise unittest.SkipTest("exact kinds need Python 3.10")
     logging.disable()
 
 

@@ -12,7 +12,7 @@ from typing import Any, Awaitable, Callable, TypedDict, Union
 from ..._codec._classes import _UNSET
 from ..._codec._hints import _function_in, _signature_of
 from ..._codec._kinds import Kind, _error_classes, _ErrorClasses, _Unnamed
-from ..._codec._mocks import _RESULT_OF_MOCK, _is_mocked
+from ..._codec._mocks import _RESULT_OF_MOCK, _is_mock, _is_mocked
 from ..._core._values import Json, Seconds, T, _pauses_of, _seconds
 from ..._http._interceptors import _Around
 from ..._stored._old_releases import _Feature, _LooseAnnotation
@@ -58,7 +58,7 @@ def _may_have_parameter(function: Any, name: str) -> bool:
 
 def _misses_argument(work: Callable[..., Any], args: tuple[Any, ...], keyword: str, value: object) -> bool:
     """Returns whether the work has a parameter for this keyword, which neither a position nor a partial fills."""
-    if not _may_have_parameter(_function_in(work), keyword):
+    if _is_mock(work) or not _may_have_parameter(_function_in(work), keyword):
         return False
     while isinstance(work, functools.partial):
         if keyword in work.keywords:
@@ -156,7 +156,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     call_id, undo, repeatable = taken.pop("id", _UNSET), taken.pop("undo", None), taken.pop("repeatable", False)
     call_id = call_id if is_own else _id_or_inherited(call_id)
     heartbeat_timeout, do_not_retry = _checked_limits(flow, name, taken) if taken else (None, ())
-    if keywords:
+    if keywords and not _is_mock(work):
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
             _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
     if not (ignores_cancel := is_own and flow.run.mode.is_exact):
