@@ -54,7 +54,7 @@ class Batches(unittest.TestCase):
                                  "payload": str(it)} for at, it in enumerate(amounts[1:], 1)]
         home = internals._Home(internals._HistoryCache(0), internals._KeptRuns(), bool, bool, bool)
         end = internals.finish(run, internals._Handler(handler, None, kind), home)
-        return [f"{it['name']}={it['value']:.9}" for it in end["steps"] if it["name"] != "note:policy"]
+        return [f"{it['name']}={it.get('value', ''):.9}" for it in end["steps"] if it["name"] != "note:policy"]
 
     def test_each_task_sees_the_state_that_the_one_before_has_left(self) -> None:
         for handler in in_both_modes(add):
@@ -62,6 +62,11 @@ class Batches(unittest.TestCase):
                 ["note:key=11", "note:batch=", "note:batch:key:1=13", "note:batch:result:1=13",
                  "note:batch:result:2=13", "note:batch:key:3=", "note:batch:result:3=12", "note:batch:key:4=5",
                  "note:batch:result:4=5"], self.report(handler, [1, 2, 0, -1, 5]))
+
+    def test_the_mark_of_a_workflow_ends_no_batch(self) -> None:
+        kind = mesh.Kind.workflow("k", int, bytes, only_state=True)
+        with mock.patch.object(Run, "has", return_value=True):
+            self.assertIn("note:batch:result:1=", self.report(lambda task, it: b"\xff", [1, 2], kind))
 
     def test_a_task_that_does_anything_else_ends_the_batch_in_silence(self) -> None:
         works: list[int] = []

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
+import internals
 import mesh
 from mesh.testing import WorkflowKit
 from test_handlers import fail
@@ -124,7 +125,7 @@ class Plain(FixCase):
     def test_a_refusal_waits_after_a_pause_and_in_an_undo(self) -> None:
         async def after_pause(task: Any) -> None:
             try:
-                await got(self.save(task))
+                await got(self.save(task, retries=1))
             except mesh.PermanentFailure:
                 await got(task.sleep(1))
                 raise
@@ -133,9 +134,11 @@ class Plain(FixCase):
             await got(task.step("ship", str, undo=lambda was: self.save(task)))
             await got(task.unwind())
 
-        for named, (rest, effects) in self.each(pause=(after_pause, "+pay"), undo=(in_undo, "+pay -pay")):
+        for named, (rest, options, effects) in self.each(
+                pause=(after_pause, {}, "+pay"), counted=(after_pause, {"retries": 0}, "+pay"),
+                undo=(in_undo, {"retries": 0}, "+pay -pay")):
             with named:
-                self.order(rest, retries=0)
+                self.order(rest, **options)
                 self.waits("checkpoint")
                 self.check_fix(effects=effects)
 
@@ -184,6 +187,20 @@ class Plain(FixCase):
                 names = [it for it in self.requests(self.await_end) if it in ("note:fix", "note:decided", "unwind:")]
                 self.assertEqual(["note:fix", "note:decided", "unwind:"], names)
                 self.check("failed", "+pay -pay")
+
+    def test_a_full_report_does_not_part_the_decision_from_the_ending(self) -> None:
+        self.order(lambda task: fail(mesh.PermanentFailure("no")))
+        with mock.patch.object(internals._UnsentRequests, "BATCH_BYTES", 1):
+            with spy(type(self.kit._ledger), "carry_out") as carry_out:
+                self.await_end()
+        reports = [{it["name"] for it in call.args[2]} for call in carry_out.call_args_list]
+        self.assertEqual([True], ["note:decided" in it for it in reports if "unwind:" in it])
+
+    def test_below_level_5_a_refusal_is_stored_as_before(self) -> None:
+        self.order(functools.partial(self.save, at_most_once=True), make=EXACT)
+        with self.at_level(4):
+            self.check("failed", "+pay -pay")
+        self.assertNotIn("_mesh_refusal", str(self.kit._ledger.find(self.task.id).history))
 
     def test_a_decision_without_undos_is_in_the_last_report(self) -> None:
         async def order(task: Any) -> None:

@@ -11,6 +11,7 @@ from typing import Any, Mapping
 _log = logging.getLogger("mesh")
 
 _MAX_TEXT = 2_000
+_REFUSAL_MARK = "_mesh_refusal"
 _GROUP: Any = getattr(builtins, "BaseExceptionGroup", ())  # from Python 3.11 on
 
 # Stored failures name their classes by this module, which is the same for the package and the single file.
@@ -125,7 +126,7 @@ class _Left(BaseException):
 
 def _as_refusal(error: Exception) -> Exception:
     """Marks a failure as the library's own, and not the user's word. Stored copies keep the mark."""
-    vars(error)["_mesh_refusal"] = True
+    vars(error)[_REFUSAL_MARK] = True
     return error
 
 
@@ -134,8 +135,13 @@ def _refusal(why: str) -> Exception:
     return _as_refusal(PermanentFailure(why))
 
 
+def _unmark_refusals(error: BaseException) -> None:
+    for it in _with_causes(error):
+        vars(it).pop(_REFUSAL_MARK, None)
+
+
 def _is_refusal(error: BaseException) -> bool:
-    return "_mesh_refusal" in vars(error)
+    return _REFUSAL_MARK in vars(error)
 
 
 def _text_of(value: Any) -> str:

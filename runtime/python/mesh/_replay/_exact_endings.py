@@ -130,8 +130,9 @@ class _ExactEndings(_Endings):
         elif _due_undos(flow, reason.is_return) or any(map(self._needs_unwinding, flow.steps.effects)):
             flow.check_replayed(None)
             if reason.is_failure and self._must_note_decision():
-                history.unsent.add(_storing(_EntryKind.DECIDED.entry()))
-            history.store(entry, reason.encode())
+                history.store_behind(_storing(_EntryKind.DECIDED.entry()), entry, reason.encode())
+            else:
+                history.store(entry, reason.encode())
         elif reason.is_failure and history.is_replayed():
             flow.store_key_state()
             flow.stays_retryable = True

@@ -34,7 +34,9 @@ class _Decisions(_AttemptFailure):
     def _decides(self, step: _Step) -> bool:
         """Returns whether the failure of a step ends the task, also as the cause of another exception."""
         failure = self.flow.failures.got().get(step.name)
-        return step.names_retries or (isinstance(failure, PermanentFailure) and not _is_refusal(failure))
+        if failure is not None and _is_refusal(failure):
+            return False
+        return step.names_retries or isinstance(failure, PermanentFailure)
 
     def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
         chain = _with_causes(error)
@@ -44,9 +46,10 @@ class _Decisions(_AttemptFailure):
         if end.get("wrongVersion") or (is_decided and not is_refused):
             return end
         if is_refused:
-            if stored := self._stored_calls(chain):
-                undo(stored)
-            return {"error": end["error"] + self._advice(replayed), "wrongVersion": True}
+            # Each try after an undone failure stores entries again, which the mesh takes for a right version.
+            is_undone = (stored := self._stored_calls(chain)) and undo(stored)
+            if self.run.counts_attempts or not is_undone:
+                return {"error": end["error"] + self._advice(replayed), "wrongVersion": True}
         return {"error": end["error"] + self._advice(replayed), "permanent": False}
 
     def _is_refused(self, error: BaseException) -> bool:

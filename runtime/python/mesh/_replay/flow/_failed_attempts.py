@@ -12,6 +12,7 @@ from ..._core._errors import (
     _Left,
     _members_of,
     _text_of,
+    _unmark_refusals,
     _with_causes,
 )
 from ..._core._values import Json
@@ -113,6 +114,8 @@ class _AttemptFailure:
                 return
 
     def _forms_of(self, error: Exception) -> Iterator[bytes]:
+        if not self.run.has(_Feature.FIX_MARKS):
+            _unmark_refusals(error)
         return _forms_for_callers(error, self.flow.values.has_additions)
 
     def _keep_final_failures(self) -> None:

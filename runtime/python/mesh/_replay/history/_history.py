@@ -300,6 +300,12 @@ class _History:
     def store(self, name: str, value: bytes = b"", took_millis: int = 0) -> None:
         self._add(_storing(name, value, took_millis), value)
 
+    def store_behind(self, note: _Request, name: str, value: bytes) -> None:
+        """Stores an entry in the same report as a note. For that, the note has the size of both."""
+        entry = _storing(name, value)
+        self.unsent.add(note._replace(size=note.size + entry.size))
+        self._add(entry._replace(size=0), value)
+
     def start(self, name: str, fields: Json, size: int = 0) -> None:
         """Starts a timer or a child."""
         self._add(_request(_EntryKind.START.entry(name), {"name": name, **fields}, size), b"")

@@ -21,7 +21,7 @@ from ..._codec._simple import _is_simple
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _Converter
 from ..._codec._unknown_fields import _log_kept_fields, _PartMatcher, _UnknownFields
-from ..._core._errors import PermanentFailure, _refusal
+from ..._core._errors import PermanentFailure, _refusal, _unmark_refusals
 from ..._core._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
 from ..._stored._failures import _freeze
 from ..._stored._old_releases import _Feature
@@ -152,6 +152,8 @@ class _RunValues:
 
     def freeze(self, error: Exception, place: str) -> bytes:
         """Writes a failure in the forms that the mesh's level asks for."""
+        if not (self._run.has(_Feature.FIX_MARKS) or self._run.waits_for_fix):
+            _unmark_refusals(error)
         is_silent = self._is_plain or self._run.mode.is_exact
         return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
                        lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"),

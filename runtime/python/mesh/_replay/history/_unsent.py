@@ -71,7 +71,8 @@ class _UnsentRequests:
         self._is_closed = False
 
     def add(self, request: _Request) -> None:
-        if self._bytes + request.size > self.BATCH_BYTES and not _running_loop():  # a loop must not stand still
+        is_full = request.size and self._bytes + request.size > self.BATCH_BYTES
+        if is_full and not _running_loop():  # a loop must not stand still
             _finish(self.flush())
         with self._lock:
             self._others.append(request)
