@@ -252,6 +252,8 @@ public enum Behaviour {
   STANDING_WORK(LEVEL_5),
   /** A task can wait for a fix. Before, it fails or is stuck after its retries. */
   WAITS_FOR_FIX(LEVEL_5),
+  /** A Java step keeps the details of rows and of clients' errors. Before, these are lost. */
+  CLIENT_DETAILS(LEVEL_5),
   /** A cancel reaches a listener beside {@code uncancellable}. Before, that block shields it. */
   LISTENER_SCOPES(LEVEL_5),
   /** A wait can end at any further event. Before, it ends only at those that it lists. */

@@ -6,10 +6,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.type.TypeFactory;
+import dev.mesh.json.modules.FineTimestamps;
 import dev.mesh.json.modules.FixedOrder;
 import dev.mesh.json.modules.FluentAccessors;
 import dev.mesh.json.modules.Jackson3Trees;
 import dev.mesh.json.modules.MapKeys;
+import dev.mesh.json.modules.OpenAiModels;
 import dev.mesh.json.modules.PlainValues;
 import dev.mesh.json.modules.ProcessCompat;
 import java.lang.reflect.Type;
@@ -54,7 +56,11 @@ public final class MeshJson {
   public static ObjectMapper newMapper() {
     // A later module comes before the earlier ones, so any other reader of keys is preferred.
     JsonMapper.Builder builder =
-        asInRelease04(JsonMapper.builder().addModule(new MapKeys()))
+        asInRelease04(
+                new JsonMapper.Builder(new NestingMapper())
+                    .addModule(new MapKeys())
+                    .addModule(new OpenAiModels()))
+            .addModule(new FineTimestamps())
             .addModule(new FixedOrder())
             .addModule(new Jackson3Trees());
     if (!ProcessCompat.isRelease04()) {

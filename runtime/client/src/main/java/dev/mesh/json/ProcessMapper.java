@@ -3,6 +3,8 @@ package dev.mesh.json;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import dev.mesh.json.modules.ProcessCompat;
+import dev.mesh.json.modules.Trailer;
+import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -23,6 +25,12 @@ public final class ProcessMapper {
     } catch (Exception e) {
       throw unwritable(value, e);
     }
+  }
+
+  /** Writes a value in the form that a trailer announces, and appends that trailer. */
+  public static byte[] write(Object value, Type type, Trailer trailer) throws IOException {
+    return trailer.appendTo(
+        mapper instanceof JacksonMapper it ? it.write(value, type, trailer) : write(value, type));
   }
 
   static IllegalArgumentException unwritable(Object value, Exception e) {

@@ -1,9 +1,6 @@
 package dev.mesh.json;
 
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mesh.json.modules.Trailer;
 import java.lang.reflect.Type;
 import java.util.Objects;
 
@@ -28,38 +25,6 @@ public interface ValueMapper {
 
   /** Adapts a mapper of Jackson 2, with its configuration as it is. */
   static ValueMapper of(ObjectMapper mapper) {
-    Objects.requireNonNull(mapper, "mapper");
-    return new ValueMapper() {
-      @Override
-      public byte[] write(Object value) throws Exception {
-        return mapper.writeValueAsBytes(value);
-      }
-
-      @Override
-      public byte[] write(Object value, Type type) throws Exception {
-        if (value == null || type instanceof Class) {
-          return write(value);
-        }
-        try {
-          // The declared type alone would leave out the fields of a subclass.
-          JavaType own =
-              mapper
-                  .getTypeFactory()
-                  .constructSpecializedType(mapper.constructType(type), value.getClass());
-          return mapper.writer().forType(own).writeValueAsBytes(value);
-        } catch (IllegalArgumentException | ClassCastException | JsonMappingException isOtherType) {
-          return write(value);
-        }
-      }
-
-      @Override
-      public Object read(byte[] json, Type type) throws Exception {
-        Trailer trailer = Trailer.after(json);
-        JavaType own = mapper.constructType(type);
-        return trailer.classes().isEmpty()
-            ? mapper.readValue(json, own)
-            : mapper.readerFor(own).withAttribute(Trailer.class, trailer).readValue(json);
-      }
-    };
+    return new JacksonMapper(Objects.requireNonNull(mapper, "mapper"));
   }
 }

@@ -108,6 +108,20 @@ public record Members(
     }
   }
 
+  /** Returns what the accessor of a field shows, or else the field's value. */
+  public static Object show(Field field, Object owner) {
+    try {
+      for (Method it : accessors(owner.getClass(), field)) {
+        if (it.getReturnType() == field.getType() && it.trySetAccessible()) {
+          return it.invoke(owner);
+        }
+      }
+    } catch (ReflectiveOperationException hasNoValue) {
+      // The field decides.
+    }
+    return get(field, owner);
+  }
+
   static void set(Field field, Object owner, Object value) {
     try {
       field.set(owner, value);

@@ -14,6 +14,7 @@ import com.fasterxml.jackson.databind.deser.CreatorProperty;
 import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
 import com.fasterxml.jackson.databind.deser.impl.NullsConstantProvider;
+import com.fasterxml.jackson.databind.deser.impl.SetterlessProperty;
 import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.module.SimpleModule;
@@ -21,6 +22,7 @@ import com.fasterxml.jackson.databind.type.ArrayType;
 import com.fasterxml.jackson.databind.type.ReferenceType;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
@@ -34,6 +36,7 @@ public final class PlainValues extends SimpleModule {
   public PlainValues() {
     super(PlainValues.class.getName());
     setDeserializerModifier(new Wrappers());
+    addValueInstantiator(LinkedHashMap.class, new AnyCaseMap.Creator());
     setMixInAnnotation(Bytes.class, AsArray.class);
   }
 
@@ -102,7 +105,10 @@ public final class PlainValues extends SimpleModule {
       return ExactReader.isNeededFor(optional) ? new ExactReader(reader, optional) : reader;
     }
 
-    /** Lets a primitive field keep its initial value if the JSON has null, as if it were absent. */
+    /**
+     * Lets a primitive field keep its initial value if the JSON has null, as if it were absent.
+     * Adds each {@link GetterProperty}.
+     */
     @Override
     public BeanDeserializerBuilder updateBuilder(
         DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
@@ -114,6 +120,9 @@ public final class PlainValues extends SimpleModule {
               it ->
                   builder.addOrReplaceProperty(
                       it.withNullProvider(NullsConstantProvider.skipper()), true));
+      all.stream()
+          .filter(SetterlessProperty.class::isInstance)
+          .forEach(it -> builder.addOrReplaceProperty(new GetterProperty(it), true));
       return builder;
     }
 

@@ -76,12 +76,21 @@ public final class UntypedReader extends UntypedObjectDeserializer {
 
   @Override
   public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
-    Class<?> type =
-        context.getAttribute(Trailer.class) instanceof Trailer trailer
-                && !in.hasToken(JsonToken.VALUE_NULL)
-            ? CLASSES.get(trailer.classes().getOrDefault(slotOf(in), ""))
-            : null;
+    String note = noteOf(in, context);
+    if (note.equals(AnyCaseMap.NOTE) && in.isExpectedStartObjectToken()) {
+      return super.deserialize(in, context, new AnyCaseMap<>());
+    }
+    Class<?> type = CLASSES.get(note);
     return type == null ? super.deserialize(in, context) : context.readValue(in, type);
+  }
+
+  /** Returns what the trailer says about the value at hand, or an empty text. */
+  static String noteOf(JsonParser in, DeserializationContext context) {
+    return context.getAttribute(Trailer.class) instanceof Trailer trailer
+            && in.hasCurrentToken()
+            && !in.hasToken(JsonToken.VALUE_NULL)
+        ? trailer.classes().getOrDefault(slotOf(in), "")
+        : "";
   }
 
   private static String slotOf(JsonParser in) {

@@ -2,18 +2,23 @@ package dev.mesh.json.roundtrip;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.modules.AnyCaseMap;
+import dev.mesh.json.modules.FineTimestamps;
 import dev.mesh.json.modules.HashOrder;
 import dev.mesh.json.modules.Jackson3Trees;
 import dev.mesh.json.modules.Members;
+import dev.mesh.json.modules.OpenAiModels;
 import dev.mesh.json.modules.UntypedReader;
 import dev.mesh.json.roundtrip.Loss.Weight;
 import dev.mesh.protocols.Bytes;
 import java.lang.reflect.Field;
+import java.sql.Timestamp;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Date;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -75,6 +80,8 @@ final class Comparison {
   private final boolean checksOrder;
   private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
   private final Map<String, String> classes = new TreeMap<>();
+  private final Map<String, String> details = new TreeMap<>();
+  private boolean gainsLookup;
   private Optional<Loss> loss = Optional.empty();
 
   private Comparison(boolean checksOrder) {
@@ -109,6 +116,16 @@ final class Comparison {
     return classes;
   }
 
+  /** Returns the notes for what only the result of a step keeps, by their slots. */
+  Map<String, String> lostDetails() {
+    return details;
+  }
+
+  /** Returns whether a map ignores the case of its keys only because it shares a slot. */
+  boolean gainsLookup() {
+    return gainsLookup;
+  }
+
   /**
    * Keeps a loss unless an earlier one is as heavy. Each {@code %s} stands for one of the words.
    */
@@ -126,6 +143,9 @@ final class Comparison {
     if (checksOrder && sent != null && arrived != null) {
       OrderRules.findLost(sent, arrived).ifPresent(it -> add(at, Weight.CHANGE, "%s", it));
     }
+    if (sent instanceof Timestamp it && FineTimestamps.isFine(it)) {
+      details.put(FineTimestamps.SLOT, FineTimestamps.NOTE);
+    }
     if (sent == null) {
       if (!EMPTY.contains(arrived) && !(arrived instanceof JsonNode it && it.isNull())) {
         add(at, Weight.CHANGE, "null would arrive as a value; let its class write the null");
@@ -135,6 +155,7 @@ final class Comparison {
     } else if (sent instanceof Optional<?> one && arrived instanceof Optional<?> other) {
       compare(one.orElse(null), other.orElse(null), at);
     } else if (sent instanceof Map<?, ?> one && arrived instanceof Map<?, ?> other) {
+      compareLookups(one, other, at);
       pair(one, other, at).forEach(it -> compareEntries(one, other, it, at));
     } else if (sent instanceof Set<?> && arrived instanceof Set<?>) {
       pair(sent, arrived, at).forEach(it -> compare(it.sent(), it.arrived(), at.element()));
@@ -148,6 +169,8 @@ final class Comparison {
       compareInOrder(Arrays.asList(one), Arrays.asList((Object[]) arrived), at);
     } else if (Members.isOfJdk(sent.getClass()) || sent instanceof Enum) {
       check(isEqual(sent, arrived), sent, at);
+    } else if (OpenAiModels.isModel(sent.getClass())) {
+      check(sent.equals(arrived) || jsonOf(sent).equals(jsonOf(arrived)), sent, at);
     } else if (compared.put(sent, arrived) != arrived) {
       compareFields(sent, arrived, at);
     }
@@ -172,8 +195,11 @@ final class Comparison {
       add(
           at,
           Weight.CHANGE,
-          "the %s would arrive with another value; use a type that JSON holds exactly, in a record",
-          nameOf(sent));
+          "the %s would arrive with another value; %s",
+          nameOf(sent),
+          sent instanceof Date
+              ? "convert it to a type of java.time"
+              : "use a type that JSON holds exactly, in a record");
     }
   }
 
@@ -214,12 +240,23 @@ final class Comparison {
     for (Field field : fieldsThatCount(sent, arrived)) {
       Object one = Members.get(field, sent);
       Object other = Members.get(field, arrived);
+      if (checksOrder && isUnset(field, one) && !isUnset(field, other)) {
+        // A getter with a default, or that of a mock, shows a value that the field lacks.
+        one = Members.show(field, sent);
+        other = isUnset(field, one) ? other : Members.show(field, arrived);
+      }
       if (!field.getType().isPrimitive()) {
         compare(one, other, at.field(field.getName()));
       } else if (!one.equals(other)) {
         add(at.field(field.getName()), Weight.CHANGE, "the value would be lost; %s", FIELD_REMEDY);
       }
     }
+  }
+
+  private static boolean isUnset(Field field, Object value) {
+    return field.getType().isPrimitive()
+        ? value.equals(false) || (value instanceof Number it && it.doubleValue() == 0)
+        : value == null;
   }
 
   /** Does not trust {@code equals} with the hidden fields, because it may compare only an id. */
@@ -261,7 +298,10 @@ final class Comparison {
 
   private boolean hasSameSize(Collection<?> sent, Collection<?> arrived, At at) {
     if (sent.size() != arrived.size()) {
-      add(at, Weight.CHANGE, "the number of elements would change; use a list of records");
+      add(
+          at,
+          Weight.CHANGE,
+          "the number of elements would change; use a list of records, and mark a second getter of that list with @JsonIgnore");
     }
     return sent.size() == arrived.size();
   }
@@ -269,6 +309,14 @@ final class Comparison {
   // ---- sets and maps
 
   private record Pair(Object sent, Object arrived) {}
+
+  private void compareLookups(Map<?, ?> sent, Map<?, ?> arrived, At at) {
+    if (!AnyCaseMap.ignoresCase(sent)) {
+      gainsLookup |= arrived instanceof AnyCaseMap && AnyCaseMap.ignoresCase(arrived);
+    } else if (!AnyCaseMap.ignoresCase(arrived)) {
+      details.put(at.slot(), AnyCaseMap.NOTE);
+    }
+  }
 
   private void compareEntries(Map<?, ?> sent, Map<?, ?> arrived, Pair keys, At at) {
     compare(keys.sent(), keys.arrived(), at.field("(key)"));

@@ -2,14 +2,20 @@ package dev.mesh.json.roundtrip;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.type.TypeFactory;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ProcessMapper;
+import dev.mesh.json.modules.AnyCaseMap;
+import dev.mesh.json.modules.FineTimestamps;
 import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.json.modules.Trailer;
+import dev.mesh.json.modules.ValueLog;
 import dev.mesh.protocols.Bytes;
 import java.lang.reflect.Type;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -28,7 +34,12 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
     LOST,
     /** They are lost, as a program written for 0.4 expects, but a strict kind would keep them. */
     NEED_STRICT,
-    KEPT;
+    KEPT,
+    /**
+     * They are kept, and so are an {@link AnyCaseMap} and {@link FineTimestamps}. No sender repeats
+     * such a value, so its bytes may differ from those of 0.6.
+     */
+    DETAILED;
 
     /** Returns the rule for a payload, a result, a signal, a reply or a state. */
     public static Classes ofKind(boolean isStrict) {
@@ -79,14 +90,53 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
       // Without a declared type, the readers may have a better one.
       return new WrittenValue(Bytes.wrap(json), declared.map(any -> unreadable(e)));
     }
+    Optional<WrittenValue> detailed =
+        classes == Classes.DETAILED && !plain.lostDetails().isEmpty()
+            ? withDetails(plain, value, type)
+            : Optional.empty();
+    if (detailed.isPresent()) {
+      return detailed.get();
+    } else if (classes == Classes.KEPT || classes == Classes.DETAILED) {
+      logLostLookup(plain, type);
+    }
     WrittenValue written = new WrittenValue(Bytes.wrap(json), plain.loss());
     if (classes == Classes.LOST || plain.lostClasses().isEmpty()) {
       return written;
     }
     WrittenValue whole = written.with(new Trailer(plain.lostClasses(), Set.of()), value, type);
-    return classes == Classes.KEPT || !whole.hasClasses()
+    return classes != Classes.NEED_STRICT || !whole.hasClasses()
         ? whole
         : new WrittenValue(written.bytes, written.loss.map(WrittenValue::advisingStrict));
+  }
+
+  /** Writes a value again with all notes; empty unless it then arrives as it was. */
+  private static Optional<WrittenValue> withDetails(Comparison plain, Object value, Type type) {
+    Map<String, String> notes = new TreeMap<>(plain.lostDetails());
+    notes.putAll(plain.lostClasses());
+    try {
+      byte[] json = ProcessMapper.write(value, type, new Trailer(notes, Set.of()));
+      Comparison rest = Comparison.of(value, ProcessMapper.readUnchecked(json, type));
+      if (!isWhole(rest.loss()) || rest.gainsLookup()) {
+        return Optional.empty();
+      }
+      logLostLookup(rest, type);
+      return Optional.of(new WrittenValue(Bytes.wrap(json), rest.loss()));
+    } catch (Exception slotHasTwoClasses) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean isWhole(Optional<Loss> loss) {
+    return loss.filter(it -> it.weight() != Loss.Weight.ORDER).isEmpty();
+  }
+
+  /** Tells only the log, because a reader that spells the keys as they are loses nothing. */
+  private static void logLostLookup(Comparison comparison, Type type) {
+    if (comparison.lostDetails().containsValue(AnyCaseMap.NOTE)) {
+      ValueLog.log(
+          "a map in a value of the type %s ignores the case of its keys, but its copy does not; use a record, or copy the map and spell its keys exactly"
+              .formatted(TypeFactory.rawClass(type).getSimpleName()));
+    }
   }
 
   private static Loss advisingStrict(Loss loss) {
@@ -105,8 +155,7 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
     byte[] json = trailer.appendTo(bytes.toArray());
     try {
       Optional<Loss> rest = Comparison.of(value, ProcessMapper.readUnchecked(json, type)).loss();
-      boolean isWhole = rest.filter(it -> it.weight() != Loss.Weight.ORDER).isEmpty();
-      return new WrittenValue(isWhole ? Bytes.wrap(json) : bytes, rest);
+      return new WrittenValue(isWhole(rest) ? Bytes.wrap(json) : bytes, rest);
     } catch (Exception slotHasTwoClasses) {
       return this;
     }
@@ -127,7 +176,7 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
     String remedy =
         isSealed
             ? "give the subtypes different fields, or name them with @JsonTypeInfo"
-            : "use a record, or add @JsonCreator or @JsonTypeInfo";
+            : "use a record, or add @JsonCreator or @JsonTypeInfo, or mark a computed getter with @JsonIgnore";
     return new Loss(path, "its JSON cannot be read as its type; " + remedy, Loss.Weight.CHANGE);
   }
 

@@ -76,19 +76,23 @@ public final class FailureEntries {
     return copy.entry();
   }
 
-  /** Returns the entry of an exact run, which also has the {@link HttpParts}. Warns of nothing. */
-  public static Bytes writeExact(Throwable failure, UnaryOperator<String> shorten) {
+  /**
+   * Returns the entry of an exact run, which also has the {@link ClientParts}. Warns of nothing.
+   */
+  public static Bytes writeExact(Throwable failure, UnaryOperator<String> shorten, int level) {
     String message = failure.getMessage();
-    return copy(failure, message == null ? null : shorten.apply(message), false, true).entry();
+    return copy(
+            failure, message == null ? null : shorten.apply(message), false, ClientParts.at(level))
+        .entry();
   }
 
   static Copy copy(Throwable failure, String message, boolean isAtLevel1) {
-    return copy(failure, message, isAtLevel1, false);
+    return copy(failure, message, isAtLevel1, List.of());
   }
 
   /** Leaves out the largest fields until the entry fits. */
   private static Copy copy(
-      Throwable failure, String message, boolean isAtLevel1, boolean keepsHttpParts) {
+      Throwable failure, String message, boolean isAtLevel1, List<ClientParts> parts) {
     String type = StoredNames.of(failure.getClass());
     ObjectNode head =
         JsonNodeFactory.instance.objectNode().put("message", message).put("type", type);
@@ -97,7 +101,7 @@ public final class FailureEntries {
     }
     String why = "it has more than %d bytes".formatted(History.MAX_VALUE_BYTES);
     for (int maxFieldBytes = History.MAX_VALUE_BYTES; maxFieldBytes > 0; maxFieldBytes /= 2) {
-      ValueWriter writer = new ValueWriter(maxFieldBytes, keepsHttpParts);
+      ValueWriter writer = new ValueWriter(maxFieldBytes, parts);
       JsonNode data = writer.write(failure);
       String mark = isAtLevel1 || isInMessage(failure.getClass(), message, data) ? "" : NEEDS_DATA;
       Bytes entry = JsonValues.write(head.deepCopy().put("type", type + mark).set("data", data));
@@ -118,7 +122,8 @@ public final class FailureEntries {
   private static boolean isInMessage(Class<?> type, String message, JsonNode data) {
     return ExceptionFields.isOfJdk(type)
         && ExceptionCopies.create(type, message)
-            .filter(it -> new ValueWriter(History.MAX_VALUE_BYTES, false).write(it).equals(data))
+            .filter(
+                it -> new ValueWriter(History.MAX_VALUE_BYTES, List.of()).write(it).equals(data))
             .isPresent();
   }
 

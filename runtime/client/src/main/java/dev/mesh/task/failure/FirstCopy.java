@@ -1,6 +1,7 @@
 package dev.mesh.task.failure;
 
 import dev.mesh.protocols.Bytes;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
@@ -19,12 +20,12 @@ public record FirstCopy(Throwable original, Bytes entry, Throwable copy) {
    * @param shorten bounds the message that previews show
    */
   public static Optional<FirstCopy> of(
-      Throwable original, UnaryOperator<String> shorten, ClassLoader loader) {
+      Throwable original, UnaryOperator<String> shorten, ClassLoader loader, int level) {
     if (original instanceof Error) {
       return Optional.empty();
     }
     try {
-      Bytes entry = FailureEntries.writeExact(original, shorten);
+      Bytes entry = FailureEntries.writeExact(original, shorten, level);
       Throwable copy = FailureEntries.read(entry, loader);
       Throwable to = copy;
       for (int i = 0; i < MAX_CAUSES && to != null; i++) {
@@ -42,7 +43,8 @@ public record FirstCopy(Throwable original, Bytes entry, Throwable copy) {
     Throwable from = original;
     Throwable to = copy;
     for (int i = 0; i < MAX_CAUSES && from != null && to != null; i++) {
-      to.setStackTrace(from.getStackTrace());
+      // A mocked exception returns null.
+      to.setStackTrace(Objects.requireNonNullElse(from.getStackTrace(), new StackTraceElement[0]));
       from = from.getCause();
       to = to.getCause();
     }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /**
  * Rebuilds one exception from the tree of a {@link ValueWriter}. Of the classes that the tree
- * names, it creates only exceptions, without their constructors, records, and {@link HttpParts}.
+ * names, it creates only exceptions, without their constructors, records, and {@link ClientParts}.
  */
 final class ValueReader {
   private final ClassFinder classes;
@@ -128,8 +128,10 @@ final class ValueReader {
       case "array" -> array(find(name, Class::isArray, "an array"), node);
       case "container" -> container(Containers.named(name), node);
       case "lost" -> {
-        if (node.has("http")) {
-          yield HttpParts.named(name).create(classes.find(name), read(node.get("http")));
+        JsonNode plain =
+            node.get(node.has(ClientParts.HTTP) ? ClientParts.HTTP : ClientParts.CLIENT);
+        if (plain != null) {
+          yield ClientParts.named(name).create(classes.find(name), read(plain));
         }
         lost++;
         yield null;
@@ -176,8 +178,8 @@ final class ValueReader {
     for (Map.Entry<String, Field> it : fields.open().entrySet()) {
       it.getValue().set(failure, field(type, values, it.getKey(), it.getValue().getType()));
     }
-    if (values.valueStream().anyMatch(it -> it.has("http"))) {
-      HttpParts.addBodyReader(failure);
+    if (values.valueStream().anyMatch(it -> it.has(ClientParts.HTTP))) {
+      ClientParts.addBodyReader(failure);
     }
     return failure;
   }

@@ -45,7 +45,7 @@ import java.util.Set;
  *   <tr><td>array</td><td>a class, with {@code items}</td></tr>
  *   <tr><td>optional, class</td><td>a node; the name of the class of its arrays</td></tr>
  *   <tr><td>same</td><td>the {@code #} of another node</td></tr>
- *   <tr><td>lost</td><td>the class of a value that is not stored, and is read as null. With {@code http}, {@link HttpParts} creates that value again</td></tr>
+ *   <tr><td>lost</td><td>the class of a value that is not stored, and is read as null. With {@code http} or {@code client}, {@link ClientParts} creates that value again</td></tr>
  * </table>
  */
 final class ValueWriter {
@@ -67,7 +67,7 @@ final class ValueWriter {
   }
 
   private final int maxFieldBytes;
-  private final boolean keepsHttpParts;
+  private final List<ClientParts> parts;
   private final List<String> lacks = new ArrayList<>();
   private final Map<String, Class<?>> classes = new HashMap<>();
 
@@ -85,8 +85,8 @@ final class ValueWriter {
   private long maxBytes = Long.MAX_VALUE;
 
   /** Creates a writer that leaves out each field with more bytes, and cuts longer messages. */
-  ValueWriter(int maxFieldBytes, boolean keepsHttpParts) {
-    this.keepsHttpParts = keepsHttpParts;
+  ValueWriter(int maxFieldBytes, List<ClientParts> parts) {
+    this.parts = parts;
     this.maxFieldBytes = maxFieldBytes;
   }
 
@@ -137,8 +137,8 @@ final class ValueWriter {
       return node("class", it.arrayType()); // a loader finds no primitive class, but its array
     } else if (value instanceof Optional<?> it) {
       return JSON.objectNode().set("optional", write(it.orElse(null), Object.class, path));
-    } else if (keepsHttpParts && HttpParts.of(value).isPresent()) {
-      return httpPart(HttpParts.of(value).get(), value, path);
+    } else if (partOf(value).isPresent()) {
+      return clientPart(partOf(value).get(), value, path);
     } else if (openRecords.contains(value)) {
       return lost(value, path, "contains itself");
     } else if (value instanceof Throwable it) {
@@ -153,11 +153,16 @@ final class ValueWriter {
     return lost(value, path, "is no plain value");
   }
 
+  private Optional<ClientParts> partOf(Object value) {
+    return parts.stream().filter(it -> it.isSupertypeOf(value.getClass())).findFirst();
+  }
+
   /** Writes a part as a lost value with an addition, so that a parent at 0.5 can read the rest. */
-  private JsonNode httpPart(HttpParts part, Object value, String path)
-      throws ReflectiveOperationException {
+  private JsonNode clientPart(ClientParts part, Object value, String path)
+      throws IOException, ReflectiveOperationException {
     Class<?> type = Class.forName(part.className, false, value.getClass().getClassLoader());
-    return node("lost", type).set("http", write(part.plainFormOf(value, type), Object.class, path));
+    return node("lost", type)
+        .set(part.field(), write(part.plainFormOf(value, type), Object.class, path));
   }
 
   private JsonNode leaf(Leaf leaf, Object value) {

@@ -66,9 +66,16 @@ public final class RunValues {
     return rules.get().refusesLosses();
   }
 
-  /** Writes a value that only this library reads again, such as the result of a step. */
+  /** Writes a value that only this library reads again, such as a checkpoint. */
   WrittenValue writeOwn(Object value, Optional<Type> type) {
     return WrittenValue.of(value, type, hasAdditions() ? Classes.KEPT : Classes.LOST);
+  }
+
+  /** Writes the result of a step. */
+  WrittenValue writeResult(Object value, Type type) {
+    return keepsToDeclaredTypes() && Behaviour.CLIENT_DETAILS.isAt(host.level())
+        ? WrittenValue.of(value, Optional.of(type), Classes.DETAILED)
+        : writeOwn(value, Optional.of(type));
   }
 
   /** Returns the rule for a value that other handlers or clients read. */

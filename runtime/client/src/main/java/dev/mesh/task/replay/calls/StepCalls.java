@@ -95,8 +95,7 @@ public final class StepCalls {
       if (rules.get().keepsBytesAndTexts() && type == byte[].class) {
         return Values.write(result, type, Classes.LOST).bytes().toArray();
       }
-      WrittenValue written =
-          calls.values().writeOwn(type == Void.class ? null : result, Optional.of(type));
+      WrittenValue written = calls.values().writeResult(type == Void.class ? null : result, type);
       Bytes bytes = calls.values().accept("the result of step '%s'".formatted(step), written);
       if (written.hasClasses()) {
         steps.expectAdditions(step);

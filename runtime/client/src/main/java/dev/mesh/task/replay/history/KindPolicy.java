@@ -123,7 +123,9 @@ public record KindPolicy(Kind<?, ?> kind) {
         thrown.stream()
             .filter(it -> it instanceof Exception && (isForAll || mayHaveParent))
             .flatMap(
-                it -> entriesOf(it, isForAll && kind.isExact(), mayHaveParent && !kind.isExact()))
+                it ->
+                    entriesOf(
+                        it, isForAll && kind.isExact(), mayHaveParent && !kind.isExact(), level))
             .map(it -> FailureNote.write(task.token(), it))
             .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
             .limit(1)
@@ -134,14 +136,15 @@ public record KindPolicy(Kind<?, ?> kind) {
   }
 
   /** Returns the forms of an exception, the fullest one first. */
-  private Stream<String> entriesOf(Throwable thrown, boolean hasSummary, boolean warnsOfLosses) {
+  private Stream<String> entriesOf(
+      Throwable thrown, boolean hasSummary, boolean warnsOfLosses, int level) {
     if (thrown.getCause() instanceof RelayedFailure other) {
       return other.entry().stream();
     }
     Bytes entry =
         warnsOfLosses
             ? FailureEntries.write(thrown, RunTexts::shortenError)
-            : FailureEntries.writeExact(thrown, RunTexts::shortenError);
+            : FailureEntries.writeExact(thrown, RunTexts::shortenError, level);
     return (hasSummary ? ErrorSummary.formsOf(entry, thrown.getClass()) : Stream.of(entry))
         .map(Bytes::asUtf8);
   }

@@ -102,7 +102,7 @@ public final class StoredFailures {
 
   private Optional<FirstCopy> copyOf(Throwable thrown) {
     return rules.get().copiesFailures()
-        ? FirstCopy.of(thrown, RunTexts::shortenError, loader)
+        ? FirstCopy.of(thrown, RunTexts::shortenError, loader, host.level())
         : Optional.empty();
   }
 

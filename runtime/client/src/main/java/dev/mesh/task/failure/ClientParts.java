@@ -1,6 +1,9 @@
 package dev.mesh.task.failure;
 
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.modules.OpenAiModels;
+import dev.mesh.protocols.directory.Behaviour;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.nio.charset.Charset;
@@ -16,14 +19,50 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The parts of an error of Spring's HTTP clients that are no plain values. Spring is optional, so
- * this class calls its public methods by reflection.
+ * The parts of the errors of Spring's HTTP clients, openai-java and PostgreSQL's driver that are no
+ * plain values. These libraries are optional, so this class calls their public methods by
+ * reflection.
  */
-enum HttpParts {
+enum ClientParts {
   HEADERS("org.springframework.http.HttpHeaders"),
   /** A status that has no constant in {@code HttpStatus}. */
   STATUS("org.springframework.http.HttpStatusCode"),
-  CHARSET("java.nio.charset.Charset");
+  CHARSET("java.nio.charset.Charset"),
+  OPENAI_HEADERS("com.openai.core.http.Headers"),
+  OPENAI_ERROR("com.openai.models.ErrorObject"),
+  // A subclass stands before its superclass.
+  OPENAI_MISSING("com.openai.core.JsonMissing"),
+  OPENAI_JSON("com.openai.core.JsonValue"),
+  OPENAI_FIELD("com.openai.core.JsonField"),
+  POSTGRES_MESSAGE("org.postgresql.util.ServerErrorMessage");
+
+  /**
+   * The field of a node for the parts that release 0.6 knows. That release refuses others there.
+   */
+  static final String HTTP = "http";
+
+  static final String CLIENT = "client";
+
+  /** The fields of an error in PostgreSQL's protocol: each one's code, and its getter. */
+  private static final List<String> POSTGRES_FIELDS =
+      List.of(
+          "S Severity",
+          "C SQLState",
+          "M Message",
+          "D Detail",
+          "H Hint",
+          "P Position",
+          "p InternalPosition",
+          "q InternalQuery",
+          "W Where",
+          "s Schema",
+          "t Table",
+          "c Column",
+          "d Datatype",
+          "n Constraint",
+          "F File",
+          "L Line",
+          "R Routine");
 
   /** The methods by which {@code RestClient} and {@code WebClient} let an error read its body. */
   private static final Set<String> BODY_SETTERS =
@@ -31,29 +70,36 @@ enum HttpParts {
 
   final String className;
 
-  HttpParts(String className) {
+  ClientParts(String className) {
     this.className = className;
   }
 
-  static Optional<HttpParts> of(Object value) {
-    return Stream.of(values()).filter(it -> it.isSupertypeOf(value.getClass())).findFirst();
+  /** Returns the parts that an exact run stores at a feature level. */
+  static List<ClientParts> at(int level) {
+    return Stream.of(values())
+        .filter(it -> it.field().equals(HTTP) || Behaviour.CLIENT_DETAILS.isAt(level))
+        .toList();
   }
 
-  private boolean isSupertypeOf(Class<?> type) {
+  String field() {
+    return this == HEADERS || this == STATUS || this == CHARSET ? HTTP : CLIENT;
+  }
+
+  boolean isSupertypeOf(Class<?> type) {
     return type != null
         && (type.getName().equals(className)
             || isSupertypeOf(type.getSuperclass())
             || Stream.of(type.getInterfaces()).anyMatch(this::isSupertypeOf));
   }
 
-  static HttpParts named(String className) {
+  static ClientParts named(String className) {
     return Stream.of(values())
         .filter(it -> it.className.equals(className))
         .findFirst()
         .orElseThrow(() -> new UnreadableFailure("this release stores no " + className));
   }
 
-  Object plainFormOf(Object part, Class<?> type) throws ReflectiveOperationException {
+  Object plainFormOf(Object part, Class<?> type) throws IOException, ReflectiveOperationException {
     return switch (this) {
       case HEADERS -> {
         Map<String, List<String>> all = new LinkedHashMap<>();
@@ -64,10 +110,30 @@ enum HttpParts {
       }
       case STATUS -> type.getMethod("value").invoke(part);
       case CHARSET -> ((Charset) part).name();
+      case OPENAI_HEADERS -> {
+        Map<Object, Object> all = new LinkedHashMap<>();
+        for (Object name : (Set<?>) type.getMethod("names").invoke(part)) {
+          all.put(name, type.getMethod("values", String.class).invoke(part, name));
+        }
+        yield all;
+      }
+      case OPENAI_ERROR, OPENAI_JSON -> OpenAiModels.mapperFor(type).writeValueAsString(part);
+      case OPENAI_MISSING -> "";
+      case OPENAI_FIELD -> ((Optional<?>) type.getMethod("asKnown").invoke(part)).orElseThrow();
+      case POSTGRES_MESSAGE -> {
+        StringBuilder message = new StringBuilder();
+        for (String field : POSTGRES_FIELDS) {
+          Object value = type.getMethod("get" + field.substring(2)).invoke(part);
+          if (value != null && !value.equals(0)) {
+            message.append(field.charAt(0)).append(value).append('\0');
+          }
+        }
+        yield message.toString();
+      }
     };
   }
 
-  Object create(Class<?> type, Object plain) throws ReflectiveOperationException {
+  Object create(Class<?> type, Object plain) throws IOException, ReflectiveOperationException {
     return switch (this) {
       case HEADERS -> {
         Object headers = type.getConstructor().newInstance();
@@ -76,6 +142,16 @@ enum HttpParts {
       }
       case STATUS -> type.getMethod("valueOf", int.class).invoke(null, plain);
       case CHARSET -> Charset.forName((String) plain);
+      case OPENAI_HEADERS -> {
+        Object builder = type.getMethod("builder").invoke(null);
+        builder.getClass().getMethod("putAll", Map.class).invoke(builder, plain);
+        yield builder.getClass().getMethod("build").invoke(builder);
+      }
+      case OPENAI_ERROR, OPENAI_JSON ->
+          OpenAiModels.mapperFor(type).readValue((String) plain, type);
+      case OPENAI_MISSING -> type.getMethod("of").invoke(null);
+      case OPENAI_FIELD -> type.getMethod("of", Object.class).invoke(null, plain);
+      case POSTGRES_MESSAGE -> type.getConstructor(String.class).newInstance(plain);
     };
   }
 
