@@ -23,6 +23,11 @@
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
+    <!-- RealClientsTest stores the answers and errors of these clients. -->
+    <dependency><groupId>com.openai</groupId><artifactId>openai-java</artifactId><version>4.111.0</version><scope>test</scope></dependency>
+    <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><version>${spring.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
     <!-- The tests start a peer in a process of its own. -->
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

@@ -6,7 +6,7 @@
       <filelist dir="mesh" files="__init__.py"/>
       <filelist dir="mesh/_core" files="_errors.py _values.py _blocks.py _modes.py _background.py _waiting.py"/>
       <filelist dir="mesh/_codec" files="_hints.py _mocks.py _class_names.py _classes.py _conversions.py
-          _json_forms.py _additions.py _losses.py _defaults.py
+          _json_forms.py _additions.py _losses.py _defaults.py _foreign.py
           _simple.py _typed.py _kinds.py _projection.py _tagger.py _packing.py _state_parts.py _unknown_fields.py
           _identities.py"/>
       <filelist dir="mesh/_stored" files="_entries.py _entry_values.py _library_objects.py _freezer.py _thawer.py

@@ -135,7 +135,7 @@ def _own_type(value: Any) -> Any:
 def _losses_of(value: Any, data: bytes, hint: Any, is_own: bool, in_unions: Container[int] = (),
                only_declared: bool = False, limit: int | None = None) -> list[_Loss]:
     try:
-        copy = _Converter(is_own).read(data, hint)
+        copy = _Converter(is_own).read_once(data, hint)
         return _first_losses(itertools.islice(_differences(value, copy, "value", in_unions, only_declared), limit))
     except Exception as error:  # also from the code of a user's class, which must not fail what can be stored
         return [_Loss(_masked(getattr(error, "path", "value")), _UNREADABLE, "correct the value or the type")]

@@ -23,6 +23,7 @@ from .._core._values import Json, _decode, _iso_span
 from ._additions import _STANDARD, _class_in_tags, _is_superclass_in, _split_additions, _tags_of_parts
 from ._conversions import _conversion_of
 from ._defaults import _generated_fields, _generated_in_model
+from ._foreign import _JAVA_ZONE, _local_time, _mend_for_model, _own_form
 from ._hints import (
     _UNIONS,
     _bare,
@@ -119,11 +120,8 @@ def _in_zone(moment: Any, key: str) -> Any:
 def _java_time(value: Any, kind: Any) -> Any:
     """Reads a time as Jackson writes it: seconds for an Instant or a Duration, and a list for a local date or time."""
     if isinstance(value, list):
-        least, most = {date: (3, 3), time_of_day: (2, 4), datetime: (5, 7)}.get(kind, (1, 0))
-        if least <= len(value) <= most and all(type(it) is int for it in value):
-            has_nanos = kind is not date and len(value) == most
-            return kind(*value[:-1], value[-1] // 1000 if has_nanos else value[-1])
-    elif kind in (datetime, timedelta):
+        return _local_time(value, kind)
+    if kind in (datetime, timedelta):
         span = timedelta(microseconds=int(Decimal(_json_text(value)) * 10 ** 6))
         return span if kind is timedelta else datetime(1970, 1, 1, tzinfo=timezone.utc) + span
     raise ValueError()
@@ -167,6 +165,14 @@ class _Converter:
 
     def read(self, data: bytes, hint: Any) -> Any:
         """Raises ValueError, which names the part that does not fit."""
+        try:
+            return self.read_once(data, hint)
+        except _Misfit:  # only now, so that a union keeps the option that fits as it is
+            other = _ForeignConverter(self._is_own, self._defaults, self._may_order)
+        self.generated, self.losses = other.generated, other.losses
+        return other.read_once(data, hint)
+
+    def read_once(self, data: bytes, hint: Any) -> Any:
         if hint is None or hint is type(None):
             return None
         if _is_raw(hint, self._is_own):
@@ -370,7 +376,7 @@ class _Converter:
             return self.convert(value, options[0] if len(options) == 1 else type(value), path, tag)
         fitting = []
         for option in options:
-            trial = _Converter(self._is_own, self._defaults, self._may_order)
+            trial = type(self)(self._is_own, self._defaults, self._may_order)
             with contextlib.suppress(_Misfit):
                 fitting.append((trial.convert(value, option, path, tag), trial))
         if not fitting:
@@ -385,3 +391,25 @@ class _Converter:
         self.generated.update(trial.generated)
         self.losses += trial.losses
         return made
+
+
+class _ForeignConverter(_Converter):
+    """Also reads the forms that only Java or TypeScript write."""
+
+    def _build(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
+        base = _base_and_arguments(hint)[0]
+        made = super()._build(_own_form(value, dict if base in _MAPPINGS else base), hint, path, tag)
+        if base is datetime and isinstance(value, str) and made.tzinfo and (zoned := _JAVA_ZONE.fullmatch(value)):
+            with contextlib.suppress(LookupError, ValueError, OSError):  # an unknown zone leaves the offset
+                return made.astimezone(zoneinfo.ZoneInfo(zoned[2]))
+        return made
+
+    def _model(self, value: Any, model: Any, path: str, tag: Json) -> Any:
+        try:
+            return super()._model(value, model, path, tag)
+        except ValueError as error:
+            text = _json_text(value)
+            mended = _mend_for_model(_parsed(text.encode()), error) if hasattr(error, "errors") else value
+            if _json_text(mended) == text:
+                raise
+        return self._model(mended, model, path, tag)  # each round leaves fewer foreign forms

@@ -240,7 +240,7 @@ class _LooseAnnotation:
         if self._hint is bytes:
             return "its result is no bytes"
         try:
-            converted = _Converter(True).read(data, self._hint)
+            converted = _Converter(True).read_once(data, self._hint)
         except ValueError as error:
             return f"{_masked(getattr(error, 'path', 'value'))} does not fit its annotation"
         # An annotation that a decorator has copied describes only the inner function.

@@ -56,6 +56,11 @@ export function builtinWith(tag: string): Builtin | undefined {
   return BUILTINS.find((it) => it.tag === tag);
 }
 
+/** Finds a type by its name, in any case. */
+export function builtinNamed(name: string): Builtin | undefined {
+  return BUILTINS.find((it) => it.name.toLowerCase() === name.toLowerCase());
+}
+
 export function isObject(it: unknown): it is Record<string, unknown> {
   return typeof it === "object" && it !== null;
 }

@@ -3,20 +3,24 @@
  *
  * writer.ts writes JSON, and tags.ts keeps the types of builtins.ts beside it. differences.ts compares what is read
  * back, and losses.ts has the words for a change. unknown-fields.ts keeps what only other code knows.
+ * foreign.ts reads the JSON of other languages, which has no tags.
  */
 
 import { builtinOf, isObject } from "./builtins.js";
 import { bytesOf, type Data, MAX_LARGE_BYTES, sizeOf, textOf } from "./data.js";
-import { type Difference, differences, isEqual, isSameJson, type Path } from "./differences.js";
+import { type Difference, differences, isEqual, isSameJson } from "./differences.js";
 import { InvalidValue } from "./errors.js";
+import { expectsDate, withExpectedTypes } from "./foreign.js";
 import { describeLosses, isSibling, placeOf } from "./losses.js";
 import { project } from "./projection.js";
 import { parse, validate } from "./reading.js";
-import { bytes, inputFor, type Issue, type Schema } from "./schema.js";
+import { bytes, inputFor, type Issue, pathOf, type Schema } from "./schema.js";
 import { type Soon, soon } from "./soon.js";
 import { withoutTags } from "./tags.js";
 import { undeclaredAmong, wasWrittenBy04 } from "./undeclared.js";
 import { write, type Written } from "./writer.js";
+
+const TIME_REMEDY = "; send a time as an ISO text with an offset, or let the schema convert its unit (Java writes an Instant as seconds)";
 
 /** How a place treats its values. */
 export interface Rules {
@@ -175,13 +179,20 @@ function checkSize<T extends Data>(what: string, data: T, { maxBytes = MAX_LARGE
   throw new InvalidValue(`${what} has ${sizeOf(data)} bytes, more than ${maxBytes}; store it elsewhere and pass its name`);
 }
 
-/** Reads JSON, or else text, or else bytes, and applies the schema. Rejects with InvalidValue. */
-export async function decode<T>(what: string, data: Data, schema?: Schema<T>): Promise<T> {
+/**
+ * Reads JSON, or else text, or else bytes, and applies the schema. Rejects with InvalidValue.
+ *
+ * @param onTagged gets the data that the schema has accepted, if that needed further tags
+ */
+export async function decode<T>(what: string, data: Data, schema?: Schema<T>, onTagged?: (data: Data) => void): Promise<T> {
   const value = schema === bytes ? new Uint8Array(bytesOf(data)) : parse(data);
   if (!schema) return value as T;
   const read = await schema["~standard"].validate(value);
-  if (read.issues) throw misfit(what, read.issues);
-  return read.value;
+  if (!read.issues) return read.value;
+  const tagged = await withExpectedTypes(data, schema, read);
+  if (tagged.read.issues) throw misfit(what, tagged.read.issues, tagged.read.issues.some(expectsDate) ? TIME_REMEDY : "");
+  onTagged?.(tagged.data);
+  return tagged.read.value;
 }
 
 /** Returns whether stored data means the same value as new data. The stored data may lack the tags. */
@@ -192,11 +203,7 @@ export async function isSameValue(stored: Data, data: Data, schema: Schema<unkno
   return !one.issues && !other.issues && isEqual(one.value, other.value);
 }
 
-function pathOf(issue: Issue | undefined): Path {
-  return issue?.path?.map((it) => (isObject(it) ? it.key : it)) ?? [];
-}
-
-function misfit(what: string, issues: readonly Issue[]): InvalidValue {
+function misfit(what: string, issues: readonly Issue[], remedy = ""): InvalidValue {
   const texts = issues.slice(0, 5).map((it) => (it.path?.length ? `${pathOf(it).map(String).join(".")}: ${it.message}` : it.message));
-  return new InvalidValue(`${what} does not fit its schema (${texts.join("; ")})`);
+  return new InvalidValue(`${what} does not fit its schema (${texts.join("; ")})${remedy}`);
 }

@@ -1,8 +1,14 @@
 /** The parts of a schema that the library needs. */
 
+import { isObject } from "./builtins.js";
+
 export interface Issue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+export function pathOf(issue: Issue | undefined): PropertyKey[] {
+  return issue?.path?.map((it) => (isObject(it) ? it.key : it)) ?? [];
 }
 
 export type Validated<T> = { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly Issue[] };

@@ -8,6 +8,7 @@ import { type Data, textOf } from "./data.js";
 import { type Difference, differences, isSameJson } from "./differences.js";
 import { encode, hasValuesOf04, refusesLosses, reportLosses, type Rules } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
+import { withExpectedTypes } from "./foreign.js";
 import { placeOf } from "./losses.js";
 import { Origins, type Trace } from "./origins.js";
 import type { Doubt, PartMatcher } from "./part-matcher.js";
@@ -38,14 +39,23 @@ export interface NextState {
 export async function keepUnknownFields(what: string, stored: Data, next: NextState, match: PartMatcher, rules: Rules): Promise<Data> {
   const { data, schema } = next;
   if (schema === bytes || stored.length === 0 || data.length === 0 || hasValuesOf04(rules)) return data;
-  if (rules.projects && isOtherVariant(stored, next)) return keepUnknownFields(what, stored, { ...next, schema: next.readWith }, match, rules);
-  const root = schema && (isOtherVariant(stored, next) ? undefined : await divide(stored, schema, rules.keepsTypes));
+  const own = await asRead(stored, next.readWith ?? schema);
+  if (rules.projects && isOtherVariant(own, next)) return keepUnknownFields(what, stored, { ...next, schema: next.readWith }, match, rules);
+  const root = schema && (isOtherVariant(own, next) ? undefined : await divide(own, schema, rules.keepsTypes));
   const { merged, unchanged } = root ? await merge(what, root, { ...next, schema }, match, rules) : { merged: undefined, unchanged: undefined };
-  if (hasForeignTypes(textOf(stored))) {
-    if (differences(unchanged ?? parse(stored), merged ?? parse(data)).length === 0) return stored;
+  const isForeign = hasForeignTypes(textOf(stored));
+  if ((isForeign || own !== stored) && differences(unchanged ?? parse(own), merged ?? parse(data)).length === 0) return stored;
+  if (isForeign) {
     reportLosses([`${what} loses the types that another language's library has added; change it in one language only, or remove it first`], rules);
   }
   return merged === undefined ? data : encode(what, merged, undefined, rules);
+}
+
+/** Returns a state with the tags that its schema needs, which another language has not written. */
+async function asRead(stored: Data, schema: Schema<unknown> | undefined): Promise<Data> {
+  if (!schema || schema === bytes) return stored;
+  const { data, read } = await withExpectedTypes(stored, schema, await validate(schema, parse(stored)));
+  return read.issues ? stored : data;
 }
 
 /** Returns whether the code has read one variant of a union, and writes another with that variant's own schema. */

@@ -55,7 +55,7 @@ export class HandlerValues {
   private async readChecked<T>(what: string, of: string, data: Data, schema: Schema<T>): Promise<T> {
     let value: T;
     try {
-      value = await decode(what, data, schema);
+      value = await decode(what, data, schema, (tagged) => (data = tagged));
     } catch (error) {
       throw this.host.wrongVersion(messageOf(error));
     }

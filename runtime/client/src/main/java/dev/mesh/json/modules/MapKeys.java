@@ -42,6 +42,7 @@ public final class MapKeys extends SimpleModule {
   public void setupModule(SetupContext context) {
     super.setupModule(context);
     context.addKeyDeserializers(MapKeys::findReader);
+    context.addDeserializationProblemHandler(new MapPairs());
   }
 
   static String jsonOf(Object value, SerializerProvider provider) throws IOException {
