@@ -316,7 +316,8 @@ public final class Awards {
       TaskRow held = state.heldTask(task.id()).orElseThrow();
       if (FixPolicy.covers(held, List.of())) {
         Drafts.Draft draft = drafts.latestToRewrite(held, 0);
-        draft.entry.add(new Change.WaitForFix(task.id(), token, error, true));
+        draft.entry.add(
+            new Change.WaitForFix(task.id(), token, error, Change.WaitForFix.Cause.LOST_WORKERS));
         draft.then(verdict -> {});
       } else {
         endings.end(

@@ -32,6 +32,7 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.Reserve;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.Change.WaitForFix.Cause;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -243,7 +244,8 @@ public final class Results {
 
   private void waitForFix(TaskRow task, Result result, String error, AfterCommit then) {
     Draft draft = drafts.latestToRewrite(task, 0);
-    draft.entry.add(new Change.WaitForFix(result.id(), result.token(), error, false));
+    Cause cause = result.outcome() == Outcome.WRONG_VERSION ? Cause.WRONG_VERSION : Cause.FAILURE;
+    draft.entry.add(new Change.WaitForFix(result.id(), result.token(), error, cause));
     draft.then(then);
   }
 

@@ -357,13 +357,16 @@ public sealed interface Change {
   @Code(72)
   record WidenWindow(String id, long token, Optional<String> signal) implements OfTask {}
 
-  /**
-   * Ends a failed try without counting it, and parks the task.
-   *
-   * @param isLost whether the try may have killed its worker
-   */
+  /** Ends a failed try without counting it, and parks the task. */
   @Code(73)
-  record WaitForFix(String id, long token, String error, boolean isLost) implements OfTask {}
+  record WaitForFix(String id, long token, String error, Cause cause) implements OfTask {
+    /** The order is part of the binary form. */
+    public enum Cause {
+      FAILURE,
+      WRONG_VERSION,
+      LOST_WORKERS
+    }
+  }
 
   /** Lets a parked task get a worker. */
   @Code(74)

@@ -338,7 +338,8 @@ final class LedgerRules {
         task,
         it ->
             state.earlyStops.reported(
-                state.workflows.carryOut(isReplay ? it : it.fit(), commands)));
+                state.workflows.carryOut(
+                    isReplay || FixWaits.standsStill(it, commands) ? it : it.fit(), commands)));
   }
 
   /**

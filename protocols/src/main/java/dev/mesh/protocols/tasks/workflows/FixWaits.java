@@ -5,13 +5,16 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.FixMark;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.Rollback;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.Change.WaitForFix.Cause;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.DefectIndex;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.List;
 
 /**
  * The tasks that only a decision may fail. After any other failure, such a task waits for a fix.
@@ -54,7 +57,7 @@ public final class FixWaits {
     TaskRecord before = task.record();
     long waited = now.wall() - Defects.since(before.history()).orElse(now.wall());
     long pause =
-        change.isLost()
+        change.cause() == Cause.LOST_WORKERS
             ? PAUSE_AFTER_LOSS_MILLIS
             : Math.max(FIRST_PAUSE_MILLIS, Math.min(waited, LONGEST_PAUSE_MILLIS));
     Tries tries =
@@ -66,12 +69,28 @@ public final class FixWaits {
                 isStopped ? 0 : now.steady() + pause + DefectIndex.PARKED_MILLIS,
                 before.award().orElseThrow().note(now.wall(), change.error()));
     TaskRow next = task.fit().with(before.waiting(TaskRecord.Award.State.FAILED, tries));
-    return isStopped ? sound(next) : next.with(Defects.noted(before.history(), now.wall()));
+    History kept =
+        change.cause() == Cause.WRONG_VERSION ? Rollback.of(before.history()) : before.history();
+    return isStopped ? sound(next) : next.with(Defects.noted(kept, now.wall()));
   }
 
   public static TaskRow onTry(TaskRow task, Stamp now) {
     return task.with(task.record().with(task.record().tries().startingAt(0)))
         .with(task.waits().overAt(now.steady()));
+  }
+
+  /** Returns whether a command stores something that a failing try would not store each time. */
+  static boolean getsFurther(History history, StepCommand command) {
+    return Workflows.isProgress(history, command)
+        && !command.kind().isTimerOfStep()
+        && command.kind() != EntryKind.VERSION;
+  }
+
+  /** Returns whether a task has the mark, and these commands bring it no further. */
+  public static boolean standsStill(TaskRow task, List<StepCommand> commands) {
+    History history = task.record().history();
+    return history.has(EntryKind.FIX)
+        && commands.stream().noneMatch(it -> getsFurther(history, it));
   }
 
   /** Returns a task that no longer waits for a fix. */

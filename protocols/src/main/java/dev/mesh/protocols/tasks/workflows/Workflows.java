@@ -83,7 +83,7 @@ public final class Workflows {
       if (entry.has(Behaviour.HANDLED_FAILURES)) {
         markHandled(task, history, command);
       }
-      if (hasDefect && isProgress(history, command) && !command.kind().isTimerOfStep()) {
+      if (hasDefect && FixWaits.getsFurther(history, command)) {
         history = Defects.cleared(history);
       }
       history = Notes.before(history, command.entry());
@@ -141,7 +141,7 @@ public final class Workflows {
   }
 
   /** A task that gets further is not what has killed its earlier workers. */
-  private static boolean isProgress(History history, StepCommand command) {
+  static boolean isProgress(History history, StepCommand command) {
     return EntryKind.of(command.entry()).has(Trait.REPLAYED)
         && !EntryKind.UNSEEN.matches(command.entry())
         && !history.has(command.entry());

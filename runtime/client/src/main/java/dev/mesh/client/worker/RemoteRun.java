@@ -356,9 +356,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     }
   }
 
-  private static RunOutput failure(String why) {
+  private RunOutput failure(String why) {
     return new RunOutput(
-        Outcome.PERMANENT_FAILURE, Bytes.utf8(RunTexts.shortenError(why)), List.of());
+        turn.waitsForFix() ? Outcome.WRONG_VERSION : Outcome.PERMANENT_FAILURE,
+        Bytes.utf8(RunTexts.shortenError(why)),
+        List.of());
   }
 
   private static boolean isInvalid(RuntimeException failure) {

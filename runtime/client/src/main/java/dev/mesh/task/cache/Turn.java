@@ -178,6 +178,11 @@ public final class Turn {
         .orElseGet(() -> new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of()));
   }
 
+  /** Returns whether only a decision may fail the task of the run. */
+  public boolean waitsForFix() {
+    return present().filter(HandlerRun::waitsForFix).isPresent();
+  }
+
   /** See {@link HandlerRun#failure}. */
   public Optional<Throwable> failure() {
     return present().flatMap(HandlerRun::failure);

@@ -253,6 +253,62 @@ class WaitForFixTest {
     assertUndone(order);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"step", "typo", "refusal", "cancel"})
+  void aRollbackRemovesANewStepThatHasOnlyFailed(String sort) {
+    TaskHandle<String> order =
+        start(
+            (none, steps) ->
+                !steps.version("v2")
+                    ? "old"
+                    : switch (sort) {
+                      case "typo" -> typo();
+                      case "refusal" -> Task.of("no kind").kind();
+                      default -> steps.step(ship());
+                    });
+    assertWaits(order);
+    deploy(ORDER, (none, steps) -> steps.step("mail", String.class, () -> "done"));
+    if (!sort.equals("refusal")) { // the first try meets the entries of the bad code
+      assertThrows(AssertionError.class, order::result);
+    }
+    if (sort.equals("cancel")) {
+      order.cancel();
+      assertUndone(order);
+    } else {
+      assertEquals("done", order.result());
+    }
+  }
+
+  @Test
+  void aWrongVersionKeepsTheVersionOfAWait() {
+    Handler<Void, String> rest = (none, steps) -> steps.version("v2") ? steps.signal(GO) : "old";
+    TaskHandle<String> order = start(rest);
+    kit.runUntilIdle();
+    deploy(ORDER, (none, steps) -> "old");
+    order.signal(GO, "done");
+
+    assertWaits(order);
+    deploy(ORDER, rest);
+    assertGoesOn(order);
+  }
+
+  @Test
+  void aStoredRefusalIsNoDecision() {
+    TaskHandle<String> order =
+        start(
+            (none, steps) -> {
+              try {
+                return "sent " + steps.signalTask("tell", "no id", GO, "");
+              } finally {
+                steps.step("unlock", () -> {});
+              }
+            });
+
+    assertWaits(order);
+    order.cancel();
+    assertUndone(order);
+  }
+
   @Test
   void aCancelEndsATaskThatReplaysItsFailure() {
     TaskHandle<String> order =

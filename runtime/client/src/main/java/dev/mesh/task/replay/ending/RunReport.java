@@ -275,7 +275,10 @@ public final class RunReport {
 
   private boolean isWrongVersion(Throwable failure) {
     return failure instanceof WrongVersion
-        || (rules.get().waitsForFix() && decisions.isRefusal(failure))
+        || (rules.get().waitsForFix()
+            && decisions.isRefusal(failure)
+            && !(failures.comesAgain(failure)
+                && failures.sourcesOf(failure).stream().anyMatch(decisions::isGivenUp)))
         || StoredFailures.withCauses(failure)
             .anyMatch(
                 it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));

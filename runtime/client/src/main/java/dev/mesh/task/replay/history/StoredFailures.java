@@ -1,11 +1,13 @@
 package dev.mesh.task.replay.history;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.FirstCopy;
+import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.failure.UnreadableFailure;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunTexts;
@@ -157,7 +159,11 @@ public final class StoredFailures {
   Bytes toJson(Throwable failure) {
     Optional<FirstCopy> copy = Optional.ofNullable(copies.get(failure)).or(() -> copyOf(failure));
     if (copy.isPresent()) {
-      return copy.get().entry();
+      boolean isRefusal =
+          rules.get().waitsForFix()
+              && Behaviour.WAITS_FOR_FIX.isAt(host.level())
+              && Refusals.isRefusal(originalOf(failure));
+      return isRefusal ? Refusals.marked(copy.get().entry()) : copy.get().entry();
     }
     return FailureEntries.write(
         failure,
@@ -177,7 +183,8 @@ public final class StoredFailures {
   /** Returns the failure of an entry, or ends the run if this code cannot rebuild all of it. */
   Throwable read(String step, Bytes entry) {
     try {
-      return FailureEntries.read(entry, loader);
+      Throwable failure = FailureEntries.read(entry, loader);
+      return rules.get().waitsForFix() ? Refusals.restored(failure, entry) : failure;
     } catch (UnreadableFailure e) {
       throw end.wrongVersion(
           "an earlier run has got a failure from '%s', which this code cannot create again: %s; %s, and retry this task"
