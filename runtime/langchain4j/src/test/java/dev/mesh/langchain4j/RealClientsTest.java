@@ -18,6 +18,7 @@ import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.TaskHandle;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -50,7 +51,7 @@ class RealClientsTest {
 
   @BeforeEach
   void startServer() throws IOException {
-    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.start();
   }
 
@@ -89,7 +90,7 @@ class RealClientsTest {
     assertResult(
         view.apply(work.call()),
         (any, steps) -> {
-          T answer = steps.step("call", type, work::call);
+          T answer = steps.step("call", type, work);
           steps.sleep(Duration.ofDays(1));
           return view.apply(answer);
         });
