@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.workflow.TaskHandle;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Starts the JVMs of the tests, and one peer that all tests share. Logs go to {@code target}. */
 final class Processes {
@@ -37,12 +39,19 @@ final class Processes {
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
                 "-cp",
-                System.getProperty("java.class.path")));
+                classPath()));
     command.addAll(List.of(arguments));
     Path file = Files.createDirectories(Path.of("target", "jvm-logs")).resolve(log + ".log");
     return new ProcessBuilder(command)
         .redirectErrorStream(true)
         .redirectOutput(ProcessBuilder.Redirect.appendTo(file.toFile()));
+  }
+
+  /** Leaves out the large jars of {@link RealClientsTest}, which would slow each start. */
+  private static String classPath() {
+    return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+        .filter(it -> !it.contains("openai-java") && !it.contains("jackson-module-kotlin"))
+        .collect(Collectors.joining(File.pathSeparator));
   }
 
   /** Returns the URL of the peer, which lives as long as this JVM. */
