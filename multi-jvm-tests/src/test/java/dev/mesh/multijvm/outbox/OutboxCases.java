@@ -142,6 +142,14 @@ abstract class OutboxCases {
     }
   }
 
+  @Test
+  void refusesToStartAnIdAgain() throws SQLException {
+    try (TaskOutbox outbox = at(Place.PEER).outbox(database.source())) {
+      TypedTask<Integer> task = runs.task("first").again();
+      assertThrows(InvalidTaskException.class, () -> commit(outbox, task));
+    }
+  }
+
   @ParameterizedTest
   @EnumSource
   void aRowRefusedForGoodHoldsBackOnlyItsKey(Place place) throws Exception {

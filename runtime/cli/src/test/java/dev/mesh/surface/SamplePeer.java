@@ -36,6 +36,7 @@ import dev.mesh.served.ServedPeer;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.json.NewTask;
 import dev.mesh.task.replay.host.StepClaims;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
@@ -175,11 +176,15 @@ final class SamplePeer implements AutoCloseable {
       Constructor<?> constructor =
           type.getDeclaredConstructor(
               Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new));
-      return constructor.newInstance(
-          Arrays.stream(components).map(it -> sample(it.getGenericType())).toArray());
+      return constructor.newInstance(Arrays.stream(components).map(this::component).toArray());
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("SamplePeer needs a sample of " + type + "; add one", e);
     }
+  }
+
+  /** No stored task has the id of its request. */
+  private Object component(RecordComponent it) {
+    return it.getName().equals(NewTask.AGAIN) ? Optional.empty() : sample(it.getGenericType());
   }
 
   private <T> T one(Class<T> type) {

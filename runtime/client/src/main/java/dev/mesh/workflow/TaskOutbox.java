@@ -82,7 +82,7 @@ public final class TaskOutbox implements AutoCloseable {
    * after the commit.
    *
    * @throws InvalidTaskException if the payload is larger than any mesh accepts, or if the task
-   *     avoids peers
+   *     avoids peers or has {@link Task#again()}
    */
   public <R> TaskHandle<R> enqueue(Connection connection, TypedTask<R> task) throws SQLException {
     return new TaskHandle<>(door, task.kind, enqueue(connection, task.untyped()));
@@ -96,7 +96,13 @@ public final class TaskOutbox implements AutoCloseable {
           "the payload of task '%s' has %d bytes, more than %d; store it elsewhere and submit its name"
               .formatted(task.id(), task.payload().length(), LargeValue.MAX_BYTES));
     }
-    table.insert(connection, door.interceptors().start(task), System.currentTimeMillis());
+    Task intercepted = door.interceptors().start(task);
+    if (intercepted.metadata().startAgain().isPresent()) {
+      throw new InvalidTaskException(
+          "task '%s' cannot have 'again' in the outbox, because its handle would show the earlier task; give it a new id"
+              .formatted(task.id()));
+    }
+    table.insert(connection, intercepted, System.currentTimeMillis());
     wake();
     return task.id();
   }
