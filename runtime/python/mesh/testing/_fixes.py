@@ -3,8 +3,34 @@
 from __future__ import annotations
 
 from .._core._values import Json
+from .._stored._entries import _EntryKind, _kind_of
 from ._endings import _EndingLedger
 from ._record import _Record
+
+
+def _roll_back(task: _Record) -> None:
+    """Removes the traces of steps that have only failed, and the versions in front of them."""
+    history, note = task.history, task._wait_note()
+    traces = {name: entry.split(":")[1] for name in history
+              if _kind_of(entry := _EntryKind.START.subject(name)) in (_EntryKind.RETRY, _EntryKind.UNSEEN)}
+    is_live = {step: bool(history[name]) if _kind_of(name) is _EntryKind.UNSEEN else True
+               for name, step in traces.items()
+               if _kind_of(name) is _EntryKind.UNSEEN or _EntryKind.START.subject(name) not in history}
+
+    def has_only_failed(step: str) -> bool:
+        kinds = _EntryKind.STEP, _EntryKind.FAILED, _EntryKind.ANNOUNCED, _EntryKind.STOP, _EntryKind.SUPPLIED
+        return not (is_live.get(step) or step in note.working or any(it.entry(step) in history for it in kinds))
+
+    for name, step in traces.items():
+        if has_only_failed(step):
+            del history[name]
+    steps = [it for it in note.awaited if _kind_of(it) is _EntryKind.STEP]
+    if note.working or (note.awaited and not (steps and all(map(has_only_failed, steps)))):
+        return
+    history[_EntryKind.NOTE.entry()] = b""
+    acts = [it for it in history if _kind_of(it).is_by_handler and _kind_of(it).is_replayed]
+    while acts and _kind_of(acts[-1]) is _EntryKind.VERSION:
+        del history[acts.pop()]
 
 
 class _FixLedger(_EndingLedger):
@@ -18,6 +44,8 @@ class _FixLedger(_EndingLedger):
     def end_run(self, task: _Record, end: Json) -> None:
         if not (end.get("wrongVersion") and self._lets_wait(task, end["error"])):
             super().end_run(task, end)
+        elif _EntryKind.UNWIND.entry() not in task.history and task.has_exact_mark():
+            _roll_back(task)
         if self.defective is not task:
             task.defective_since = None
 

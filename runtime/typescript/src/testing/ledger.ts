@@ -17,6 +17,7 @@ import { storeAnswer } from "./mailbox.js";
 import { passSignalsOn } from "./next-tasks.js";
 import { type Ended, type Fields, MONTH_MILLIS, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
+import { rollBack } from "./rollback.js";
 import { whyFull } from "./room.js";
 
 const VOTE_KIND = "mesh.vote";
@@ -289,6 +290,7 @@ export class Ledger {
     [task.token, task.error] = [0, end.error?.slice(0, MAX_ERROR_LENGTH)];
     if (task.isStopPutOff && !task.hasExactMark) return this.endStopped(task, task.stopsAs);
     if (task.hasUnseenCancel && !task.history.has(UNWIND.entry) && !task.history.has(CANCELLED.entry)) return;
+    if (task.isDefect(end) && end.wrongVersion) rollBack(task);
     if (task.isDefect(end)) return task.waitForFix(this.now);
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
