@@ -211,6 +211,7 @@ class HandlerRun implements Keepable, HandlerCode {
   /** An interceptor may have turned the handler's error into a final one, for which the task has yet to unwind. */
   private async fail(error: unknown): Promise<End> {
     if (this.flow.interception && this.resting) await this.flow.endings.afterFailure?.(error).catch((stuck: unknown) => (error = stuck));
+    if (this.turns.hasParked) this.report.withdrawSiblings(error);
     return this.report.fail(error);
   }
 

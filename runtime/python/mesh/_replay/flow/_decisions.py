@@ -17,6 +17,23 @@ class _Decisions(_AttemptFailure):
     If the user has named the retries of the kind or the task, only refusals differ from the rules of the base class.
     """
 
+    async def end_with(self, error: BaseException) -> Json:
+        if not self.run.end:
+            self._withdraw_siblings(error)
+        return await super().end_with(error)
+
+    def report(self, error: BaseException) -> Json:
+        if self.flow.scope.undone or _EntryKind.UNWIND.entry() in self.history:
+            self._withdraw_siblings(error)
+        return super().report(error)
+
+    def _withdraw_siblings(self, error: BaseException) -> None:
+        """Drops what other branches have begun after a typo, because the fixed branch will make its calls first."""
+        chain = _with_causes(error)
+        is_typo = not (self._steps_behind(chain) or self._failed_tasks(chain))
+        if self.flow.has_branches and is_typo and self.final_text(error) is None:
+            self.history.unsent.withdraw_calls()
+
     def is_last_attempt(self) -> bool:
         return self.run.counts_attempts and super().is_last_attempt()
 

@@ -17,7 +17,7 @@ from ..._core._errors import MeshError, _Left
 from ..._core._modes import _finish
 from ..._core._values import Json
 from ..._core._waiting import _call_on, _FairLock, _start_task
-from ..._stored._entries import _chunk_entry, _EntryKind, _shows_steps
+from ..._stored._entries import _chunk_entry, _EntryKind, _is_of_call, _shows_steps
 from ..._stored._old_releases import _Feature
 from ..host._run import _Request, _Run, _storing
 from ._late import _LateResults
@@ -175,6 +175,13 @@ class _UnsentRequests:
                 self._others.remove(found)
                 self._bytes -= found.size
             return found is not None
+
+    def withdraw_calls(self) -> None:
+        """Takes back the first unsent call of the handler and all later requests, as a crash would."""
+        with self._lock:
+            self._others = list(itertools.takewhile(lambda it: not (
+                _is_of_call(it.entry) or it.entry.startswith(_EntryKind.ANNOUNCED.prefix)), self._others))
+            self._bytes = sum(it.size for it in self._results + self._others)
 
     async def flush(self) -> None:
         """Returns when the mesh has all requests."""

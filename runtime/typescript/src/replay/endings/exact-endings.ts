@@ -106,6 +106,7 @@ export class ExactEndings implements Endings, Unwinding {
     const failure = new HandlerFailure(flow, error);
     const mayHaveEnded = countsAttempts(flow) || failure.isFinal || failure.replayed.length > 0;
     if (!unknown && !history.isReplayed && mayHaveEnded) await turns.stopAbandoned(); // an earlier run may have begun their clean-ups
+    if (turns.hasParked && !flow.interception) this.report.withdrawSiblings(error); // an interceptor may yet make the error final
     // A result that is stored meanwhile can make the failure final.
     if (!failure.isFinal) await flow.steps.drain();
     if (!failure.isFinal) return;

@@ -78,6 +78,11 @@ export class RunReport {
     return end;
   }
 
+  /** Drops what other branches have begun after a typo, because the fixed branch will make its calls first. */
+  withdrawSiblings(error: unknown): void {
+    if (!this.flow.host.isOver && this.defectIn(error)?.sources.length === 0) this.flow.history.requests.withdrawCalls();
+  }
+
   /** Makes this attempt the last one, if no retry can get past these failed calls. */
   skipFutileRetries(failed: readonly Source[]): void {
     if (countsAttempts(this.flow) ? isRetryFutile(this.flow, failed) : this.isDecided) this.flow.history.requests.add(storing(LAST_ATTEMPT.entry));

@@ -1,5 +1,5 @@
 import { type Data, field, sizeOf } from "../../values/data.js";
-import { ADDITIONS, BEGUN, CHILD, CHUNK, DECIDED, FIX, isByHandler, NOTE, START, WORKING } from "../host/entries.js";
+import { ADDITIONS, ANNOUNCED, BEGUN, CHILD, CHUNK, DECIDED, FIX, isByHandler, isOfCall, NOTE, START, WORKING } from "../host/entries.js";
 import { type Host, ignore } from "../host/host.js";
 import type { End, StepRequest } from "../host/run.js";
 
@@ -179,6 +179,12 @@ export class UnsentRequests {
   withdrawFrom(entry: string): void {
     const index = this.others.findIndex((it) => it.entry === entry);
     if (index >= 0) this.others.length = index;
+  }
+
+  /** Takes back the first unsent call of the handler and all later requests, as a crash would. */
+  withdrawCalls(): void {
+    const first = this.others.find((it) => isOfCall(it.entry) || ANNOUNCED.has(it.entry));
+    if (first) this.withdrawFrom(first.entry);
   }
 
   /** Resolves when the mesh has all requests. */
