@@ -16,7 +16,7 @@ from mesh.testing import WorkflowKit
 
 class Guest:
     def __init__(self, is_kit):
-        self.is_kit, self.deployed, self.lock = is_kit, set(), threading.RLock()
+        self.is_kit, self.deployed, self.lock = is_kit, {}, threading.RLock()
 
     def write(self, line):
         text = json.dumps(line, default=str) + "\n"
@@ -28,8 +28,8 @@ class Guest:
     def read(self):
         return json.loads(sys.stdin.readline() or os._exit(0))
 
-    def deploy(self, play):
-        self.deployed.add(play)
+    def deploy(self, play, code):
+        self.deployed[play] = code
 
 
 class WorkerGuest(Guest):
@@ -92,6 +92,13 @@ class KitGuest(Guest):
         self.deployed.clear()
         register(self.kit.worker, self.dialect, self)
 
+    def deploy(self, play, code):
+        if ("promoted" in code) != ("promoted" in self.deployed.get(play, [])):
+            worker = mesh.Worker(self.client)
+            register(worker, self.dialect, self, "promoted" in code)
+            self.kit.use(worker)
+        super().deploy(play, code)
+
     def start(self, task):
         deadline = {"deadline": f"{task['deadline']}ms"} if "deadline" in task else {}
         self.client.start(kind(task["kind"]), task["frame"], id=task["id"], **fields_of(task), **deadline)
@@ -129,11 +136,17 @@ class KitGuest(Guest):
         return [{**self.client.get(it["id"]), "payload": None} for it in self.client.tasks()]
 
     def run_for(self, millis):
-        self.kit.run_for(millis / 1000)
+        began = self.kit.now()
+        while True:
+            try:
+                return self.kit.run_for(max(0, millis / 1000 - (self.kit.now() - began).total_seconds()))
+            except AssertionError as finding:
+                if "' waits for a fix: " not in str(finding):
+                    raise
 
 
 def fields_of(task):
-    return {"task_headers": task["headers"], **({"key": task["key"]} if "key" in task else {})}
+    return {"task_headers": task["headers"], **{it: task[it] for it in ("key", "again") if it in task}}
 
 
 if __name__ == "__main__":

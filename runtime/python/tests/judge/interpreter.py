@@ -6,6 +6,7 @@ import inspect
 import logging
 import uuid
 from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
 
 import mesh
 
@@ -27,24 +28,45 @@ class Tenants(mesh.Interceptor):
                 TENANT.reset(token)
 
 
-def kind(name):
-    return mesh.Kind(name, dict, str, exact=True, retries=1, backoff=BACKOFF, timeout="1h",
-                     keep_alive=100 * name.endswith("-kept"), **({"undo_grace": 1.5} if "-grace" in name else {}))
+class Unfit:
+    """A value that no declared type can hold."""
+
+
+def kind(name, is_promoted=False):
+    """See Policy.java."""
+    policy, options = name.split("-")[2], {"backoff": BACKOFF, "timeout": "1h"}
+    if policy in ("exact", "counted", "counted_job"):
+        options["retries"] = 1
+    if policy.endswith("job"):
+        return mesh.Kind.job(name, dict, str, do_not_retry=[Declined], **options)
+    options.update({"undo_grace": 1.5} if "-grace" in name else {}, keep_alive=100 * name.endswith("-kept"))
+    waits = policy in ("workflow", "counted") or (is_promoted and policy == "plain")
+    if waits and "-grace" in name:
+        return mesh.Kind.workflow(name, dict, str, **options)
+    return mesh.Kind(name, dict, str, exact=True, wait_for_fix=waits, **options)
+
+
+def clock(dialect):
+    return mesh.Kind.job(f"judge-{dialect}-clock", datetime, datetime)
 
 
 def signal(name):
     return mesh.Signal(name, str, reply=str)
 
 
-def register(worker, dialect, outside):
+def register(worker, dialect, outside, is_promoted=False):
     async def handle(task, frame):
-        return await Interpreter(task, frame, outside).handle()
+        interpreter = Interpreter(task, frame, outside, dialect == "async_python")
+        return await (interpreter.book() if task.kind.endswith("job") else interpreter.handle())
 
     def handle_plainly(task, frame):
         return finish(handle(task, frame))
 
-    for options in ("", "-kept", "-grace", "-grace-kept"):
-        worker.handle(kind(f"judge-{dialect}{options}"))(handle_plainly if dialect == "python" else handle)
+    worker.handle(clock(dialect))(lambda job, time: time + timedelta(seconds=1))
+    workflows = [policy + options for policy in ("exact", "plain", "workflow", "counted")
+                 for options in ("", "-kept", "-grace", "-grace-kept")]
+    for name in (*workflows, "job", "counted_job"):
+        worker.handle(kind(f"judge-{dialect}-{name}", is_promoted))(handle_plainly if dialect == "python" else handle)
 
 
 def finish(coroutine):
@@ -92,12 +114,25 @@ class Call:
 
 
 class Interpreter:
-    def __init__(self, task, frame, outside):
+    def __init__(self, task, frame, outside, is_async):
         self.task, self.frame, self.outside, self.setup = task, frame, outside, frame["setup"]
-        self.is_async = isinstance(task, mesh.AsyncTask)
-        self.has_new_code = self.setup["play"] in outside.deployed
+        self.is_async = is_async
+        self.code = outside.deployed.get(self.setup["play"], [])
         self.origin = {"play": self.setup["play"], "run": str(uuid.uuid4())}
         self.with_undo = []
+        self.result_of_run = frame["at"]
+        self.note("begin", frame["at"], "", task=task.id, kind=task.kind, code=self.code)
+
+    async def book(self):
+        """Runs a job."""
+        job, frame = self.task, self.frame
+
+        async def work():
+            self.raise_if(frame, "typo_in_work", frame["at"])
+            await self.order(frame["at"], job.idempotency_key(), None, blocks=not self.is_async)
+
+        await self.tell(frame["at"], work())
+        return Unfit() if self.has_bug(frame, "unfit_result") else frame["at"]
 
     async def handle(self):
         task, frame = self.task, self.frame
@@ -111,12 +146,12 @@ class Interpreter:
 
         if "customer" in task.headers:
             TENANT.set(task.headers["customer"])
-        self.note("begin", frame["at"], "", task=task.id, kind=task.kind, new=self.has_new_code)
         await self.tell(frame["at"], body())
-        return frame["at"]
+        return self.result_of_run
 
     async def run(self, parent, block, scope):
         for node in parent.get(block, []):
+            await self.meet_bug(node, Call(self.frame, node, scope).at)
             call = self.enter(node, scope)
             await self.tell(call.at, getattr(self, "do_" + call.sort, self.start_and_finish)(call))
 
@@ -127,7 +162,24 @@ class Interpreter:
         return function if self.is_async else lambda value: finish(function(value))
 
     def lacks(self, call):
-        return ("removed" if self.has_new_code else "added") in call.node
+        return ("removed" if "new" in self.code else "added") in call.node
+
+    # ---- bad code, see Bug.java
+
+    def has_bug(self, node, bug):
+        return "bad" in self.code and node.get("bug") == bug
+
+    def raise_if(self, node, bug, at):
+        if self.has_bug(node, bug):
+            raise NameError("drawn typo at " + at)
+
+    async def meet_bug(self, node, at):
+        self.raise_if(node, "typo", at)
+        if self.has_bug(node, "unfit_result") and node["call"] != "step" and "job" not in node.get("policy", ""):
+            self.result_of_run = Unfit()
+        if self.has_bug(node, "stray_step") or (
+                self.has_bug(node, "stray_version") and self.task.version("stray" + node["name"])):
+            await self.wait(self.task.step("stray" + at.replace("/", ""), self.raise_if, node, node["bug"], at))
 
     # ---- the world
 
@@ -158,7 +210,8 @@ class Interpreter:
         if answer == "later":
             raise mesh.RetryAfter("drawn later", self.setup["tick"] / 500)
         if answer != "ok":
-            raise {"refused": mesh.PermanentFailure, "declined": Declined}.get(answer, OSError)("drawn " + answer)
+            failure = {"refused": mesh.PermanentFailure, "declined": Declined}.get(answer, OSError)
+            raise failure(f"drawn {answer} at {at}")
 
     # ---- the calls that can race
 
@@ -223,8 +276,9 @@ class Interpreter:
                 saved = task.save_checkpoint(task.checkpoint(0) + task.try_number())
                 blocks or await saved
                 task.heartbeat()
+            self.raise_if(node, "typo_in_work", call.at)
             await self.order(call.at, task.idempotency_key(), "releases" in node and call.scope.undone, blocks)
-            return call.at + " " * 300_000 * ("large" in node)
+            return Unfit() if self.has_bug(node, "unfit_result") else call.at + " " * 300_000 * ("large" in node)
 
         seconds = self.setup["timeout"] / 1000
         options = {"timeout" if node["timeout"] == "try" else "heartbeat_timeout": seconds} if "timeout" in node else {}
@@ -245,14 +299,21 @@ class Interpreter:
 
         return {"undo": self.callback(undo)} if "undo" in call.node and not self.lacks(call) else {}
 
+    def dialect_of(self, child):
+        dialects = self.setup["dialects"]
+        return dialects[child["dialect"]] if dialects and "dialect" in child else self.task.kind.split("-")[1]
+
     def child(self, call):
-        node, key, kinds = call.node, self.frame["key"] + "k", self.setup["kinds"]
-        payload = {**call.payload, "key": key, "undone": call.scope.undone, "bare": "bare" in node}
+        node, key = call.node, self.frame["key"] + "k"
+        payload = {**call.payload, "key": key, "undone": call.scope.undone, "bare": "bare" in node,
+                   "deaf": "deaf" in node, "bug": node.get("bug", "")}
         fields = {"keyed": ("key", key), "own_id": ("task_id", call.own_id), "detached": ("detached", True),
                   "follows": ("after", [self.setup["play"] + "p"]), "retries": ("retries", node.get("retries")),
                   "expires": ("deadline", f"{self.setup['deadline']}ms")}
         headers = {"tenant" if "tenant" in self.task.headers else "customer": TENANT.get()}
-        name = kinds[node["dialect"]] if kinds and "dialect" in node else self.task.kind
+        _, _, policy, *options = self.task.kind.split("-")
+        policy = node.get("policy", policy)
+        name = "-".join(["judge", self.dialect_of(node), policy, *([] if policy.endswith("job") else options)])
         return self.task.child(call.name, kind(name), payload, task_headers=headers, **call.id, **self.undo(call),
                                **dict(it for option, it in fields.items() if option in node))
 
@@ -393,7 +454,12 @@ class Interpreter:
         self.task.set_key_state(f"{self.task.key_state('')} {call.at}")
 
     async def do_chance(self, call):
-        return [await self.wait(it()) for it in (self.task.now, self.task.uuid, self.task.random)]
+        now = await self.wait(self.task.now())
+        if "dialect" in call.node:
+            later = await self.result(self.task.child(call.label, clock(self.dialect_of(call.node)), now))
+            if later != now + timedelta(seconds=1):
+                raise mesh.PermanentFailure(f"{now} has become {later}")
+        return [now, await self.wait(self.task.uuid()), await self.wait(self.task.random())]
 
     async def do_version(self, call):
         if not self.lacks(call) and self.task.version(call.name):
@@ -441,7 +507,7 @@ class Interpreter:
             await self.run(call.node, "finally", call.scope)
 
     async def do_throw(self, call):
-        raise (OSError if "temporary" in call.node else mesh.PermanentFailure)("drawn throw")
+        raise OSError("drawn slip at " + call.at) if "temporary" in call.node else mesh.PermanentFailure("drawn throw")
 
     async def do_tenant(self, call):
         outer = TENANT.get()

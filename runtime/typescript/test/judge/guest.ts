@@ -8,12 +8,12 @@ import { register } from "./interpreter.js";
 import { type Frame, interceptors, kindOf, millis } from "./program.js";
 
 type Command = [string, ...never[]];
-interface NewTask { kind: string; frame: Frame; id: string; key?: string; deadline?: number; headers: Record<string, string> }
+interface NewTask { kind: string; frame: Frame; id: string; key?: string; again?: string; deadline?: number; headers: Record<string, string> }
 
 const lines = createInterface({ input: process.stdin }).on("close", () => process.exit())[Symbol.asyncIterator]();
 const read = async () => JSON.parse((await lines.next()).value as string) as Command;
 const write = (line: object) => void process.stdout.write(`${JSON.stringify(line)}\n`);
-const deployed = new Set<string>();
+const deployed = new Map<string, string[]>();
 
 async function serveAsWorker(urls: string): Promise<void> {
   const answers = new Map<number, (answer: string) => void>();
@@ -25,11 +25,11 @@ async function serveAsWorker(urls: string): Promise<void> {
   });
   const worker = register(new Worker(new Client({ urls: urls.split(","), interceptors }), { concurrency: 64 }), { deployed, write, order });
   for (;;) {
-    const [command, value, number] = await read();
+    const [command, value, more] = await read();
     if (command === "work") void worker.run().then(() => process.exit());
-    if (command === "deploy") deployed.add(value!);
-    answers.get(number!)?.(value!);
-    answers.delete(number!);
+    if (command === "deploy") deployed.set(value!, more!);
+    answers.get(more!)?.(value!);
+    answers.delete(more!);
   }
 }
 
@@ -66,7 +66,13 @@ async function serveAsKit(): Promise<void> {
   }
 }
 
-const optionsOf = ({ id, key, headers, deadline }: NewTask) => ({ id, key, headers, deadline: deadline ? millis(deadline) : undefined });
+const runUntil = (end: number): Promise<void> => kit.runFor(millis(Math.max(0, end - kit.now().getTime()))).catch((finding: unknown) => {
+  if (!String(finding).includes("' waits for a fix: ")) throw finding;
+  return runUntil(end);
+});
+
+const optionsOf = ({ id, key, again, headers, deadline }: NewTask) =>
+  ({ id, key, headers, ...(again && { again }), deadline: deadline ? millis(deadline) : undefined });
 
 const commands: Record<string, (...values: never[]) => Promise<unknown>> = {
   async reset(mode: string, keepsRuns: boolean) {
@@ -94,9 +100,13 @@ const commands: Record<string, (...values: never[]) => Promise<unknown>> = {
     return views;
   },
   key: (key: string) => kit.client.key(key),
-  deploy: async (play: string) => deployed.add(play),
+  async deploy(play: string, code: string[]) {
+    const isPromoted = code.includes("promoted");
+    if (isPromoted !== !!deployed.get(play)?.includes("promoted")) kit.use(register(new Worker(kit.client), { deployed, write, order: orderInKit }, isPromoted));
+    deployed.set(play, code);
+  },
   async run_for(count: number) {
-    passing.push(kit.runFor(millis(count)));
+    passing.push(runUntil(kit.now().getTime() + count));
     passing.at(-1)!.catch(() => undefined); // reported at the end of the outermost command
   },
   interrupted: () => nextLoop().then(() => interrupt?.aborted),

@@ -1,66 +1,68 @@
 /** Runs the judge's programs with the public API. */
 
-import { randomUUID } from "node:crypto";
 import {
-  Cancelled, type ChildHandle, type ExactRequest, NotCompleted, OutcomeUnknown, type Pending, PermanentFailure, RetryAfter,
-  type RunningStep, type SagaContext, StepStopped, TimedOut, type Undone, type Worker,
+  type ChildHandle, type ExactRequest, NotCompleted, type Pending, PermanentFailure, type RunningStep, type SagaContext, TimedOut, type Undone, type Worker,
 } from "../../src/index.js";
 import {
-  backoff, type Block, type Call, callOf, Declined, type Frame, kindOf, millis, type Node, type Scope, scopeOf, signalOf, tenant, tenants, turnOf,
+  backoff, type Block, type Call, callOf, clockOf, Declined, type Frame, jobOf, kindOf, millis, type Node, type Scope, scopeOf, signalOf, tenant,
+  tenants, turnOf, unfit, workflowOf,
 } from "./program.js";
-
-export interface Outside {
-  readonly deployed: Set<string>;
-  write(line: object): void;
-  /** Returns the partner's answer. Without a signal, the caller is deaf. */
-  order(request: object, signal?: AbortSignal): Promise<string>;
-}
+import { type Outside, Witness } from "./witness.js";
 
 type Started = Call & { pending: Pending<unknown> };
 type Asked = ExactRequest<string, string>;
 
-export function register(worker: Worker, outside: Outside): Worker {
-  for (const options of ["", "-kept", "-grace", "-grace-kept"]) {
-    worker.handle(kindOf(`judge-typescript${options}`), (frame, task) => {
-      const handle = () => new Interpreter(task, frame, outside).handle();
-      return task.headers["customer"] ? tenants.run(task.headers["customer"], handle) : handle();
+export function register(worker: Worker, outside: Outside, isPromoted = false): Worker {
+  for (const policy of ["exact", "plain", "workflow", "counted"]) {
+    for (const options of ["", "-kept", "-grace", "-grace-kept"]) {
+      worker.handle(workflowOf(`judge-typescript-${policy}${options}`, isPromoted), (frame, task) => {
+        const handle = () => new Interpreter(task, frame, outside).handle();
+        return task.headers["customer"] ? tenants.run(task.headers["customer"], handle) : handle();
+      });
+    }
+  }
+  for (const policy of ["job", "counted_job"]) {
+    worker.handle(jobOf(`judge-typescript-${policy}`), async (frame, job) => {
+      const run = new Witness(job, frame, outside);
+      await run.tell(frame.at, () => {
+        run.throwIf(frame, "typo_in_work", frame.at);
+        return run.order(frame.at, job.idempotencyKey, null, frame.deaf ? undefined : job.signal);
+      });
+      return run.hasBug(frame, "unfit_result") ? unfit() : frame.at;
     });
   }
-  return worker;
+  return worker.handle(clockOf(), (time) => new Date(time.getTime() + 1000));
 }
 
-function describe(error: unknown): string {
-  if (error instanceof Cancelled) return "cancelled";
-  const isDocumented = [StepStopped, OutcomeUnknown, NotCompleted, TimedOut].some((it) => error instanceof it);
-  return isDocumented || String(error).includes("drawn") ? "failed" : `?${String(error)}`;
-}
-
-class Interpreter {
-  readonly #origin: object;
-  readonly #hasNewCode: boolean;
+class Interpreter extends Witness {
   readonly #withUndo: Started[] = [];
   #state?: string;
+  #hasUnfitResult = false;
 
-  constructor(private readonly task: SagaContext, private readonly frame: Frame, private readonly outside: Outside) {
-    this.#origin = { play: frame.setup.play, run: randomUUID() };
-    this.#hasNewCode = outside.deployed.has(frame.setup.play);
+  constructor(private readonly task: SagaContext, frame: Frame, outside: Outside) {
+    super(task, frame, outside);
   }
 
   async handle(): Promise<string> {
     const { task, frame } = this;
-    this.#note("begin", frame.at, "", { task: task.id, kind: task.kind, new: this.#hasNewCode });
-    await this.#tell(frame.at, async () => {
-      if (frame.bare) await this.#order(frame.at, task.id, null);
+    await this.tell(frame.at, async () => {
+      if (frame.bare) await this.order(frame.at, task.id, null);
       if (frame.takes) this.#hear(frame.takes, await task.signal(signalOf(frame.takes)));
       await this.#run(frame.body, scopeOf("", frame.undone));
     });
-    return frame.at;
+    return this.#hasUnfitResult ? unfit() : frame.at;
   }
 
   async #run(nodes: Node[] | undefined, scope: Scope): Promise<void> {
     for (const node of nodes ?? []) {
+      const { at } = callOf(this.frame, node, scope);
+      this.throwIf(node, "typo", at);
+      this.#hasUnfitResult ||= this.hasBug(node, "unfit_result") && node.call !== "step" && !node.policy?.endsWith("job");
+      if (this.hasBug(node, "stray_step") || (this.hasBug(node, "stray_version") && this.task.version(`stray${node.name}`))) {
+        await this.task.step(`stray${at.replaceAll("/", "")}`, () => this.throwIf(node, node.bug!, at));
+      }
       const call = this.#enter(node, scope);
-      await this.#tell(call.at, () => this.#call(call));
+      await this.tell(call.at, () => this.#call(call));
     }
   }
 
@@ -77,7 +79,7 @@ class Interpreter {
       case "winner": return this.#winner(call);
       case "listen": return this.#listen(call);
       case "until": return task.until(() => scope.heard.length >= (node.times ?? 1), node.ticks === undefined ? {} : { timeout: call.span });
-      case "sleep": return task.sleep(millis(((node.ticks ?? 1) + Number(this.#lacks(node))) * setup.tick));
+      case "sleep": return task.sleep(millis(((node.ticks ?? 1) + Number(this.lacks(node))) * setup.tick));
       case "uncancellable": return task.uncancellable(body);
       case "unwind": return task.unwind();
       case "drop_undos": return this.#dropUndos(node);
@@ -87,54 +89,30 @@ class Interpreter {
       case "cancel_task": return task.cancelTask(node.name, target, id);
       case "signal_or_start": return task.signalOrStart(node.name, kindOf(task.kind), { ...call.payload, takes: "a" }, { id: target }, "a", at, id);
       case "key_state": return this.#addToState(at);
-      case "chance": return [await task.now(), await task.uuid(), await task.random()];
-      case "version": return !this.#lacks(node) && task.version(node.name) && body();
-      case "retire_version": return this.#lacks(node) ? task.version(node.name) : task.retireVersion(node.name);
+      case "chance": return [await this.#now(call), await task.uuid(), await task.random()];
+      case "version": return !this.lacks(node) && task.version(node.name) && body();
+      case "retire_version": return this.lacks(node) ? task.version(node.name) : task.retireVersion(node.name);
       case "show": return this.#show(at);
       case "loop": return this.#runBlocks(call, Array.from({ length: node.times ?? 1 }, (_, turn) => ["body", turnOf(scope, turn)]));
       case "branches": return this.#runBlocks(call, [["body", scope], ["beside", scope]]);
       case "try": return this.#attempt(call);
-      case "throw": throw new (node.temporary ? Error : PermanentFailure)("drawn throw");
+      case "throw": throw node.temporary ? new Error(`drawn slip at ${at}`) : new PermanentFailure("drawn throw");
       case "tenant": return tenants.run(node.name, body);
       default: return this.#startAndFinish(call);
     }
   }
 
-  #lacks(node: Node): boolean {
-    return !!(this.#hasNewCode ? node.removed : node.added);
-  }
-
   // ---- the world
-
-  #note(note: string, at: string, value: string, more: object = {}): void {
-    this.outside.write({ ...this.#origin, note, at, value, ...more });
-  }
 
   #enter(node: Node, scope: Scope): Call {
     const call = callOf(this.frame, node, scope);
-    this.#note("enter", call.at, tenant(), { signal: call.signal });
+    this.note("enter", call.at, tenant(), { signal: call.signal });
     return call;
   }
 
-  async #tell(at: string, call: () => unknown): Promise<void> {
-    try {
-      const outcome = (await call()) ?? "ok";
-      this.#note("told", at, typeof outcome === "string" ? outcome.trim() : JSON.stringify(outcome));
-    } catch (error) {
-      this.#note("told", at, `!${describe(error)}`);
-      throw error;
-    }
-  }
-
   #hear(signal: string, value: string): string {
-    this.#note("heard", this.frame.at, value, { signal, by: this.task.headersOf(signal)["by"] });
+    this.note("heard", this.frame.at, value, { signal, by: this.task.headersOf(signal)["by"] });
     return value;
-  }
-
-  async #order(at: string, key: string, undone: object | null, signal?: AbortSignal): Promise<void> {
-    const answer = await this.outside.order({ ...this.#origin, at, value: tenant(), key, undone }, signal);
-    if (answer === "later") throw new RetryAfter("drawn later", millis(2 * this.frame.setup.tick));
-    if (answer !== "ok") throw new (answer === "refused" ? PermanentFailure : answer === "declined" ? Declined : Error)(`drawn ${answer}`);
   }
 
   // ---- the calls that can race
@@ -148,7 +126,7 @@ class Interpreter {
   async #told(call: Started): Promise<Started> {
     if (call.node.tells) {
       await (call.pending as ChildHandle<string>).signal("a", call.at);
-      this.#note("told", `${call.at}itell`, "ok");
+      this.note("told", `${call.at}itell`, "ok");
     }
     return call;
   }
@@ -169,7 +147,7 @@ class Interpreter {
   }
 
   #dropUndos(node: Node): string {
-    if (this.#lacks(node)) return "none";
+    if (this.lacks(node)) return "none";
     if (!node.handle) {
       this.task.dropUndos();
       return "all";
@@ -204,8 +182,9 @@ class Interpreter {
         await step.checkpoint.save(((await step.checkpoint.load<number>()) ?? 0) + step.tryNumber);
         step.heartbeat();
       }
-      await this.#order(at, step.idempotencyKey, node.releases ? call.scope.undone : null, node.deaf ? undefined : step.signal);
-      return at + " ".repeat(node.large ? 300_000 : 0);
+      this.throwIf(node, "typo_in_work", at);
+      await this.order(at, step.idempotencyKey, node.releases ? call.scope.undone : null, node.deaf ? undefined : step.signal);
+      return this.hasBug(node, "unfit_result") ? unfit() : at + " ".repeat(node.large ? 300_000 : 0);
     };
     return this.task.step(node.name, work, {
       ...call.id,
@@ -222,15 +201,17 @@ class Interpreter {
     const known = { at, tenant: tenant() };
     const undo = (was: Undone<string | undefined>) =>
       this.#run(node.undo, scopeOf(scope.id, { ...known, key: was.key, result: was.hasResult ? was.result?.trim() : "" }));
-    return node.undo && !this.#lacks(node) ? { undo } : {};
+    return node.undo && !this.lacks(node) ? { undo } : {};
   }
 
   #child(call: Call): Pending<string> {
     const { task, frame: { setup } } = this;
     const { node } = call;
     const key = `${this.frame.key}k`;
-    const payload = { ...call.payload, key, undone: call.scope.undone, bare: !!node.bare };
-    return task.child(node.name, kindOf(setup.kinds[node.dialect ?? -1] ?? task.kind), payload, {
+    const payload = { ...call.payload, key, undone: call.scope.undone, bare: !!node.bare, deaf: !!node.deaf, bug: node.bug ?? "" };
+    const [, dialect, policy, ...options] = task.kind.split("-");
+    const parts = ["judge", setup.dialects[node.dialect ?? -1] ?? dialect, node.policy ?? policy, ...(node.policy?.endsWith("job") ? [] : options)];
+    return task.child(node.name, kindOf(parts.join("-")), payload, {
       ...call.id,
       ...this.#undo(call),
       headers: { [task.headers["tenant"] ? "tenant" : "customer"]: tenant() },
@@ -252,16 +233,16 @@ class Interpreter {
     const takeWinner = async () => calls.splice(await this.task.first(node.name, calls.map((it) => it.pending)), 1)[0]!;
     let winner = await takeWinner();
     if (node.again && winner.node.call === "timer" && calls.length > 0) winner = await takeWinner();
-    for (const loser of calls) this.#note("told", `${loser.at}irace`, "lost");
-    await this.#tell(winner.at, () => (node.blind && ["step", "child"].includes(winner.node.call) ? "won" : this.#get(winner)));
-    for (const loser of calls) if (loser.node.then) await this.#tell(loser.at, () => this.#finish(loser));
+    for (const loser of calls) this.note("told", `${loser.at}irace`, "lost");
+    await this.tell(winner.at, () => (node.blind && ["step", "child"].includes(winner.node.call) ? "won" : this.#get(winner)));
+    for (const loser of calls) if (loser.node.then) await this.tell(loser.at, () => this.#finish(loser));
     return winner.at;
   }
 
   async #all({ node, scope }: Call): Promise<void> {
     const calls = (await Promise.all(Array.from({ length: node.times ?? 1 }, (_, turn) => this.#startAll(node, turnOf(scope, turn))))).flat();
     await this.task.all(calls.map((it) => it.pending));
-    for (const call of calls) await this.#tell(call.at, () => this.#get(call));
+    for (const call of calls) await this.tell(call.at, () => this.#get(call));
   }
 
   async #winner({ label, ownId, payload }: Call): Promise<string> {
@@ -292,12 +273,12 @@ class Interpreter {
     if (!node.answer) return;
     const answer = node.answer === "reply" ? `re ${asked.value}` : "rejected";
     await (node.answer === "reply" ? asked.reply(answer) : asked.reject("drawn"));
-    this.#note("answered", this.frame.at, answer, { to: asked.value });
+    this.note("answered", this.frame.at, answer, { to: asked.value });
   }
 
   async #listen({ node, scope: outer, signal, label }: Call): Promise<void> {
     const scope: Scope = { ...outer, signal, heard: [] };
-    const listening = this.#lacks(node) ? undefined : this.task.listen(signalOf(signal), async (value, asked) => {
+    const listening = this.lacks(node) ? undefined : this.task.listen(signalOf(signal), async (value, asked) => {
       await this.#run(node.with, { ...turnOf(scope, scope.heard.push(this.#hear(signal, value)) - 1), lane: label });
       await this.#answer(node, asked);
     });
@@ -314,6 +295,14 @@ class Interpreter {
   async #addToState(at: string): Promise<void> {
     const read = await this.task.keyState<string>();
     this.task.setKeyState((this.#state = `${this.#state ?? read ?? ""} ${at}`));
+  }
+
+  async #now({ node, label }: Call): Promise<Date> {
+    const now = await this.task.now();
+    if (node.dialect === undefined) return now;
+    const later = await this.task.child(label, clockOf(this.frame.setup.dialects[node.dialect]), now);
+    if (later.getTime() !== now.getTime() + 1000) throw new PermanentFailure(`${now.toISOString()} has become ${later.toISOString()}`);
+    return now;
   }
 
   async #show(at: string): Promise<void> {

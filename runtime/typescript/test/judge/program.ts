@@ -1,14 +1,15 @@
 /** The judge's programs, whose words Call.java, Option.java and Block.java explain. */
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { type Interceptor, kind, type Schema, signal } from "../../src/index.js";
+import { type Interceptor, type Kind, kind, type Schema, signal } from "../../src/index.js";
 
 export type Block = "with" | "body" | "beside" | "of" | "meanwhile" | "catch" | "finally" | "undo";
 type Flag = "keyed" | "follows" | "expires" | "detached" | "own_id" | "bare" | "tells" | "releases" | "resumes" | "large" | "deaf" | "stays_open"
   | "parallel" | "settled" | "again" | "blind" | "rethrows" | "temporary" | "at_root" | "added" | "removed";
 
 export interface Node extends Partial<Record<Block, Node[]>>, Partial<Record<Flag, true>>,
-  Partial<Record<"then" | "guard" | "timeout" | "on" | "answer", string>>, Partial<Record<"dialect" | "retries" | "ticks" | "times" | "handle", number>> {
+  Partial<Record<"then" | "guard" | "timeout" | "on" | "answer" | "policy" | "bug", string>>,
+  Partial<Record<"dialect" | "retries" | "ticks" | "times" | "handle", number>> {
   call: string;
   name: string;
 }
@@ -16,9 +17,11 @@ export interface Node extends Partial<Record<Block, Node[]>>, Partial<Record<Fla
 export interface Frame {
   at: string;
   key: string;
-  setup: { play: string; root: string; kinds: string[]; tick: number; timeout: number; deadline: number };
+  setup: { play: string; root: string; dialects: string[]; tick: number; timeout: number; deadline: number };
   body?: Node[];
   bare?: boolean;
+  deaf?: boolean;
+  bug?: string;
   takes?: string;
   undone?: object | null;
 }
@@ -54,15 +57,27 @@ export type Call = ReturnType<typeof callOf>;
 
 export class Declined extends Error {}
 
+/** Returns a value that cannot be stored. */
+export const unfit = () => ({ Unfit: new WeakMap() }) as unknown as string;
+
 const text: Schema<string> = {
   "~standard": { version: 1, vendor: "judge", validate: (value) => (typeof value === "string" ? { value } : { issues: [{ message: "no text" }] }) },
 };
 export const backoff = { first: "50ms", longest: "50ms" } as const;
 export const signalOf = (name: string) => signal(name, { value: text, reply: text });
-export const kindOf = (name: string) => kind<Frame, string>(name, {
-  exact: true, retries: 1, backoff, timeout: "1h", errors: [Declined], keepAlive: name.endsWith("-kept") ? 100 : 0,
-  ...(name.includes("-grace") && { undoGrace: millis(1500) }),
-});
+
+/** See Policy.java. */
+const policyOf = (name: string) => ({ backoff, timeout: "1h" as const, errors: [Declined], ...(/-exact|-counted/.test(name) && { retries: 1 }) });
+export const jobOf = (name: string) => kind.job<Frame, string>(name, { ...policyOf(name), doNotRetry: [Declined] });
+
+export function workflowOf(name: string, isPromoted = false) {
+  const hasGrace = name.includes("-grace");
+  const waitForFix = /-workflow|-counted/.test(name) || (isPromoted && name.includes("-plain"));
+  const options = { ...policyOf(name), keepAlive: name.endsWith("-kept") ? 100 : 0, ...(hasGrace && { undoGrace: millis(1500) }) };
+  return waitForFix && hasGrace ? kind.workflow<Frame, string>(name, options) : kind<Frame, string>(name, { ...options, exact: true, waitForFix });
+}
+export const clockOf = (dialect = "typescript") => kind.job<Date, Date>(`judge-${dialect}-clock`);
+export const kindOf = (name: string): Kind<Frame, string> => (name.endsWith("job") ? jobOf(name) : workflowOf(name));
 
 export const tenants = new AsyncLocalStorage<string>();
 export const tenant = () => tenants.getStore() ?? "nobody";

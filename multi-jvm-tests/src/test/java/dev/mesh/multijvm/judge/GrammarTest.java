@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.multijvm.judge.programs.Block;
+import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Event;
 import dev.mesh.multijvm.judge.programs.Generator;
@@ -12,6 +13,7 @@ import dev.mesh.multijvm.judge.programs.Json;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.programs.Place;
+import dev.mesh.multijvm.judge.programs.Policy;
 import dev.mesh.multijvm.judge.programs.Shrinker;
 import dev.mesh.multijvm.judge.programs.Word;
 import dev.mesh.multijvm.support.Languages;
@@ -48,9 +50,9 @@ class GrammarTest {
       code doesNotRetry firstPause hasFinalFailure isAtMostOnce isRepeatable longestPause type work
       """;
 
-  /** These serve untyped handlers, the adapters for agents, or asyncio. */
+  /** These serve untyped handlers, jobs, the adapters for agents, or asyncio. */
   private static final String NOT_FOR_EXACT_HANDLERS =
-      "stickyCancel withDefaults refuse onTaskCall throw";
+      "stickyCancel withDefaults refuse onTaskCall throw resumableAs";
 
   @Test
   void javasInterpreterMakesEachPublicCall() throws IOException {
@@ -124,7 +126,13 @@ class GrammarTest {
   @Test
   void seedsDrawLegalProgramsWithEveryWord() {
     Set<String> undrawn =
-        Stream.<Word[]>of(Call.values(), Option.values(), Block.values(), Event.values())
+        Stream.<Word[]>of(
+                Call.values(),
+                Option.values(),
+                Block.values(),
+                Event.values(),
+                Policy.values(),
+                Bug.values())
             .flatMap(Arrays::stream)
             .map(Word::word)
             .collect(Collectors.toCollection(TreeSet::new));

@@ -39,7 +39,7 @@ class JudgeIT {
   private static final int PEER_SHARE = 10;
 
   private static final int PLAYS_AT_ONCE = 12;
-  private static final long MAX_SEARCHED_SEEDS = 1_000_000;
+  private static final long MAX_SEARCHED_SEEDS = 3_000_000;
 
   private final Judge judge = new Judge();
 
@@ -82,6 +82,10 @@ class JudgeIT {
   private void reachMissingPairs(Kits kits, Peers peer) throws Exception {
     for (long next = FIRST + SEEDS; !judge.coverage.isWhole(); next++) {
       assertTrue(next < FIRST + SEEDS + MAX_SEARCHED_SEEDS, "no seed reaches the missing pairs");
+      if (Generator.hasPolicies(next)) {
+        continue; // their plays take longer, and reach no other pairs
+      }
+
       long seed = next;
       Node program = Generator.draw(seed);
       if (gainers(program, program.tree()).isEmpty() || Generator.isLarge(program)) {

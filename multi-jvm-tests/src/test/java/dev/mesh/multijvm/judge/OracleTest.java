@@ -62,7 +62,7 @@ class OracleTest {
     String sign = "an undo overtakes an interrupted request";
     assertNotices(program.formatted(""), sign, (log, run) -> log.program.json().put("grace", true));
     String withGrace = program.formatted("\"grace\": true,");
-    Stage.View silent = new Stage.View("jr", "cancelled", false, false, "", "", List.of(), 0);
+    Stage.View silent = new Stage.View("jr", "cancelled", false, false, "", "", "", List.of(), 0);
     assertNotices(withGrace, sign, (log, run) -> log.views.put(run.task, silent));
     assertNotices(
         withGrace, "a warning has no cause", (log, run) -> log.program.json().remove("grace"));
@@ -83,6 +83,38 @@ class OracleTest {
     assertNotices("a replay differs", (log, run) -> tell(run, "n0/n4", "s2"));
     assertNotices("a result is wrong", (log, run) -> tell(run, "n0/n6", "n0/n1"));
     assertNotices("a call throws without a cause", (log, run) -> tell(run, "n0/n7", "!?a bug"));
+  }
+
+  @Test
+  void noticesWrongDecisions() {
+    String program =
+        """
+        {"policy": "workflow", "body": [{"call": "step", "name": "n1", "fails": "outage"%s}]}
+        """;
+    assertNotices(
+        program.formatted(", \"retries\": 2"),
+        "a task fails without a decision",
+        (log, run) -> log.node("n1").json().remove("retries"));
+    assertNotices(
+        program.formatted(""),
+        "a task waits despite a decision",
+        (log, run) -> log.node("n1").json().put("retries", 2));
+  }
+
+  @Test
+  void noticesWrongJobs() {
+    String program =
+        """
+        {"policy": "workflow", "body": [{"call": "child", "name": "n1", "policy": "%s", "fails": "outage"}]}
+        """;
+    assertNotices(
+        program.formatted("job"),
+        "a task waits for a fix unasked",
+        (log, run) -> log.node("n1").json().put("detached", true));
+    assertNotices(
+        program.formatted("counted_job"),
+        "a job miscounts its tries",
+        (log, run) -> log.node("n1").json().put("retries", 2));
   }
 
   private static void tell(Run run, String address, String outcome) {

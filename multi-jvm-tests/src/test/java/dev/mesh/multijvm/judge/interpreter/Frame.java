@@ -3,18 +3,21 @@ package dev.mesh.multijvm.judge.interpreter;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.multijvm.judge.programs.Block;
+import dev.mesh.multijvm.judge.programs.Bug;
+import dev.mesh.multijvm.judge.programs.Dialect;
 import dev.mesh.multijvm.judge.programs.Json;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
+import dev.mesh.multijvm.judge.programs.Trait;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.RetryAfter;
 import dev.mesh.task.steps.StepStopped;
-import dev.mesh.workflow.Steps;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -33,23 +36,28 @@ final class Frame {
     }
   }
 
+  /** A value that no declared type can hold. */
+  record Unfit(String at) {}
+
   final JsonNode json;
-  final Steps steps;
   final String at;
-  final boolean hasNewCode;
+  private final List<String> code;
   private final Outside outside;
   private final String run = UUID.randomUUID().toString();
 
-  Frame(JsonNode json, Steps steps, Outside outside) {
+  Frame(JsonNode json, Outside outside) {
     this.json = json;
-    this.steps = steps;
     this.outside = outside;
     at = json.get("at").asText();
-    hasNewCode = outside.isDeployed(setup("play").asText());
+    code = outside.codeOf(setup("play").asText());
   }
 
   JsonNode setup(String name) {
     return json.get("setup").get(name);
+  }
+
+  String dialectOf(Node child) {
+    return setup("dialects").path(child.number(Option.DIALECT, -1)).asText(Dialect.JAVA.word());
   }
 
   Duration ticks(int ticks) {
@@ -57,7 +65,17 @@ final class Frame {
   }
 
   boolean lacks(Node node) {
-    return node.has(hasNewCode ? Option.REMOVED : Option.ADDED);
+    return node.has(code.contains(Trait.NEW.word()) ? Option.REMOVED : Option.ADDED);
+  }
+
+  boolean hasBug(Node node, Bug bug) {
+    return node.hasBug(bug) && code.contains(Trait.BAD.word());
+  }
+
+  void throwIf(Node node, Bug bug, String address) {
+    if (hasBug(node, bug)) {
+      throw new NullPointerException("drawn typo at " + address);
+    }
   }
 
   String address(Node node, Scope scope) {
@@ -84,6 +102,10 @@ final class Frame {
 
   void note(String type, String address, String value, Object... more) {
     outside.note(line(address, value, more).put("note", type));
+  }
+
+  void begin(String task, String kind) {
+    note("begin", at, "", "task", task, "kind", kind, "code", code);
   }
 
   /** Notes that the handler has come to a call, and returns the call's address. */
@@ -127,7 +149,7 @@ final class Frame {
       case "declined" -> throw new Declined();
       case "later" -> throw new RetryAfter("drawn later", ticks(2));
       case "interrupt" -> throw new InterruptedException("drawn interrupt");
-      default -> throw new IOException("drawn " + answer);
+      default -> throw new IOException("drawn " + answer + " at " + address);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.multijvm.judge.interpreter;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.judge.programs.Block;
+import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
@@ -11,6 +12,7 @@ import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TypedTask;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -20,19 +22,19 @@ final class Interpreter {
   private final Frame frame;
   private final Steps steps;
   private final Starts starts;
+  private boolean hasUnfitResult;
 
-  Interpreter(Frame frame) {
+  Interpreter(Frame frame, Steps steps) {
     this.frame = frame;
-    steps = frame.steps;
-    starts = new Starts(frame, this);
+    this.steps = steps;
+    starts = new Starts(frame, steps, this);
   }
 
-  String handle() throws Exception {
+  Object handle() throws Exception {
     JsonNode json = frame.json;
     steps.carry(Kinds.TENANT);
     Optional.ofNullable(steps.headers().get("customer")).ifPresent(Kinds.TENANT::set);
-    frame.note(
-        "begin", frame.at, "", "task", steps.id(), "kind", steps.kind(), "new", frame.hasNewCode);
+    frame.begin(steps.id(), steps.kind());
     frame.tell(
         frame.at,
         () -> {
@@ -46,12 +48,23 @@ final class Interpreter {
           run(Node.root(json), Block.BODY, Scope.of("", json.get("undone")));
           return null;
         });
-    return frame.at;
+    return hasUnfitResult ? new Frame.Unfit(frame.at) : frame.at;
   }
 
   void run(Node parent, Block block, Scope scope) throws Exception {
     for (Node node : parent.nodes(block)) {
+      meetBug(node, frame.address(node, scope));
       frame.tell(frame.enter(node, scope), () -> call(node, scope));
+    }
+  }
+
+  private void meetBug(Node node, String at) throws Exception {
+    frame.throwIf(node, Bug.TYPO, at);
+    hasUnfitResult |= frame.hasBug(node, Bug.UNFIT_RESULT) && !node.is(Call.STEP) && !node.isJob();
+    Bug bug = node.hasBug(Bug.STRAY_STEP) ? Bug.STRAY_STEP : Bug.STRAY_VERSION;
+    if (frame.hasBug(node, bug)
+        && (bug == Bug.STRAY_STEP || steps.version("stray" + node.name()))) {
+      steps.step("stray" + at.replace("/", ""), () -> frame.throwIf(node, bug, at));
     }
   }
 
@@ -71,7 +84,7 @@ final class Interpreter {
       case RESULT_OF -> steps.resultOf(frame.idOf("p")).as(String.class).getOrSkip().orElseThrow();
       case SIGNAL_TASK -> steps.signalTask(name, other, Kinds.signal("a"), at);
       case CANCEL_TASK -> steps.cancelTask(name, other);
-      case CHANCE -> List.of(steps.now(), steps.uuid(), steps.random());
+      case CHANCE -> List.of(now(node, name), steps.uuid(), steps.random());
       default -> {
         perform(node, scope, at);
         yield null;
@@ -98,11 +111,22 @@ final class Interpreter {
       case TRY -> attempt(node, scope);
       case THROW ->
           throw node.has(Option.TEMPORARY)
-              ? new IOException("drawn throw")
+              ? new IOException("drawn slip at " + at)
               : new PermanentFailure("drawn throw");
       case TENANT -> asTenant(node, scope);
       default -> throw new AssertionError(node.call());
     }
+  }
+
+  private Instant now(Node node, String name) throws Exception {
+    Instant now = steps.now();
+    if (node.has(Option.DIALECT)) {
+      Instant later = steps.start(name, Kinds.clock(frame.dialectOf(node)).task(now)).get();
+      if (!later.equals(now.plusSeconds(1))) {
+        throw new PermanentFailure(now + " has become " + later);
+      }
+    }
+    return now;
   }
 
   private void version(Node node, Scope scope) throws Exception {

@@ -1,8 +1,12 @@
 package dev.mesh.multijvm.judge.interpreter;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Dialect;
+import dev.mesh.multijvm.judge.programs.Node;
+import dev.mesh.multijvm.judge.programs.Policy;
 import dev.mesh.task.Interceptor;
+import dev.mesh.workflow.Job;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
@@ -10,7 +14,6 @@ import dev.mesh.workflow.TypedTask;
 import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
@@ -27,14 +30,28 @@ public final class Kinds {
   private Kinds() {}
 
   public static Kind<JsonNode, String> named(String name) {
-    Kind<JsonNode, String> kind =
-        Kind.of(name, JsonNode.class, String.class)
-            .exact()
-            .retries(1)
-            .backoff(BACKOFF, BACKOFF)
-            .timeout(RUN_TIME_OUT)
-            .keepAlive(name.endsWith("-kept") ? 100 : 0);
-    return name.contains("-grace") ? kind.undoGrace(GRACE) : kind;
+    return named(name, false);
+  }
+
+  private static Kind<JsonNode, String> named(String name, boolean isPromoted) {
+    Policy policy = Policy.ofKind(name);
+    boolean hasGrace = name.contains("-grace");
+    Kind<JsonNode, String> kind = Kind.of(name, JsonNode.class, String.class).exact();
+    if (policy.isJob()) {
+      kind = Kind.job(name, JsonNode.class, String.class).doNotRetry(Frame.Declined.class);
+    } else if (policy.waitsForFix() || (isPromoted && policy == Policy.PLAIN)) {
+      kind = hasGrace ? Kind.workflow(name, JsonNode.class, String.class) : kind.waitForFix();
+    }
+    kind = policy.namesRetries() ? kind.retries(1) : kind;
+    kind = name.endsWith("-kept") ? kind.keepAlive(100) : kind;
+    return (hasGrace ? kind.undoGrace(GRACE) : kind)
+        .backoff(BACKOFF, BACKOFF)
+        .timeout(RUN_TIME_OUT);
+  }
+
+  /** Returns the job that adds a second to a time. */
+  static Kind<Instant, Instant> clock(String dialect) {
+    return Kind.job("judge-" + dialect + "-clock", Instant.class, Instant.class);
   }
 
   public static Signal<String> signal(String name) {
@@ -52,6 +69,7 @@ public final class Kinds {
       task =
           switch (field.getKey()) {
             case "id" -> task.id(value.asText());
+            case "again" -> task.again(value.asText());
             case "key" -> task.key(value.asText());
             case "retries" -> task.retries(value.asInt());
             case "after" -> task.with(it -> it.after(value.asText()));
@@ -81,12 +99,33 @@ public final class Kinds {
             }
           }
         });
-    for (boolean hasGrace : List.of(false, true)) {
-      for (boolean isKept : List.of(false, true)) {
+    workflows.handleJob(clock(Dialect.JAVA.word()), (time, job) -> time.plusSeconds(1));
+    handleAll(workflows, outside, false);
+  }
+
+  @SuppressWarnings("unchecked") // bad code returns a result of another type
+  public static void handleAll(Workflows workflows, Outside outside, boolean isPromoted) {
+    for (String name : Dialect.JAVA.kinds()) {
+      var kind = (Kind<JsonNode, Object>) (Kind<JsonNode, ?>) named(name, isPromoted);
+      if (Policy.ofKind(name).isJob()) {
+        workflows.handleJob(kind, (frame, job) -> book(new Frame(frame, outside), name, job));
+      } else {
         workflows.handle(
-            named(Dialect.JAVA.kind(hasGrace, isKept)),
-            (frame, steps) -> new Interpreter(new Frame(frame, steps, outside)).handle());
+            kind, (frame, steps) -> new Interpreter(new Frame(frame, outside), steps).handle());
       }
     }
+  }
+
+  private static Object book(Frame frame, String kind, Job job) throws Exception {
+    Node node = Node.root(frame.json);
+    frame.begin(job.id(), kind);
+    frame.tell(
+        frame.at,
+        () -> {
+          frame.throwIf(node, Bug.TYPO_IN_WORK, frame.at);
+          frame.order(frame.at, job.idempotencyKey(), null, frame.json.path("deaf").asBoolean());
+          return null;
+        });
+    return frame.hasBug(node, Bug.UNFIT_RESULT) ? new Frame.Unfit(frame.at) : frame.at;
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.multijvm.judge.interpreter;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
 
 /** The world, as an interpreter sees it. */
 public interface Outside {
@@ -9,5 +10,6 @@ public interface Outside {
   /** Sends the partner a request, and returns its answer. */
   String order(JsonNode request, boolean isDeaf) throws InterruptedException;
 
-  boolean isDeployed(String play);
+  /** Returns the words of the deployed {@code Trait}s. */
+  List<String> codeOf(String play);
 }

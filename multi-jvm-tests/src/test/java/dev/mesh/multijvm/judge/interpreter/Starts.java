@@ -3,6 +3,7 @@ package dev.mesh.multijvm.judge.interpreter;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.multijvm.judge.programs.Block;
+import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Json;
 import dev.mesh.multijvm.judge.programs.Node;
@@ -21,6 +22,7 @@ import dev.mesh.workflow.StepsWithId;
 import dev.mesh.workflow.TypedTask;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,10 +40,10 @@ final class Starts {
   private final Interpreter interpreter;
   private final List<Started> withUndo = new ArrayList<>();
 
-  Starts(Frame frame, Interpreter interpreter) {
+  Starts(Frame frame, Steps steps, Interpreter interpreter) {
     this.frame = frame;
     this.interpreter = interpreter;
-    steps = frame.steps;
+    this.steps = steps;
   }
 
   Object call(Node node, Scope scope) throws Exception {
@@ -189,12 +191,19 @@ final class Starts {
     return Vote.of("Go on?", 1, List.of("nobody"), Duration.ofSeconds(1));
   }
 
-  private Step<String> step(Node node, Scope scope) {
+  private Step<?> step(Node node, Scope scope) {
     String at = frame.address(node, scope);
     JsonNode undone = node.has(Option.RELEASES) ? scope.undone() : null;
-    Step<String> step =
-        Step.resumable(node.name(), String.class, it -> work(node, at, undone, it))
-            .doNotRetry(Frame.Declined.class);
+    Step<?> step =
+        frame.hasBug(node, Bug.UNFIT_RESULT)
+            ? Step.resumable(
+                node.name(), Object.class, it -> new Frame.Unfit(work(node, at, undone, it)))
+            : Step.resumable(node.name(), String.class, it -> work(node, at, undone, it));
+    return withOptions(step, node, scope);
+  }
+
+  private <T> Step<T> withOptions(Step<T> plain, Node node, Scope scope) {
+    Step<T> step = plain.doNotRetry(Frame.Declined.class);
     Duration timeout = Duration.ofMillis(frame.setup("timeout").asLong());
     for (Option option : List.of(Option.GUARD, Option.TIMEOUT)) {
       step =
@@ -210,7 +219,7 @@ final class Starts {
     if (node.has(Option.RETRIES)) {
       step = step.retries(node.number(Option.RETRIES, 0)).backoff(Kinds.BACKOFF, Kinds.BACKOFF);
     }
-    return undo(node, scope).map(step::undo).orElse(step);
+    return this.<T>undo(node, scope).map(step::undo).orElse(step);
   }
 
   private String work(Node node, String at, JsonNode undone, Checkpoint checkpoint)
@@ -220,16 +229,19 @@ final class Starts {
       checkpoint.save(checkpoint.load(Integer.class).orElse(0) + steps.tryNumber());
       steps.heartbeat();
     }
+    frame.throwIf(node, Bug.TYPO_IN_WORK, at);
     frame.order(at, steps.idempotencyKey(), undone, node.has(Option.DEAF));
     return at + " ".repeat(node.has(Option.LARGE) ? LARGE_BYTES : 0);
   }
 
-  private Optional<Undo<String>> undo(Node node, Scope scope) {
+  private <T> Optional<Undo<T>> undo(Node node, Scope scope) {
     String tenant = Kinds.TENANT.get();
-    Undo<String> undo =
+    Undo<T> undo =
         was -> {
           ObjectNode undone = Json.of("at", frame.address(node, scope), "tenant", tenant);
-          undone.put("key", was.key()).put("result", was.result().orElse("").strip());
+          undone
+              .put("key", was.key())
+              .put("result", was.result().map(Object::toString).orElse("").strip());
           interpreter.run(node, Block.UNDO, Scope.of(scope.id(), undone));
         };
     return Optional.of(undo).filter(any -> node.has(Block.UNDO) && !frame.lacks(node));
@@ -253,11 +265,14 @@ final class Starts {
     String at = frame.address(node, scope);
     String key = frame.json.get("key").asText() + "k";
     ObjectNode payload = frame.payload(at, node).put("key", key).set("undone", scope.undone());
-    payload.put("bare", node.has(Option.BARE));
-    String kind = frame.setup("kinds").path(node.number(Option.DIALECT, -1)).asText(steps.kind());
+    payload
+        .put("bare", node.has(Option.BARE))
+        .put("deaf", node.has(Option.DEAF))
+        .put("bug", node.text(Option.BUG));
     String header = steps.headers().containsKey("tenant") ? "tenant" : "customer";
     ObjectNode fields =
-        Json.of("kind", kind, "frame", payload, "headers", Json.of(header, Kinds.TENANT.get()));
+        Json.of(
+            "kind", kindOf(node), "frame", payload, "headers", Json.of(header, Kinds.TENANT.get()));
     Map.of(
             Option.KEYED, Json.of("key", key),
             Option.OWN_ID, Json.of("id", frame.idOf(at)),
@@ -266,6 +281,13 @@ final class Starts {
             Option.RETRIES, Json.of("retries", node.number(Option.RETRIES, 0)))
         .forEach((option, field) -> fields.setAll(node.has(option) ? field : Json.of()));
     return fields;
+  }
+
+  private String kindOf(Node child) {
+    String[] parts = steps.kind().split("-", -1);
+    parts[1] = frame.dialectOf(child);
+    parts[2] = child.has(Option.POLICY) ? child.text(Option.POLICY) : parts[2];
+    return String.join("-", child.isJob() ? Arrays.copyOf(parts, 3) : parts);
   }
 
   String winner(Node node, Scope scope) throws Exception {

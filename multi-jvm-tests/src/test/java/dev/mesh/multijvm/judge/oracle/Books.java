@@ -69,7 +69,7 @@ final class Books {
     }
     boolean isCompleted =
         log.lastRun(item).filter(it -> log.viewsOf(it.task).get(0).is("completed")).isPresent();
-    boolean hasEffect = isCompleted || !bookings.isEmpty();
+    boolean hasEffect = isCompleted || (!bookings.isEmpty() && !Excuses.isUnfinishedJob(log, call));
     boolean isWarned = Excuses.isWarnedOf(task, call.node());
     log.require(isOnce(bookings) || isWarned, "an effect happens twice", item);
     log.require(isOnce(releases) || isWarned, "an undo happens twice", item);

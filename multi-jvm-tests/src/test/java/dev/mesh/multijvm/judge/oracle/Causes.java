@@ -21,13 +21,18 @@ record Causes(Log log) {
   static final String RUNS_AGAIN = "runs again, and may have its effect twice";
   static final String SKIPPED_CLEAN_UP = "clean-up has not run";
 
+  /** The errors of refused values and wrong versions. */
+  static final Pattern BAD_CODE =
+      Pattern.compile("Unfit|cannot keep the result|stray|their old way");
+
   private static final Pattern PAST_GRACE =
       Pattern.compile("step '(n\\d+)[^']*' was interrupted after its grace");
 
   /** A pattern of errors or warnings, and the words of which one must be in the program. */
   private static final Map<String, String> CAUSES =
       Map.ofEntries(
-          Map.entry("drawn", "step child throw show"),
+          Map.entry("drawn", "step child throw show bug fails"),
+          Map.entry(BAD_CODE.pattern(), "bug"),
           Map.entry("StepStopped|cancelled by its handler", "cancel cancel_and_get"),
           Map.entry(
               "[Cc]ancelled|expired|deadline|unwind",
@@ -45,7 +50,8 @@ record Causes(Log log) {
           Map.entry("RetryAfter", "later"),
           Map.entry("has gone on without", "child"),
           Map.entry("has not reached", "tells"),
-          Map.entry(RUNS_AGAIN + "|without its checkpoint|cannot get the id", "rerun"),
+          Map.entry(
+              RUNS_AGAIN + "|without its checkpoint|cannot get the id|blocks its key", "rerun"),
           Map.entry("already has the id", "rerun retried"),
           Map.entry("by its own id|so no retry runs it", "keyed own_id"),
           Map.entry("may still|lost", "timeout kill freeze"));
@@ -59,6 +65,9 @@ record Causes(Log log) {
                 .anyMatch(it -> Pattern.compile(it.getKey()).matcher(text).find());
     log.stuck.forEach(
         it -> log.require(isDrawn.test(it.error()), "a task is stuck without a cause", it));
+    log.waits
+        .keySet()
+        .forEach(it -> log.require(isDrawn.test(it.fix()), "a task waits without a cause", it));
     for (Stage.View task : log.views.values()) {
       log.require(
           !task.is("failed") || isDrawn.test(task.error()), "a task fails without a cause", task);
@@ -90,7 +99,10 @@ record Causes(Log log) {
   private void checkEnd(Run run) {
     Stage.View task = log.viewsOf(run.task).get(0);
     for (Run.Told call : run.told.values()) {
-      boolean isOdd = call.outcome().startsWith("!?") && !Excuses.mayHaveLostRun(log);
+      boolean isOdd =
+          call.outcome().startsWith("!?")
+              && !BAD_CODE.matcher(call.outcome()).find()
+              && !Excuses.mayHaveLostRun(log);
       log.require(!isOdd, "a call throws without a cause", call.outcome());
       boolean hasResult = call.node().is(Call.STEP, Call.CHILD) && call.outcome().startsWith("n0");
       log.require(!hasResult || run.hasResult(call.address()), "a result is wrong", call.address());
@@ -108,7 +120,7 @@ record Causes(Log log) {
   }
 
   static boolean mayBeCancelled(Log log, Run run) {
-    List<String> causes = List.of("cancel", "cancel_root", "at_root", "expires");
-    return !run.frame.equals("n0") || !Collections.disjoint(log.program.words(), causes);
+    List<String> causes = List.of("cancel", "cancel_root", "at_root", "expires", "start_again");
+    return !run.frame.equals("n0") || !Collections.disjoint(log.words(), causes);
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.multijvm.judge.oracle;
 
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Option;
+import dev.mesh.multijvm.judge.programs.Trait;
 import dev.mesh.multijvm.judge.world.Log;
 import dev.mesh.multijvm.judge.world.Run;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ final class Drops {
   private boolean isAddedTooLate(Drop drop) {
     return drop.told().node().has(Option.ADDED)
         && log.runs.values().stream()
-            .filter(it -> it.frame.equals(drop.run().frame) && !it.hasNewCode)
+            .filter(it -> it.frame.equals(drop.run().frame) && !it.has(Trait.NEW))
             .anyMatch(
                 it -> it.isEnding() || !it.entriesOf(Call.UNWIND, Call.CONTINUE_AS_NEW).isEmpty());
   }

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.judge.oracle;
 
+import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.world.Log;
@@ -58,6 +59,16 @@ final class Excuses {
             .map(it -> log.viewsOf(it.task).get(0))
             .filter(it -> !it.is("completed") && it.error().contains("time-out"))
             .isPresent();
+  }
+
+  /** A job that has not returned its result has none for an undo, and cannot undo itself. */
+  static boolean isUnfinishedJob(Log log, Run.Entry child) {
+    return child.node().isJob()
+        && (log.isRough()
+            || child.node().hasBug(Bug.UNFIT_RESULT)
+            || log.lastRun(child.address())
+                .filter(it -> it.outcome(it.frame).equals("ok"))
+                .isEmpty());
   }
 
   /** The retry of a child with a key starts a new child, as released, so a warning must do. */

@@ -79,8 +79,7 @@ record Mail(Log log) {
     if (log.toldInTime.contains(first.frame) && !log.isRestarted(first.frame)) {
       sure.add(first.frame);
     }
-    for (Run run :
-        List.of("n0", "n0is").contains(first.frame) ? log.runs.values() : List.<Run>of()) {
+    for (Run run : first.frame.matches("n0(is|ia.)?") ? log.runs.values() : List.<Run>of()) {
       for (Run.Entry call : run.entriesOf(Call.SIGNAL_TASK)) {
         possible.add(call.address());
         if (run.outcome(call.address()).equals("true")) {

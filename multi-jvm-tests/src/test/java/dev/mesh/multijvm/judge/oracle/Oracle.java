@@ -17,6 +17,8 @@ import java.util.stream.Stream;
  *   <li>Each run sees what the earlier runs saw: {@link Replays}.
  *   <li>Each task ends, and the advice for a stuck one works: {@code Play} and {@code Operator}.
  *   <li>Each failure, warning and refusal has a drawn cause: {@link Causes}.
+ *   <li>Only a decision ends a task that waits for fixes: {@link Decisions}. After a rollback, it
+ *       goes on by itself: {@code Fixer}.
  *   <li>A program without a race has one {@link #ending} on all stages.
  * </ol>
  *
@@ -30,11 +32,22 @@ public final class Oracle {
     new Mail(log).check();
     new Replays(log).check();
     new Causes(log).check();
+    new Decisions(log).check();
   }
 
-  /** Tells whether a play must end as on all other stages. Not each kit can run a task again. */
+  /**
+   * Tells whether a play must end as on all other stages. Not each kit can run a task again. Unless
+   * its task waits for a fix, a refused result leaves that task stuck in some languages and failed
+   * in others.
+   */
   public static boolean hasOneEnding(Log log) {
-    return !log.isRough() && log.reruns.isEmpty() && !Grammar.hasRace(log.program);
+    boolean failsOfBadCode =
+        Stream.concat(log.stuck.stream(), log.views.values().stream())
+            .anyMatch(it -> Causes.BAD_CODE.matcher(it.error()).find());
+    return !failsOfBadCode
+        && !log.isRough()
+        && log.reruns.isEmpty()
+        && !Grammar.hasRace(log.program);
   }
 
   /** Returns the effects in their order, and the status of each frame's task. */

@@ -1,8 +1,10 @@
 package dev.mesh.multijvm.judge.oracle;
 
+import dev.mesh.multijvm.judge.programs.Block;
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.programs.Place;
+import dev.mesh.multijvm.judge.programs.Trait;
 import dev.mesh.multijvm.judge.world.Log;
 import dev.mesh.multijvm.judge.world.Run;
 import java.util.HashMap;
@@ -45,7 +47,7 @@ record Replays(Log log) {
     Map<String, List<String>> binding = new HashMap<>();
     for (Run run : log.runs.values()) {
       List<String> earlier = binding.getOrDefault(run.task + run.frame, List.of());
-      List<String> seen = seenBy(run, Integer.MAX_VALUE);
+      List<String> seen = seenBy(run, firstPossibleTypo(run));
       IntStream.range(0, Math.min(earlier.size(), seen.size()))
           .filter(i -> !earlier.get(i).equals(seen.get(i)))
           .limit(1)
@@ -57,6 +59,15 @@ record Replays(Log log) {
         binding.put(run.task + run.frame, acted);
       }
     }
+  }
+
+  /** A typo in {@code meanwhile} looks like a failure of the call around it. */
+  private static int firstPossibleTypo(Run run) {
+    return run.told.values().stream()
+        .filter(it -> run.has(Trait.BAD) && it.isFailure() && it.node().has(Block.MEANWHILE))
+        .mapToInt(Run.Told::time)
+        .min()
+        .orElse(Integer.MAX_VALUE);
   }
 
   private static List<String> seenBy(Run run, int before) {

@@ -1,5 +1,8 @@
 package dev.mesh.multijvm.judge.programs;
 
+import java.util.List;
+import java.util.stream.Stream;
+
 /** The ways to write a handler. */
 public enum Dialect implements Word {
   JAVA,
@@ -14,10 +17,24 @@ public enum Dialect implements Word {
 
   /** Returns the name of the kind that has the options of a program. */
   public String kind(Node program) {
-    return kind(program.has(Option.GRACE), program.has(Option.KEEP_ALIVE));
+    String options =
+        (program.has(Option.GRACE) ? "-grace" : "")
+            + (program.has(Option.KEEP_ALIVE) ? "-kept" : "");
+    return kind(
+        program.has(Option.POLICY) ? program.text(Option.POLICY) : Policy.EXACT.word(), options);
   }
 
-  public String kind(boolean hasGrace, boolean isKeptAlive) {
-    return "judge-" + word() + (hasGrace ? "-grace" : "") + (isKeptAlive ? "-kept" : "");
+  /** Returns the names of all kinds. */
+  public List<String> kinds() {
+    return Stream.of(Policy.values())
+        .flatMap(
+            policy ->
+                Stream.of("", "-grace", "-kept", "-grace-kept").map(it -> kind(policy.word(), it)))
+        .distinct()
+        .toList();
+  }
+
+  private String kind(String policy, String options) {
+    return "judge-" + word() + "-" + policy + (policy.endsWith("job") ? "" : options);
   }
 }

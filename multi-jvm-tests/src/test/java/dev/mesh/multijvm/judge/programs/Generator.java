@@ -36,6 +36,10 @@ public final class Generator {
         .filter(any -> !isOneIn(3))
         .forEach(it -> (isOneIn(4) ? frequent : off).add(it));
     off.removeAll(Set.of(Call.STEP, Option.DURING, Option.TIMES, Option.GRACE, Option.HANDLE));
+    off.removeAll(Set.of(Option.POLICY, Option.BUG));
+    if (!hasPolicies(seed)) {
+      off.addAll(Set.of(Option.POLICY, Option.BUG));
+    }
     if (isOneIn(8)) {
       off.addAll(Grammar.RACY);
     }
@@ -58,6 +62,11 @@ public final class Generator {
     return program;
   }
 
+  /** Tells whether the program of a seed may have workflows, jobs and bugs. */
+  public static boolean hasPolicies(long seed) {
+    return seed % 3 != 0;
+  }
+
   public static boolean isLarge(Node program) {
     return program.tree().stream()
         .anyMatch(it -> it.has(Option.BURST) || it.number(Option.TIMES, 0) >= BOUNDS.get(0) - 1);
@@ -65,7 +74,9 @@ public final class Generator {
 
   private void fill(Node node, int depth) {
     for (Option option : Option.values()) {
-      if (option.calls.contains(node.call()) && isDrawn(option)) {
+      if (option == Option.POLICY && depth == 0 && !off.contains(option)) {
+        offer(node, option, Json.tree(isOneIn(5) ? valueOf(option) : Policy.WORKFLOW.word()));
+      } else if (option.calls.contains(node.call()) && isDrawn(option)) {
         offer(node, option, Json.tree(valueOf(option)));
       }
     }
@@ -94,7 +105,7 @@ public final class Generator {
   private static int rarity(Option option) {
     return switch (option) {
       case ON, TIMES, TICKS, AGAIN, BLIND, PARALLEL, ANSWER, STAYS_OPEN, KEYED, TELLS -> 2;
-      case GRACE, HANDLE -> 2;
+      case GRACE, HANDLE, POLICY, UNFIXED -> 2;
       case AFTER, TIMEOUT, DETACHED -> 6;
       case LARGE -> 40;
       default -> 3;
@@ -102,7 +113,7 @@ public final class Generator {
   }
 
   private Object valueOf(Option option) {
-    if (option != Option.DURING && option != Option.AFTER) {
+    if (option != Option.DURING && option != Option.AFTER && option != Option.UNFIXED) {
       return oneOf(option.choices);
     }
     List<Event> events = new ArrayList<>(List.of(Event.values()));
@@ -115,7 +126,7 @@ public final class Generator {
   /** Sets a field unless the grammar forbids it, and returns whether it is set. */
   private static boolean offer(Node node, Word word, JsonNode value) {
     node.json().set(word.word(), value);
-    if (!Grammar.fits(node)) {
+    if (!(word == Block.FINALLY ? node.tree() : List.of(node)).stream().allMatch(Grammar::fits)) {
       node.json().remove(word.word());
     }
     return node.has(word);

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The limits of programs. Any call may stand in any place, unless a sentence here forbids it. */
 public final class Grammar {
@@ -49,6 +50,7 @@ public final class Grammar {
           Option.EXPIRES,
           Option.DURING,
           Option.AFTER,
+          Option.UNFIXED,
           Option.KILLED_AT,
           Option.AT_ROOT,
           Option.TELLS,
@@ -74,6 +76,8 @@ public final class Grammar {
   static boolean fits(Node node) {
     return hasLegalPlace(node)
         && hasLegalOptions(node)
+        && fitsJob(node)
+        && (!node.has(Option.BUG) || canBeRolledBack(node))
         && (!node.has(Option.ON) || hasFreeName(node))
         && (!node.has(Option.RELEASES) || isLegalRelease(node));
   }
@@ -105,6 +109,38 @@ public final class Grammar {
         && !(node.has(Option.FOLLOWS) && (node.has(Option.KEYED) || node.has(Option.OWN_ID)))
         && !(node.has(Option.ADDED) && node.has(Option.REMOVED))
         && !(node.has(Option.BARE) && node.has(Block.BODY));
+  }
+
+  /** A job has no calls. Other tasks lack the options of a step's work. */
+  private static boolean fitsJob(Node node) {
+    return node.isJob()
+        ? Stream.of(Block.BODY, Option.BARE, Option.RELEASES).noneMatch(node::has)
+        : node.is(Call.STEP)
+            || Stream.of(Option.FAILS, Option.LATE, Option.DEAF, Option.AFTER).noneMatch(node::has);
+  }
+
+  /**
+   * Code that makes calls after it has caught its own typo leaves a history that only it can
+   * replay.
+   */
+  private static boolean canBeRolledBack(Node node) {
+    if (node.hasBug(Bug.TYPO_IN_WORK) || node.is(Call.PROGRAM)) {
+      return (node.is(Call.STEP) || node.isJob())
+          && (node.hasBug(Bug.TYPO_IN_WORK) || node.hasBug(Bug.UNFIT_RESULT));
+    }
+    boolean isCaught =
+        node.path().stream()
+            .takeWhile(it -> !it.isDirectlyIn(Block.WITH) && !it.isDirectlyIn(Block.UNDO))
+            .anyMatch(Grammar::goesOnAfterThrow);
+    return node.hasBug(Bug.UNFIT_RESULT) || !isCaught;
+  }
+
+  private static boolean goesOnAfterThrow(Node node) {
+    Node outer = node.parent();
+    return outer.has(Option.SETTLED)
+        || (outer.is(Call.TRY)
+            && !node.isDirectlyIn(Block.FINALLY)
+            && (node.isDirectlyIn(Block.BODY) || outer.has(Block.FINALLY)));
   }
 
   /**

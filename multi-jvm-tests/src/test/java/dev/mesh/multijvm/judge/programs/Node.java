@@ -55,6 +55,19 @@ public final class Node {
     return json.has(word.word());
   }
 
+  public boolean hasBug(Bug bug) {
+    return text(Option.BUG).equals(bug.word());
+  }
+
+  public boolean isJob() {
+    return text(Option.POLICY).endsWith("job");
+  }
+
+  /** Tells whether this node sends the partner a request of its own. */
+  public boolean isWork() {
+    return is(Call.STEP) || has(Option.BARE) || isJob();
+  }
+
   public String text(Option option) {
     return json.path(option.word()).asText();
   }
@@ -89,6 +102,10 @@ public final class Node {
 
   public Node parent() {
     return Objects.requireNonNull(parent);
+  }
+
+  Node program() {
+    return parent == null ? this : parent.program();
   }
 
   public boolean isDirectlyIn(Block outer) {

@@ -15,6 +15,7 @@ import static dev.mesh.multijvm.judge.programs.Call.UNTIL;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The options of nodes, each with its calls and its values. An option without values is a flag. */
 @SuppressWarnings("ImmutableEnumChecker") // its collections are immutable
@@ -30,7 +31,21 @@ public enum Option implements Word {
   KILLED_AT(Set.of(PROGRAM), IntStream.range(1, 25).boxed().toArray()),
   /** The operator also retries failed tasks that are not stuck. */
   RETRIED(Set.of(PROGRAM)),
+  /** In a kit, the fix takes ten minutes. */
+  SLOW_FIX(Set.of(PROGRAM)),
 
+  /** A child without this option has the {@link Policy} of its parent. */
+  POLICY(
+      Set.of(PROGRAM, CHILD),
+      "workflow",
+      "workflow",
+      "counted",
+      "exact",
+      "plain",
+      "plain",
+      "job",
+      "job",
+      "counted_job"),
   KEYED(Set.of(PROGRAM, CHILD)),
   /** The task has a predecessor. */
   FOLLOWS(Set.of(PROGRAM, CHILD)),
@@ -39,8 +54,8 @@ public enum Option implements Word {
   OWN_ID(Set.of(CHILD)),
   /** The child books without a step, and is deaf. */
   BARE(Set.of(CHILD)),
-  /** At a peer, the child has the dialect with this index. */
-  DIALECT(Set.of(CHILD), 0, 1, 2, 3),
+  /** At a peer, the child has the dialect with this index. {@code chance} sends it a time. */
+  DIALECT(Set.of(CHILD, Call.CHANCE), 0, 1, 2, 3),
   /** The parent sends its child the signal {@code a}. */
   TELLS(Set.of(CHILD)),
   /** Without this option, the handler gets the result, unless the call has lost a race. */
@@ -56,13 +71,13 @@ public enum Option implements Word {
   /** The result is a large value. */
   LARGE(Set.of(STEP)),
   /** The work waits for the partner's answer despite an interrupt. */
-  DEAF(Set.of(STEP)),
+  DEAF(Set.of(STEP, CHILD)),
   /** The partner holds the first request for this many ticks. */
   HOLDS(Set.of(STEP, CHILD), 1, 4),
   /** The partner's answer: the first two come once, and an outage lasts until it is mended. */
-  FAILS(Set.of(STEP), "busy", "later", "outage", "outage", "refused", "declined"),
+  FAILS(Set.of(STEP, PROGRAM, CHILD), "busy", "later", "outage", "outage", "refused", "declined"),
   /** The partner fails after the effect. */
-  LATE(Set.of(STEP)),
+  LATE(Set.of(STEP, PROGRAM, CHILD)),
 
   /** The name of the signal, which other nodes may use, too. */
   ON(Set.of(SIGNAL, REQUEST, LISTEN), "a", "a", "b"),
@@ -93,11 +108,14 @@ public enum Option implements Word {
   ADDED(Set.of(Call.VERSION, Call.RETIRE_VERSION, Call.DROP_UNDOS, LISTEN, STEP, CHILD, SLEEP)),
   /** A deploy removes the call. */
   REMOVED(Set.of(Call.DROP_UNDOS)),
+  BUG(Set.of(Call.values()), Stream.of(Bug.values()).map(Bug::word).toArray()),
 
   /** The events at the start, during a wait, or while the partner holds the request. */
   DURING(Set.of(PROGRAM, STEP, CHILD, SIGNAL, REQUEST, UNTIL, SLEEP, LISTEN)),
   /** The events between the partner's effect and its answer. */
-  AFTER(Set.of(STEP)),
+  AFTER(Set.of(STEP, PROGRAM, CHILD)),
+  /** The events while the first task waits for a fix. */
+  UNFIXED(Set.of(PROGRAM)),
   /** The number of signals that each of these events sends. */
   BURST(Set.of());
 

@@ -117,6 +117,7 @@ final class GuestKit implements Stage {
         task.path("stopping").asBoolean(),
         task.path("stuck").asBoolean(),
         task.path("error").asText(),
+        task.path("whyCode").asText().equals("fix") ? task.path("why").asText() : "",
         task.path("state").asText(),
         Json.texts(task.path("warnings")),
         task.path("unreadCount").asInt());
@@ -128,8 +129,8 @@ final class GuestKit implements Stage {
   }
 
   @Override
-  public void deploy(String name) {
-    call("deploy", name);
+  public void deploy(String name, List<String> code) {
+    call("deploy", name, code);
   }
 
   @Override

@@ -56,7 +56,7 @@ abstract class JavaCalls implements Stage {
   }
 
   private TaskHandle<String> task(String id) {
-    return workflows.task(Kinds.named(Dialect.JAVA.kind(false, false)), id);
+    return workflows.task(Kinds.named(Dialect.JAVA.kinds().get(0)), id);
   }
 
   @Override
@@ -153,6 +153,7 @@ abstract class JavaCalls implements Stage {
         task.isStopping(),
         task.isStuck(),
         task.error().orElse(""),
+        task.whyCode().filter("fix"::equals).flatMap(any -> task.why()).orElse(""),
         task.state().map(it -> Json.read(it.asUtf8()).asText()).orElse(""),
         task.warnings(),
         task.unreadCount());

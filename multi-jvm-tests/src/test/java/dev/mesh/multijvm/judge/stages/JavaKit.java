@@ -8,6 +8,7 @@ import dev.mesh.multijvm.judge.programs.Dialect;
 import dev.mesh.multijvm.judge.programs.Event;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
+import dev.mesh.multijvm.judge.programs.Trait;
 import dev.mesh.multijvm.judge.world.Log;
 import dev.mesh.multijvm.judge.world.Play;
 import dev.mesh.task.TaskView;
@@ -15,6 +16,7 @@ import dev.mesh.testkit.workflow.UnsteadyLedger;
 import dev.mesh.testkit.workflow.WorkflowKit;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** Java's test kit, for one play. */
@@ -22,7 +24,7 @@ final class JavaKit extends JavaCalls implements Outside {
   private final UnsteadyLedger ledger;
   private final WorkflowKit kit;
   private final Play play;
-  private boolean isDeployed;
+  private List<String> code = List.of();
 
   private JavaKit(UnsteadyLedger ledger, Node program) {
     super(ledger.kit.workflows());
@@ -70,6 +72,13 @@ final class JavaKit extends JavaCalls implements Outside {
     return kit.view(listed.id());
   }
 
+  /** A search would run the due tasks, and fail if one of them waits for a fix. */
+  @Override
+  public List<View> views(String idPrefix) {
+    pass(Duration.ZERO);
+    return super.views(idPrefix);
+  }
+
   @Override
   void signalWithoutId(String task, String name, byte[] value) {
     kit.signal(task, name, value);
@@ -86,13 +95,32 @@ final class JavaKit extends JavaCalls implements Outside {
   }
 
   @Override
-  public void deploy(String name) {
-    isDeployed = true;
+  public void deploy(String name, List<String> next) {
+    boolean isPromoted = next.contains(Trait.PROMOTED.word());
+    if (isPromoted != code.contains(Trait.PROMOTED.word())) {
+      Kinds.handleAll(workflows, this, isPromoted);
+    }
+    code = next;
   }
 
   @Override
   public void pass(Duration time) {
-    call(() -> kit.runFor(time));
+    Instant end = now().plus(time);
+    while (!get(() -> runsUntil(end))) {
+      // Each failed try ends one call of the kit.
+    }
+  }
+
+  private boolean runsUntil(Instant end) {
+    try {
+      kit.runFor(now().isBefore(end) ? Duration.between(now(), end) : Duration.ZERO);
+      return true;
+    } catch (AssertionError finding) {
+      if (!finding.getMessage().contains("' waits for a fix: ")) {
+        throw finding;
+      }
+      return false;
+    }
   }
 
   @Override
@@ -126,7 +154,7 @@ final class JavaKit extends JavaCalls implements Outside {
   }
 
   @Override
-  public boolean isDeployed(String name) {
-    return isDeployed;
+  public List<String> codeOf(String name) {
+    return code;
   }
 }

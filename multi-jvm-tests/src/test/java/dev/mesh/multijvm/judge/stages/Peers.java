@@ -111,8 +111,8 @@ public final class Peers implements Venue {
     }
 
     @Override
-    public void deploy(String play) {
-      workers.deploy(play);
+    public void deploy(String play, List<String> code) {
+      workers.deploy(play, code);
     }
 
     @Override
@@ -129,7 +129,7 @@ public final class Peers implements Venue {
     public boolean can(Event event) {
       return switch (event) {
         case STOP, KILL -> isRough && dialect != Dialect.JAVA && Instant.now().isAfter(nextKill);
-        case FREEZE, NEW_LEADER -> false;
+        case FREEZE, NEW_LEADER, PROMOTE -> false;
         case SIGNAL_WITHOUT_ID, TERMINATE_ROOT -> !isRough; // neither is safe to repeat
         default -> true;
       };

@@ -15,7 +15,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -28,7 +27,7 @@ final class Workers implements Outside, AutoCloseable {
 
   private final String urls;
   private final Workflows java;
-  private final Set<String> deployed = ConcurrentHashMap.newKeySet();
+  private final Map<String, List<String>> deployed = new ConcurrentHashMap<>();
   private final Map<Dialect, Guest> guests = new EnumMap<>(Dialect.class);
   private final List<Guest> started = new ArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -44,7 +43,7 @@ final class Workers implements Outside, AutoCloseable {
     Guest guest = new Guest(dialect, urls);
     started.add(guest);
     guests.put(dialect, guest);
-    deployed.forEach(it -> guest.write(List.of("deploy", it)));
+    deployed.forEach((play, code) -> guest.write(List.of("deploy", play, code)));
     guest.write(List.of("work"));
     whileAlive(
         () -> {
@@ -81,10 +80,10 @@ final class Workers implements Outside, AutoCloseable {
     start(dialect);
   }
 
-  synchronized void deploy(String play) {
-    deployed.retainAll(plays.keySet());
-    deployed.add(play);
-    guests.values().forEach(it -> it.write(List.of("deploy", play)));
+  synchronized void deploy(String play, List<String> code) {
+    deployed.keySet().retainAll(plays.keySet());
+    deployed.put(play, code);
+    guests.values().forEach(it -> it.write(List.of("deploy", play, code)));
   }
 
   private Optional<Play> playOf(JsonNode line) {
@@ -111,8 +110,8 @@ final class Workers implements Outside, AutoCloseable {
   }
 
   @Override
-  public boolean isDeployed(String play) {
-    return deployed.contains(play);
+  public List<String> codeOf(String play) {
+    return deployed.getOrDefault(play, List.of());
   }
 
   @Override

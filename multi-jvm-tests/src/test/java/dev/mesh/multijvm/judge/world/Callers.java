@@ -6,6 +6,7 @@ import dev.mesh.multijvm.judge.programs.Event;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.programs.Place;
+import dev.mesh.multijvm.judge.programs.Trait;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,6 +23,7 @@ final class Callers {
   private final Log log;
   private final Stage stage;
   private final RootTask root;
+  private final Deploys deploys;
   private final Set<String> fired = ConcurrentHashMap.newKeySet();
 
   /** The waits that were seen open before a cancel of their tasks. */
@@ -29,10 +31,11 @@ final class Callers {
 
   private int letters;
 
-  Callers(Log log, Stage stage, RootTask root) {
+  Callers(Log log, Stage stage, RootTask root, Deploys deploys) {
     this.log = log;
     this.stage = stage;
     this.root = root;
+    this.deploys = deploys;
   }
 
   /** Fires the events of a point once. Returns whether one of them has killed the worker. */
@@ -51,7 +54,9 @@ final class Callers {
   }
 
   private boolean cause(Event event, String task, int burst) {
-    if (!stage.can(event) || (event == Event.DEPLOY && log.program.has(Option.KIT))) {
+    if (!stage.can(event)
+        || !deploys.allows(event)
+        || (event == Event.SIGNAL_OR_START && log.program.isJob())) {
       return false;
     }
     log.happen(event);
@@ -59,11 +64,14 @@ final class Callers {
       case SIGNAL, SIGNAL_WITHOUT_ID, UNFIT_SIGNAL ->
           log.locked(() -> openMailboxes(task)).forEach(it -> send(it, event, burst));
       case SIGNAL_OR_START -> send(new Mailbox(root.id(), "a"), event, 1);
+      case START_AGAIN -> stage.start(root.again(Restarts.EARLY));
       case CANCEL -> stage.cancel(task);
       case CANCEL_ROOT -> stage.cancel(root.id());
       case TERMINATE_ROOT -> Operator.terminate(log, stage, root.id());
       case DEADLINE -> stage.pass(stage.pace().tick().multipliedBy(RootTask.DEADLINE_TICKS));
-      case DEPLOY -> stage.deploy(log.play);
+      case DEPLOY -> deploys.set(Trait.NEW, true);
+      case BAD_DEPLOY, ROLLBACK -> deploys.set(Trait.BAD, event == Event.BAD_DEPLOY);
+      case PROMOTE -> deploys.toggle(Trait.PROMOTED);
       case STOP, KILL, FREEZE, NEW_LEADER -> stage.disturb(event);
     }
     return true;
@@ -94,7 +102,7 @@ final class Callers {
         .forEach(it -> beganInTime.add(it.address()));
     for (Run run : liveRuns()) {
       for (Run.Entry wait : openCalls(run)) {
-        if (!wait.node().is(Call.STEP) && !wait.node().has(Option.BARE)) {
+        if (!wait.node().isWork()) {
           fire(wait.node(), Option.DURING, run.task);
         }
       }
@@ -180,7 +188,7 @@ final class Callers {
     log.write("REFUSED " + why);
     boolean isLate =
         why.matches(
-            "(?s).*(completed|failed|cancelled|expired|ended|end of|stop|stuck|:cleanup' is open).*");
+            "(?s).*(completed|failed|cancelled|expired|ended|end of|stop|stuck|' is open|content|blocks).*");
     log.require(isLate, "a caller is refused", why);
   }
 

@@ -58,6 +58,9 @@ public final class Log {
   public final Map<String, String> keyStates = new HashMap<>();
   public final Map<Letter, String> replies = new LinkedHashMap<>();
 
+  /** The views of tasks that have waited for a fix, and when each was first seen. */
+  public final Map<Stage.View, Integer> waits = new LinkedHashMap<>();
+
   /** The children that were seen unfinished after their parents had signalled them. */
   public final Set<String> toldInTime = new HashSet<>();
 

@@ -1,6 +1,7 @@
 package dev.mesh.multijvm.judge.world;
 
 import dev.mesh.multijvm.judge.programs.Option;
+import dev.mesh.multijvm.judge.programs.Trait;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,14 +24,16 @@ final class Operator {
   private final Log log;
   private final Stage stage;
   private final Partner partner;
+  private final Deploys deploys;
   private final Map<String, Integer> tries = new HashMap<>();
   private final Set<String> skipped = new HashSet<>();
   private boolean hasRetriedAll;
 
-  Operator(Log log, Stage stage, Partner partner) {
+  Operator(Log log, Stage stage, Partner partner, Deploys deploys) {
     this.log = log;
     this.stage = stage;
     this.partner = partner;
+    this.deploys = deploys;
   }
 
   /** Helps one stuck task, or else frees the keys that failed tasks block. */
@@ -41,6 +44,12 @@ final class Operator {
         .ifPresentOrElse(this::free, this::freeKeys);
   }
 
+  /** Ends the outages, and rolls a bad deploy back. */
+  void mend() {
+    partner.mend();
+    deploys.set(Trait.BAD, false);
+  }
+
   private boolean hasRun(Stage.View task) {
     return log.lastRuns().stream().anyMatch(it -> it.task.equals(task.id()));
   }
@@ -48,13 +57,13 @@ final class Operator {
   private void free(Stage.View task) {
     log.write("STUCK " + task);
     log.stuck.add(task);
-    partner.mend();
+    mend();
     String error = task.error();
     String advice = BEFORE_REMEDY.matcher(error).replaceFirst("");
     String withoutIds = error.replaceAll("\\b" + log.play + "\\S+", ""); // a rerun has new children
     int round = tries.merge(task.id() + withoutIds, 1, Integer::sum);
     boolean isMendable =
-        error.matches("(?s).*(is unknown|already has the id|drawn (outage|busy|later)).*");
+        error.matches("(?s).*(is unknown|already has the id|drawn (outage|busy|later|typo)).*");
     try {
       if (round > MAX_TRIES) {
         log.require(!isMendable, "the advice does not help", error);
@@ -144,7 +153,7 @@ final class Operator {
       return false;
     }
     hasRetriedAll = true;
-    partner.mend();
+    mend();
     int before = log.now();
     log.views.values().stream()
         .filter(it -> it.is("failed"))

@@ -3,6 +3,7 @@ package dev.mesh.multijvm.judge.world;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Dialect;
+import dev.mesh.multijvm.judge.programs.Event;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.programs.Place;
@@ -23,6 +24,8 @@ public final class Play {
   private final Callers callers;
   private final Partner partner;
   private final Operator operator;
+  private final Deploys deploys;
+  private final Fixer fixer;
 
   /** The children that were seen open before a cancel of their parents. */
   private final Set<String> startedInTime = new HashSet<>();
@@ -33,9 +36,11 @@ public final class Play {
     this.stage = stage;
     log = new Log(name, program, stage.pace().skipsTime());
     root = new RootTask(name, program, dialect, stage);
-    callers = new Callers(log, stage, root);
+    deploys = new Deploys(log, stage);
+    callers = new Callers(log, stage, root, deploys);
     partner = new Partner(log, stage, callers);
-    operator = new Operator(log, stage, partner);
+    operator = new Operator(log, stage, partner, deploys);
+    fixer = new Fixer(log, stage, callers, operator);
   }
 
   /** Answers a step's request to the partner. */
@@ -54,12 +59,10 @@ public final class Play {
   }
 
   private void playAndJudge(Consumer<Log> oracle) {
+    deploys.begin();
     root.start();
     callers.fire(log.program, Option.DURING, root.id());
-    if (!reachEnd()) {
-      List<Stage.View> open = log.views.values().stream().filter(it -> !it.isOver()).toList();
-      log.require(false, "a task does not end", open);
-      open.forEach(it -> operator.attempt("GIVEN UP", () -> stage.terminate(it.id())));
+    if (!awaitEnd()) {
       return;
     }
     callers.collectReplies();
@@ -72,18 +75,40 @@ public final class Play {
       oracle.accept(log);
     }
     checkPromisedReply();
+    if (log.program.words().contains(Event.START_AGAIN.word())) {
+
+      new Restarts(log, stage, root).check(this::awaitEnd);
+    }
+  }
+
+  private boolean awaitEnd() {
+    if (reachEnd()) {
+      return true;
+    }
+    List<Stage.View> open = log.views.values().stream().filter(it -> !it.isOver()).toList();
+    log.require(false, "a task does not end", open);
+    open.forEach(it -> operator.attempt("GIVEN UP", () -> stage.terminate(it.id())));
+    return false;
   }
 
   /** Acts only while the tasks stand still, and waits longer each time that nothing happens. */
   private boolean reachEnd() {
     Stage.Pace pace = stage.pace();
     Duration idle = Duration.ZERO;
+    boolean mayWaitForFix = log.program.words().contains(Option.POLICY.word());
     for (int round = 0; round < MAX_ROUNDS && idle.compareTo(pace.patience()) < 0; round++) {
       int before = log.now();
       Duration pause = pace.skipsTime() ? idle : pace.tick().plus(idle.dividedBy(8));
       stage.pass(pause);
       partner.catchUp();
-      if (log.now() == before && !partner.isBusy() && look() && log.now() == before) {
+      List<Run> runs = log.lastRuns();
+      boolean isQuiet = log.now() == before && !partner.isBusy();
+      boolean isAtRest = false;
+      if (isQuiet || mayWaitForFix) { // many waiting tasks are never quiet
+        isAtRest = look() && isQuiet;
+        fixer.attend(runs);
+      }
+      if (isAtRest && log.now() == before) {
         if (log.views.values().stream().allMatch(Stage.View::isOver) && !operator.retryAll()) {
           return true;
         }

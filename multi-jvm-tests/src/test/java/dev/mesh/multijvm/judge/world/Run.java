@@ -4,9 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.judge.programs.Block;
 import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Dialect;
+import dev.mesh.multijvm.judge.programs.Json;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.programs.Place;
+import dev.mesh.multijvm.judge.programs.Policy;
+import dev.mesh.multijvm.judge.programs.Trait;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -37,7 +40,8 @@ public final class Run {
   public final String task;
   public final String frame;
   public final Dialect dialect;
-  public final boolean hasNewCode;
+  public final Policy policy;
+  private final List<String> code;
   public final Map<String, Entry> entries = new LinkedHashMap<>();
   public final Map<String, Told> told = new LinkedHashMap<>();
   public final List<Heard> heard = new ArrayList<>();
@@ -50,7 +54,12 @@ public final class Run {
     task = note.path("task").asText();
     frame = note.path("at").asText();
     dialect = Dialect.valueOf(note.path("kind").asText().split("-", 3)[1].toUpperCase(Locale.ROOT));
-    hasNewCode = note.path("new").asBoolean();
+    policy = Policy.ofKind(note.path("kind").asText());
+    code = Json.texts(note.path("code"));
+  }
+
+  public boolean has(Trait trait) {
+    return code.contains(trait.word());
   }
 
   /** Returns the outcome of a call, or an empty text. That of the frame is the handler's own. */
@@ -87,13 +96,13 @@ public final class Run {
   }
 
   public boolean hasUndo(Node node) {
-    return node.has(Block.UNDO) && (hasNewCode || !node.has(Option.ADDED));
+    return node.has(Block.UNDO) && (has(Trait.NEW) || !node.has(Option.ADDED));
   }
 
   /** Tells whether the listener of an entry is open at a time. */
   public boolean listens(Entry listener, int when) {
     return listener.time() < when
-        && (hasNewCode || !listener.node().has(Option.ADDED))
+        && (has(Trait.NEW) || !listener.node().has(Option.ADDED))
         && (listener.node().has(Option.STAYS_OPEN)
             || isOpen(listener)
             || told.get(listener.address()).time() > when);

@@ -19,13 +19,14 @@ public interface Stage {
     }
   }
 
-  /** The public view of a task. Absent texts are empty. */
+  /** The public view of a task. Absent texts are empty. {@code fix} says why it waits for one. */
   record View(
       String id,
       String status,
       boolean stopping,
       boolean stuck,
       String error,
+      String fix,
       String state,
       List<String> warnings,
       int unread) {
@@ -42,9 +43,14 @@ public interface Stage {
           isOpen,
           cleanup.stuck,
           cleanup.error,
+          fix,
           state,
           Stream.concat(warnings.stream(), cleanup.warnings.stream()).toList(),
           unread + cleanup.unread);
+    }
+
+    public boolean waitsForFix() {
+      return !fix.isEmpty();
     }
 
     public boolean isOver() {
@@ -110,9 +116,10 @@ public interface Stage {
 
   String keyState(String key);
 
-  void deploy(String play);
+  /** Gives later runs the code with these words of {@code Trait}. */
+  void deploy(String play, List<String> code);
 
-  /** Lets time pass. */
+  /** Lets time pass, also if a kit reports that a task waits for a fix. */
   void pass(Duration time);
 
   /** Tells whether an event can happen here. */
