@@ -188,7 +188,7 @@ final class Callers {
     log.write("REFUSED " + why);
     boolean isLate =
         why.matches(
-            "(?s).*(completed|failed|cancelled|expired|ended|end of|stop|stuck|' is open|content|blocks).*");
+            "(?s).*(completed|failed|cancelled|expired|ended|end of|stop|stuck|' is open|content|blocks|terminated).*");
     log.require(isLate, "a caller is refused", why);
   }
 

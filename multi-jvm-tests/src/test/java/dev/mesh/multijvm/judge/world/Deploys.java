@@ -19,6 +19,9 @@ final class Deploys {
 
   /** Deploys the bugs that no event will bring. */
   void begin() {
+    if (log.program.has(Option.KEEP_ALIVE) && log.program.text(Option.KIT).equals("checks")) {
+      return; // a kept run would have bad code, and its dry replay good code
+    }
     Set<String> words = log.program.words();
     set(
         Trait.BAD,

@@ -3,6 +3,7 @@ package dev.mesh.multijvm.judge.world;
 import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Event;
 import dev.mesh.multijvm.judge.programs.Option;
+import dev.mesh.multijvm.judge.programs.Place;
 import dev.mesh.multijvm.judge.programs.Trait;
 import java.time.Duration;
 import java.util.Collections;
@@ -57,14 +58,18 @@ final class Fixer {
   }
 
   /**
-   * A listener or a branch may act while a stray step fails. Only code with that step can replay
-   * those acts.
+   * A rollback passes over a stray step only outside an ending, and if nothing has gone on beside
+   * that step.
    */
-  private boolean hasGoneOnBesideStray(Stage.View task) {
-    Set<String> words = log.program.words();
+  private boolean isBoundToStray(Stage.View task) {
+    boolean hasParallelCalls =
+        !Collections.disjoint(
+            log.program.words(),
+            List.of("listen", "branches", "parallel", "meanwhile", "then", "first"));
     return task.fix().contains("their old way")
-        && !Collections.disjoint(words, List.of(Bug.STRAY_STEP.word(), Bug.STRAY_VERSION.word()))
-        && !Collections.disjoint(words, List.of("listen", "branches", "parallel"));
+        && log.program.tree().stream()
+            .filter(it -> it.hasBug(Bug.STRAY_STEP) || it.hasBug(Bug.STRAY_VERSION))
+            .anyMatch(it -> hasParallelCalls || it.isIn(Place.UNDO));
   }
 
   /** Cancels a task if its error advises that, and terminates one that no rollback can help. */
@@ -77,8 +82,7 @@ final class Fixer {
       log.happen(Event.CANCEL);
       stage.cancel(task.id());
     } else if (isHopeless || failed.size() > MAX_TRIES) {
-      log.require(
-          isHopeless || hasGoneOnBesideStray(task), "a task does not go on after the fix", task);
+      log.require(isHopeless || isBoundToStray(task), "a task does not go on after the fix", task);
       operator.attempt("GIVEN UP", () -> Operator.terminate(log, stage, task.id()));
     }
   }
