@@ -456,6 +456,7 @@ class Interpreter:
     async def do_chance(self, call):
         now = await self.wait(self.task.now())
         if "dialect" in call.node:
+            now -= timedelta(microseconds=now.microsecond % 1000)  # TypeScript holds no more
             later = await self.result(self.task.child(call.label, clock(self.dialect_of(call.node)), now))
             if later != now + timedelta(seconds=1):
                 raise mesh.PermanentFailure(f"{now} has become {later}")

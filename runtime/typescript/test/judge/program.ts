@@ -1,6 +1,7 @@
 /** The judge's programs, whose words Call.java, Option.java and Block.java explain. */
 
 import { AsyncLocalStorage } from "node:async_hooks";
+import { z } from "zod";
 import { type Interceptor, type Kind, kind, type Schema, signal } from "../../src/index.js";
 
 export type Block = "with" | "body" | "beside" | "of" | "meanwhile" | "catch" | "finally" | "undo";
@@ -76,7 +77,9 @@ export function workflowOf(name: string, isPromoted = false) {
   const options = { ...policyOf(name), keepAlive: name.endsWith("-kept") ? 100 : 0, ...(hasGrace && { undoGrace: millis(1500) }) };
   return waitForFix && hasGrace ? kind.workflow<Frame, string>(name, options) : kind<Frame, string>(name, { ...options, exact: true, waitForFix });
 }
-export const clockOf = (dialect = "typescript") => kind.job<Date, Date>(`judge-${dialect}-clock`);
+/** Java writes an Instant as seconds. */
+const instant = z.date().or(z.number().transform((it) => new Date(Math.round(it * 1000))));
+export const clockOf = (dialect = "typescript") => kind.job(`judge-${dialect}-clock`, { payload: instant, result: instant });
 export const kindOf = (name: string): Kind<Frame, string> => (name.endsWith("job") ? jobOf(name) : workflowOf(name));
 
 export const tenants = new AsyncLocalStorage<string>();

@@ -119,7 +119,7 @@ final class Interpreter {
   }
 
   private Instant now(Node node, String name) throws Exception {
-    Instant now = steps.now();
+    Instant now = Instant.ofEpochMilli(steps.now().toEpochMilli()); // TypeScript holds no more
     if (node.has(Option.DIALECT)) {
       Instant later = steps.start(name, Kinds.clock(frame.dialectOf(node)).task(now)).get();
       if (!later.equals(now.plusSeconds(1))) {
