@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { z } from "zod";
 import { dryRun } from "../src/checks/dry-replay.js";
-import { type ExactKind, kind, PermanentFailure, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
+import { type ExactKind, kind, PermanentFailure, refuseInTask, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
 import { execute } from "../src/replay/execution.js";
 import type { WorkflowKit } from "../src/testing/index.js";
 import { all, atPeer, direct, unique, until } from "./peer.js";
@@ -39,6 +39,9 @@ const DEFECTS: Record<string, [RegExp, (task: SagaContext, isFixed: boolean) => 
   "an outage and a pause": [/typo$/, (task, isFixed) => task.step("ship", () => isFixed || typo()).finally(() => task.sleep(1))],
   "a typo in a catch": [/typo$/, (task, isFixed) => task.step("ship", decline).catch(() => isFixed || typo())],
   "a repeated name": [/twice/, (task, isFixed) => isFixed || task.step("pay", () => 1)],
+  "a call inside a step": [/uses its task/, (task, isFixed) => task.step("ship", () => isFixed || task.publish(1))],
+  "a call inside a final step": [/uses its task/, (task, isFixed) => task.step("ship", () => isFixed || void task.uuid(), { finalFailure: true })],
+  "a library's refusal inside a step": [/not here/, (task, isFixed) => task.step("ship", () => isFixed || refuseInTask("not here"))],
   "a refused result": [/the result/, (_, isFixed) => isFixed || typo],
   "a refused result of a step": [/has run, but/, (task, isFixed) => task.step("ship", () => isFixed || typo)],
   "a refused checkpoint": [/save only a position/, (task, isFixed) => task.step("ship", (it) => it.checkpoint.save("x".repeat(isFixed ? 1 : 40_000)))],

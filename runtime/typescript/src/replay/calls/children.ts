@@ -6,7 +6,7 @@ import { millis } from "../../values/durations.js";
 import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
 import type { Soon } from "../../values/soon.js";
-import { PermanentFailure } from "../../workflow/errors.js";
+import { refusal } from "../../workflow/defects.js";
 import { checkOptions, checkRange, type Kind, kindOf, type Signal } from "../../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../../workflow/options.js";
 import { checkPolicy } from "../../workflow/policies.js";
@@ -94,7 +94,7 @@ function requestChild(flow: Flow, child: ChildTask, kind: string, options: TaskO
 /** Returns the fields of a child, unless the mesh would drop its headers. */
 function checkHeaders(flow: Flow, name: string, fields: Record<string, unknown>): Record<string, unknown> {
   if (flow.host.isAtLevel3 || !("taskHeaders" in fields)) return fields;
-  throw new PermanentFailure(`'${name}' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task`);
+  throw refusal(`'${name}' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task`);
 }
 
 async function childId(flow: Flow, child: Source): Promise<string> {

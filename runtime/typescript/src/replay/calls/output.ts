@@ -2,7 +2,7 @@
 
 import { encode } from "../../values/encoding.js";
 import { InvalidValue } from "../../values/errors.js";
-import { PermanentFailure } from "../../workflow/errors.js";
+import { refusal } from "../../workflow/defects.js";
 import { checkName } from "../../workflow/kinds.js";
 import type { Door } from "../flow/pending.js";
 import { RunEnded } from "../host/host.js";
@@ -43,7 +43,7 @@ export function emit(door: Door, chunk: string | Uint8Array): Promise<void> {
   if (!host.isOver && door.turns.isOutOfTurn) {
     const why = "a callback emits while the handler waits, and its step is unknown; use the 'emit' that the step's work gets";
     host.refuse(why);
-    return rejection(door, new PermanentFailure(why));
+    return rejection(door, refusal(why));
   }
   host.branches.addCall();
   const room = chunks.emit("", chunk);

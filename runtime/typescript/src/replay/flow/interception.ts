@@ -1,4 +1,5 @@
 import { messageOf } from "../../values/errors.js";
+import { isRefusal } from "../../workflow/defects.js";
 import { Cancelled, describe, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
 import type { Interceptors, RunningTask, RunOutcome, StartChanges } from "../../workflow/interceptors.js";
 import type { History } from "../history/history.js";
@@ -111,14 +112,14 @@ export class Interception {
     const { host } = this;
     const isTooLate = host.loss || host.isEvicted || host.end?.error !== undefined;
     if (isTooLate) return host.run.warn(`an interceptor has failed after the end of the run: ${describe(thrown)}`, thrown);
-    this.failure = { end: endAfter(thrown), thrown };
+    this.failure = { end: endAfter(thrown, host), thrown };
     host.end = undefined;
     host.leave(this.failure.end);
   }
 }
 
-function endAfter(thrown: unknown): End {
-  if (thrown instanceof WrongVersion) return { error: messageOf(thrown), wrongVersion: true };
+function endAfter(thrown: unknown, host: Host): End {
+  if (thrown instanceof WrongVersion || (host.waitsForFix && isRefusal(thrown))) return { error: messageOf(thrown), wrongVersion: true };
   return thrown instanceof PermanentFailure ? { error: messageOf(thrown), permanent: true } : { error: describe(thrown) };
 }
 

@@ -2,7 +2,8 @@
 
 import { messageOf } from "../../values/errors.js";
 import type { Soon } from "../../values/soon.js";
-import { Cancelled, PermanentFailure } from "../../workflow/errors.js";
+import { refusal } from "../../workflow/defects.js";
+import { Cancelled } from "../../workflow/errors.js";
 import type { Pending } from "../../workflow/task.js";
 import { Source } from "../history/sources.js";
 import { ignore, LEFT } from "../host/host.js";
@@ -31,7 +32,7 @@ export class Door {
     if (scope?.step) {
       const why = `step '${scope.step.name}' uses its task, but a replay skips the work of a step; make that call in the handler`;
       if (!host.isOver) host.refuse(why);
-      throw new PermanentFailure(why);
+      throw refusal(why);
     }
     try {
       if (host.end && host.end.error === undefined && !this.turns.isUnwound) {

@@ -2,7 +2,8 @@ import type { Data } from "../../values/data.js";
 import { messageOf } from "../../values/errors.js";
 import { type Soon, soon } from "../../values/soon.js";
 import { hasTags } from "../../values/tags.js";
-import { Cancelled, PermanentFailure, type TimedOut } from "../../workflow/errors.js";
+import { refusal } from "../../workflow/defects.js";
+import { Cancelled, type TimedOut } from "../../workflow/errors.js";
 import type { Checkpoint, RunningStep, StepContext } from "../../workflow/task.js";
 import { Checkpoints } from "../history/checkpoints.js";
 import type { HandlerValues } from "../history/handler-values.js";
@@ -196,7 +197,7 @@ export class Tries {
     this.listener.finish(step, { result });
   }
 
-  /** Returns the idempotency key of a step. Fails the task for good if the mesh has sent no seed. */
+  /** Returns the idempotency key of a step. Refuses the call if the mesh has sent no seed. */
   keyOf(step: string): string {
     const announced = readAnnouncement(this.history.text(ANNOUNCED.of(step))).key;
     if (announced) return announced;
@@ -204,7 +205,7 @@ export class Tries {
     if (seed) return idempotencyKeyOf(seed, step);
     const why = `step '${step}' asks for its idempotency key, for which all peers need release 0.6; finish the upgrade, and retry this task`;
     if (!this.host.isOver) this.host.refuse(why);
-    throw new PermanentFailure(why);
+    throw refusal(why);
   }
 
   /** Returns a rejection that belongs to a step, whichever callback drops it. */

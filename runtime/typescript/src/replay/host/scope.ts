@@ -1,7 +1,7 @@
 /** The context of a handler's code. All scopes are made here, so this file shows what each one inherits. */
 
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
-import { PermanentFailure } from "../../workflow/errors.js";
+import { refusal } from "../../workflow/defects.js";
 import type { CallId, StepContext } from "../../workflow/task.js";
 import type { BranchObserver } from "./branch-observer.js";
 
@@ -10,7 +10,7 @@ export interface Owner {
   readonly branches: BranchObserver;
   readonly unhandled: Map<object, unknown>;
   noteRejection(promise: object, reason: unknown, step?: string): void;
-  /** Fails the task for good. */
+  /** Fails the task for good, or lets it wait for a fix. */
   refuse(why: string): Error;
 }
 
@@ -76,7 +76,7 @@ export function refuseInTask(why: string): void {
   const owner = scopes.getStore()?.owner;
   if (!owner) return;
   owner.refuse(why);
-  throw new PermanentFailure(why);
+  throw refusal(why);
 }
 
 const owners = new WeakMap<object, Owner>();
