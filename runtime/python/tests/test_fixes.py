@@ -144,9 +144,12 @@ class Plain(FixCase):
 
     def test_a_refusal_decides_in_a_call_that_cannot_run_again(self) -> None:
         for named, rest in self.each(once=lambda task: self.save(task, at_most_once=True),
-                                     child=lambda task: task.child("save", "save", retries=0)):
+                                     child=lambda task: task.child("save", "save")):
             with named:
-                self.kit.worker.handle(EXACT("save"))(lambda task: self.save(task))
+                async def save(task: Any) -> None:
+                    await got(self.save(task, at_most_once=True))
+
+                self.deploy(save, "save", EXACT)
                 self.order(rest)
                 self.check("failed", "+pay -pay")
 
@@ -329,6 +332,69 @@ class Plain(FixCase):
                 self.deploy(self.ship, "ship", EXACT, **options)
                 self.order(lambda task, fields=fields: task.child("ship", "ship", **fields))
                 self.check("failed", "+pay -pay")
+
+    def test_a_refusal_waits_in_each_owned_child(self) -> None:
+        async def result(task: Any) -> Any:
+            return 1 if self.is_fixed else object()
+
+        async def step(task: Any) -> None:
+            await got(task.step("make", lambda: 1 if self.is_fixed else object()))
+
+        async def call(task: Any) -> None:
+            task.tag("size", "1" if self.is_fixed else "")
+
+        async def checkpoint(task: Any) -> None:
+            await got(self.save(task))
+
+        kinds = "ship", mesh.Kind("ship"), mesh.Kind("ship", retries=0), EXACT("ship", retries=0)
+        for kind, fields in itertools.product(kinds, ({}, {"retries": 0})):
+            for named, child in self.each(result=result, step=step, call=call, checkpoint=checkpoint):
+                with named, self.subTest(kind=kind, **fields):
+                    self.kit.worker.handle(kind)(self.styled(child))
+                    self.order(lambda task, fields=fields: task.child("ship", "ship", **fields))
+                    self.waits("", ":ship")
+                    self.waits("", ":ship")
+                    self.check_fix()
+
+    def test_a_child_that_is_not_exact_may_still_decide(self) -> None:
+        async def child(decide: Any, task: Any) -> None:
+            decide(task)
+
+        for named, decide in self.each(refuse=lambda task: task.refuse("no"),
+                                       permanent=lambda task: fail(mesh.PermanentFailure("no"))):
+            with named:
+                self.deploy(functools.partial(child, decide), "ship", mesh.Kind)
+                self.order(lambda task: task.child("ship", "ship"))
+                self.check("failed", "+pay -pay")
+
+    def test_a_child_with_named_retries_hands_the_mark_on(self) -> None:
+        async def middle(task: Any) -> None:
+            with task.uncancellable():
+                await got(task.child("ship", "ship"))
+
+        for named, make in self.each(exact=EXACT, typed=mesh.Kind):
+            with named:
+                self.deploy(self.ship, "ship", EXACT)
+                self.deploy(middle, "middle", make, retries=0)
+                self.order(lambda task: task.child("middle", "middle"))
+                self.waits("down", ":middle:ship")
+                self.check_fix()
+
+    def test_a_child_that_the_mesh_refuses_is_no_decision(self) -> None:
+        for named, fields in self.each(deadlock={"key": "ada"}, taken={"task_id": "taken"}):
+            with named:
+                self.deploy(self.ship, "ship", EXACT)
+                self.kit.client.submit("other", id="taken")
+                self.order(lambda task, fields=fields: task.child("ship", "ship", **fields), {"key": "ada"})
+                for _ in range(2):
+                    self.waits("each try replays this failure of 'child:ship', so run the task again from that call")
+                self.task.cancel()
+                self.check("failed", "+pay -pay")
+
+    def test_a_parent_without_the_mark_learns_of_no_refusal(self) -> None:
+        self.order(lambda task: task.child("ship", "ship", key="ada"), {"key": "ada"}, make=EXACT)
+        self.check("failed", "+pay -pay")
+        self.assertNotIn("refused:child:ship", self.kit._ledger.find(self.task.id).history)
 
     def test_a_detached_child_neither_inherits_nor_decides(self) -> None:
         self.deploy(self.ship, "ship", EXACT)

@@ -10,7 +10,7 @@ from .._core._values import Json, _field
 from .._core._waiting import _Outcome
 from .._replay.calls._endings import _Endings, _HandlerCall
 from .._replay.calls._undos import _open_undos
-from .._replay.flow._failed_attempts import _AttemptFailure
+from .._replay.flow._decisions import _Refusals
 from .._replay.flow._flow import _Flow
 from .._replay.flow._tries import _Step
 from .._replay.flow._turns import _Wait
@@ -21,7 +21,7 @@ from .._stored._old_releases import _Feature
 from ._cleanup_cancels import _CleanupKeyState
 
 
-class _InexactFailure(_AttemptFailure):
+class _InexactFailure(_Refusals):
     """The failed attempt of a run that is not exact."""
 
     def _prepare_retry(self, chain: list[BaseException], failed: list[_Step]) -> bool:

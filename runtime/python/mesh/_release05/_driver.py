@@ -85,7 +85,12 @@ class _Driver:
     has_certain_order = is_main
 
     def refuse(self, why: str) -> _Left:
-        left = self._run.refuse(why)
+        return self._wake(self._run.refuse(why))
+
+    def fail_for_good(self, why: str) -> _Left:
+        return self._wake(self._run.fail_for_good(why))
+
+    def _wake(self, left: _Left) -> _Left:
         self._host.wake()
         return left
 

@@ -67,7 +67,7 @@ class _OlderTasks(_Cleanups):
 
     def _final_text(self, error: BaseException) -> str | None:
         """The history does not say that the undos follow, so their entries look like those of another version."""
-        if self.failure.verdict(error).get("wrongVersion"):
+        if self.failure.verdict(error).get("wrongVersion") and not self.failure.is_refused(error):
             return None if any(isinstance(it, WrongVersion) for it in _with_causes(error)) else _describe(error)
         return self.failure.final_text(error)
 

@@ -125,13 +125,15 @@ class _Handler:
     def _follow_fix_mark(self, history: _History) -> None:
         """Decides whether the run waits for a fix, and tells the mesh with the first report."""
         run, kind, entry = history.run, self.rules.policy, _EntryKind.FIX.entry()
-        if not (kind and (kind.wait_for_fix or entry in history)):
-            return
         stored = _FixMark.parse(history.text(entry))
-        mark = _FixMark("kind" if kind.wait_for_fix and run.mode.is_exact else stored.source, kind._names_retries)
-        if mark.source and mark != stored and run.has(_Feature.FIX_MARKS):
+        source = "kind" if kind and kind.wait_for_fix and run.mode.is_exact else stored.source
+        run.has_fix_mark = bool(source)
+        if not (kind and source):
+            return
+        mark = _FixMark(source, kind._names_retries)
+        if mark != stored and run.has(_Feature.FIX_MARKS):
             history.unsent.add_rider(_storing(entry, mark.encode()))
-        if run.mode.is_exact and mark.waits:
+        if run.mode.is_exact:
             run.waits_for_fix, run.counts_attempts = True, mark.is_counted or "ownRetries" in run.claimed
 
     def _put_together(self, history: _History) -> _Endings:

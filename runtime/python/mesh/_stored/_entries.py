@@ -94,6 +94,7 @@ class _EntryKind(enum.Enum):
     WINNER = "winner:"
     UNKEPT = "unkept:"
     UNKNOWN = "unknown:"
+    REFUSED = "refused:"
     SUPPLIED = "supplied:"
     KEY_STATE = "key:"
     RETRIED = "retried:"

@@ -36,10 +36,6 @@ class _FixMark(NamedTuple):
         source, *rest = text.split(" ")
         return _FixMark(source, "counted" in rest)
 
-    @property
-    def waits(self) -> bool:
-        return self.source == "kind" or (self.source == "parent" and not self.is_counted)
-
     def encode(self) -> bytes:
         return (self.source + " counted" * self.is_counted).encode()
 

@@ -59,7 +59,7 @@ class _FixLedger(_EndingLedger):
             super().fail(task, error, is_permanent, may_retry)
 
     def _lets_wait(self, task: _Record, error: str) -> bool:
-        if not task.fix_mark().waits or task.put_off_stop:
+        if not task.fix_mark().source or task.put_off_stop:
             return False
         task.defective_since = task.defective_since or self.now
         pause = min(max(self.now - task.defective_since, self.FIRST_PAUSE_MILLIS), self.LONGEST_PAUSE_MILLIS)

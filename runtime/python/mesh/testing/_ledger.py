@@ -330,11 +330,16 @@ class _Ledger:
         child = parent.add_child(own if own and own not in self.tasks else self._free_id(usual), request, self.now)
         if own in self.tasks:
             self.tasks[child.id] = child
-            return self.fail(child, f"another task already has the id '{own}'; choose another id, or delete that task"
-                                    " if it has ended", is_permanent=True)
+            return self._refuse_child(child, f"another task already has the id '{own}'; choose another id, or delete"
+                                             " that task if it has ended")
         if child.kind == _VOTE_KIND:
             self._open_vote(child)
         self.accept(child)
+
+    def _refuse_child(self, child: _Record, error: str) -> None:
+        if child.parent and child.parent.fix_mark().source:
+            self._tell_parent(child, _EntryKind.REFUSED.entry(child.entry), b"")
+        self.fail(child, error, is_permanent=True)
 
     def _tell_parent(self, child: _Record, entry: str, value: bytes) -> None:
         parent, start = child.parent, _EntryKind.START.entry(child.entry)
@@ -352,7 +357,7 @@ class _Ledger:
 
     def _end_deadlock(self, task: _Record) -> None:
         if found := self.keys.find_deadlock(task):
-            self.fail(*found, is_permanent=True)
+            self._refuse_child(*found)
 
     def _follow(self, task: _Record) -> None:
         """Ends a task of the winners' kind as its winner has ended, or lets it wait."""

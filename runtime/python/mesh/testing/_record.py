@@ -284,7 +284,7 @@ class _Record:
                          "taskHeaders": {**self.headers, **(fields.get("taskHeaders") or {})},
                          "tags": {**self.tags, **(fields.get("tags") or {})}}, now)
         child.parent, child.entry, child.is_attached = self, request["name"], not request.get("detached")
-        if self.fix_mark().waits and (child.is_attached or request.get("owned")) and not child.has_own_retries():
+        if self.fix_mark().source and (child.is_attached or request.get("owned")):
             child.store(_EntryKind.FIX.entry(), _FixMark("parent").encode())
         started = _StartedChild(child.id, request["check"], child.is_attached)
         self.store(_EntryKind.START.entry(child.entry), started.encode())

@@ -192,9 +192,7 @@ class AsyncTask(_BaseTask):
 
     def refuse(self, why: str) -> NoReturn:
         """Fails the task like Task.refuse()."""
-        if self._flow.run.waits_for_fix:
-            self._plain.refuse(why)
-        raise self._driver.refuse(why)
+        raise self._driver.fail_for_good(why)
 
     def emit(self, chunk: str | bytes) -> Awaitable[None]:
         """Adds a chunk like Task.emit(). The await lasts while too much is unsent; plain work needs none."""

@@ -26,6 +26,9 @@ class _AsyncDriver(Protocol):
         """Returns whether the caller's calls have the same place among all calls in every run."""
 
     def refuse(self, why: str) -> _Left:
+        """Ends the run like _Run.refuse(), and returns what to raise."""
+
+    def fail_for_good(self, why: str) -> _Left:
         """Fails the task for good, and returns what to raise."""
 
     def begin_wait(self, calls: list[AsyncPending[Any]]) -> None:

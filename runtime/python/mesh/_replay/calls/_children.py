@@ -127,7 +127,7 @@ def _request_child(flow: _Flow, entry: str, task: Json, start: _ChildStart) -> N
     size += sum(len(_dump(task[it])) for it in ("taskHeaders", "tracestate") if it in task)
     # The mesh has one word for all children that a cancel of their parent spares.
     request = {"task": task, "check": task["kind"], "detached": start.is_detached or is_shielded}
-    if is_shielded and not start.is_detached and run.waits_for_fix and run.has(_Feature.FIX_MARKS):
+    if is_shielded and not start.is_detached and run.has_fix_mark and run.has(_Feature.FIX_MARKS):
         request["owned"] = True
     history.start(entry, {**request, "taskId": start.task_id} if start.task_id else request, size)
 

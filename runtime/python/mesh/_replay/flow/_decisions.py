@@ -1,4 +1,4 @@
-"""Tells decisions from defects, in a run that waits for a fix. See docs/internals/histories.md."""
+"""Tells decisions from defects, in a run with the fix mark. See docs/internals/histories.md."""
 
 from __future__ import annotations
 
@@ -11,10 +11,68 @@ from ._failed_attempts import _AttemptFailure
 from ._tries import _Step
 
 
-class _Decisions(_AttemptFailure):
-    """Lets only a decision end a task. A defect fails the attempt, and a refusal counts as a wrong version.
+class _Refusals(_AttemptFailure):
+    """Lets a refusal of the library count as a wrong version in any run with the fix mark, exact or not."""
 
-    If the user has named the retries of the kind or the task, only refusals differ from the rules of the base class.
+    def is_refused(self, error: BaseException) -> bool:
+        chain, rules = _with_causes(error), self.flow.rules
+        if not (self.run.has_fix_mark and any(map(_is_refusal, chain))
+                and self._is_permanent(error, failed := self._steps_behind(chain))):
+            return False
+        return not (any(rules.is_permanent(it) and not _is_refusal(it) for it in (error, *_members_of(error)))
+                    or any(it.is_at_most_once for it in failed) or self._has_failed_child(chain)
+                    or self._is_given_up(chain))
+
+    def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
+        if not self.is_refused(error):
+            return super()._failed(error, failed, undo)
+        chain = _with_causes(error)
+        advice, end = self._advice(chain), super()._failed(error, failed, undo)
+        if end.get("wrongVersion"):
+            return end
+        # Each try after an undone failure stores entries again, which the mesh takes for a right version.
+        is_undone = (stored := self._stored_calls(chain)) and undo(stored)
+        if self.run.counts_attempts or not is_undone:
+            return {"error": end["error"] + advice, "wrongVersion": True}
+        return {"error": end["error"] + advice, "permanent": False}
+
+    def _failed_tasks(self, chain: list[BaseException]) -> list[str]:
+        """Returns the children and the predecessors whose failures are among some exceptions."""
+        return [call for call, failure in self.flow.failures.got().items()
+                if _kind_of(call) is not _EntryKind.STEP and any(it is failure for it in chain)]
+
+    def _has_failed_child(self, chain: list[BaseException]) -> bool:
+        """Returns whether some exceptions have the failure of another task that ends this one, too."""
+        return bool(self._failed_tasks(chain))
+
+    def _replayed_calls(self, chain: list[BaseException]) -> list[str]:
+        """Returns the calls whose failures each try would get again."""
+        stored = [it for it in self._stored_calls(chain) if _EntryKind.FAILED.entry(it) in self.history]
+        return stored if stored and not self._undoable(stored) else self._failed_tasks(chain)
+
+    def _is_given_up(self, chain: list[BaseException]) -> bool:
+        """Returns whether the task has such a failure, and is cancelled, is in an undo, or has unwound since."""
+        history, calls = self.history, self._replayed_calls(chain)
+        if not (calls and history.is_replayed()):
+            return False
+        unwound_at = max((it.position for name, it in history.entries.items()
+                          if _kind_of(name) is _EntryKind.UNWIND and _EntryKind.UNWIND.subject(name)), default=-1)
+        return history.has_cancel or bool(self.flow.scope.undone) or any(
+            0 <= history.position(_EntryKind.FAILED.entry(it)) < unwound_at for it in calls)
+
+    def _advice(self, chain: list[BaseException]) -> str:
+        if not (replayed := self._replayed_calls(chain)):
+            return ""
+        if replayed[0] not in self.flow.failures.stored and _EntryKind.REFUSED.entry(replayed[0]) not in self.history:
+            return "; retry that task, or cancel this one"
+        return (f"; each try replays this failure of '{replayed[0]}', so run the task again from that call, or cancel"
+                " it; to end such tasks, raise a PermanentFailure")
+
+
+class _Decisions(_Refusals):
+    """Lets only a decision end a task. A defect fails the attempt.
+
+    If the user has named the retries of the kind or the task, the rules of the base class hold.
     """
 
     async def end_with(self, error: BaseException) -> Json:
@@ -39,7 +97,7 @@ class _Decisions(_AttemptFailure):
 
     def outlasts_undo(self, error: BaseException) -> bool:
         if self.run.counts_attempts:
-            return self._is_refused(error)
+            return self.is_refused(error)
         return self.final_text(error) is None
 
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
@@ -57,54 +115,12 @@ class _Decisions(_AttemptFailure):
 
     def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
         chain = _with_causes(error)
-        is_refused, replayed = self._is_refused(error), self._replayed_calls(chain)
-        is_decided = self.run.counts_attempts or self._is_permanent(error, failed) or self._is_dead_end(chain)
-        end = super()._failed(error, failed, undo)
-        if end.get("wrongVersion") or (is_decided and not is_refused):
-            return end
-        if is_refused:
-            # Each try after an undone failure stores entries again, which the mesh takes for a right version.
-            is_undone = (stored := self._stored_calls(chain)) and undo(stored)
-            if self.run.counts_attempts or not is_undone:
-                return {"error": end["error"] + self._advice(replayed), "wrongVersion": True}
-        return {"error": end["error"] + self._advice(replayed), "permanent": False}
-
-    def _is_refused(self, error: BaseException) -> bool:
-        chain, rules = _with_causes(error), self.flow.rules
-        if not (any(map(_is_refusal, chain)) and self._is_permanent(error, failed := self._steps_behind(chain))):
-            return False
-        return not (any(rules.is_permanent(it) and not _is_refusal(it) for it in (error, *_members_of(error)))
-                    or any(it.is_at_most_once for it in failed) or self._has_failed_child(chain)
-                    or self._is_given_up(chain))
-
-    def _failed_tasks(self, chain: list[BaseException]) -> list[str]:
-        """Returns the children and the predecessors whose failures are among some exceptions."""
-        return [call for call, failure in self.flow.failures.got().items()
-                if _kind_of(call) is not _EntryKind.STEP and any(it is failure for it in chain)]
+        if self.run.counts_attempts or self._is_permanent(error, failed) or self._is_dead_end(chain):
+            return super()._failed(error, failed, undo)
+        advice, end = self._advice(chain), super()._failed(error, failed, undo)
+        return end if end.get("wrongVersion") else {"error": end["error"] + advice, "permanent": False}
 
     def _has_failed_child(self, chain: list[BaseException]) -> bool:
-        """Leaves out the children that the handler has detached."""
-        return not set(self._failed_tasks(chain)).isdisjoint(it._name for it in self.flow.steps.effects)
-
-    def _replayed_calls(self, chain: list[BaseException]) -> list[str]:
-        """Returns the calls whose failures each try would get again."""
-        stored = [it for it in self._stored_calls(chain) if _EntryKind.FAILED.entry(it) in self.history]
-        return stored if stored and not self._undoable(stored) else self._failed_tasks(chain)
-
-    def _is_given_up(self, chain: list[BaseException]) -> bool:
-        """Returns whether the task has such a failure, and is cancelled, is in an undo, or has unwound since."""
-        history, calls = self.history, self._replayed_calls(chain)
-        if not (calls and history.is_replayed()):
-            return False
-        unwound_at = max((it.position for name, it in history.entries.items()
-                          if _kind_of(name) is _EntryKind.UNWIND and _EntryKind.UNWIND.subject(name)), default=-1)
-        return history.has_cancel or bool(self.flow.scope.undone) or any(
-            0 <= history.position(_EntryKind.FAILED.entry(it)) < unwound_at for it in calls)
-
-    def _advice(self, replayed: list[str]) -> str:
-        if not replayed:
-            return ""
-        if replayed[0] not in self.flow.failures.stored:
-            return "; retry that task, or cancel this one"
-        return (f"; each try replays this failure of '{replayed[0]}', so run the task again from that call, or cancel"
-                " it; to end such tasks, raise a PermanentFailure")
+        """Leaves out the children that the handler has detached, and those that the mesh has refused."""
+        owned = {it._name for it in self.flow.steps.effects}
+        return any(it in owned and _EntryKind.REFUSED.entry(it) not in self.history for it in self._failed_tasks(chain))

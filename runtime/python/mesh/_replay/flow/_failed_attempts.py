@@ -57,7 +57,7 @@ class _AttemptFailure:
     def report(self, error: BaseException) -> Json:
         """Returns the report for an exception, and adds the requests that prepare the next attempt."""
         chain = _with_causes(error)
-        failed, is_refused = self._steps_behind(chain), self._is_refused(error)
+        failed, is_refused = self._steps_behind(chain), self.is_refused(error)
         end, self.run.thrown = self._failed(error, failed, self._undo), error
         may_keep = self.run.has(_Feature.KEPT_FAILURES) and (is_refused or _is_retried(end))
         self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
@@ -100,7 +100,7 @@ class _AttemptFailure:
         """Returns whether the task is tried again after this exception of an undo; else it is stuck."""
         return False
 
-    def _is_refused(self, error: BaseException) -> bool:
+    def is_refused(self, error: BaseException) -> bool:
         """Returns whether an exception is permanent only by the library's word, and the task waits for a fix."""
         return False
 

@@ -30,7 +30,7 @@ def _remedy_for(flow: _Flow, failed: _Effect[Any]) -> str:
     rerun = f"run this task again from '{name}'"
     runs_once = (isinstance(failed, _Step) and failed.is_at_most_once) or any(
         it.entry(entry) in history for it in (_EntryKind.UNKNOWN, _EntryKind.SUPPLIED))
-    if entry in flow.failures.stored:  # a retry would only replay that failure
+    if entry in flow.failures.stored or _EntryKind.REFUSED.entry(entry) in history:  # a retry would only replay that
         return (f"if '{name}' has had no effect, fix the cause, and {rerun}; otherwise terminate this task, and undo"
                 " the rest by hand" if runs_once else f"fix the cause, and {rerun}")
     if runs_once:

@@ -81,7 +81,8 @@ class _Run:
         self.token: int = claimed["token"]
         self.payload = _bytes_of(claimed, "payload")  # or its reference
         self.mode = _RunMode.UNTYPED  # until its history is loaded
-        self.waits_for_fix = False
+        self.has_fix_mark = False  # whether a refusal ends it as a wrong version
+        self.waits_for_fix = False  # whether it has that mark and is exact, so that only a decision ends its task
         self.counts_attempts = True  # False if it waits for a fix, and neither its kind nor its task names retries
         self.end: Json | None = None
         self.thrown: BaseException | None = None  # the exception with which it ends
@@ -527,7 +528,7 @@ class _Run:
         return self._override_end(self.refusal(why))
 
     def refusal(self, why: str) -> Json:
-        return {"error": why, "wrongVersion" if self.waits_for_fix else "permanent": True}
+        return {"error": why, "wrongVersion" if self.has_fix_mark else "permanent": True}
 
     def fail_for_good(self, why: str) -> _Left:
         return self._override_end({"error": why, "permanent": True})

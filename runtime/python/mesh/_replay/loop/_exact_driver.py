@@ -176,6 +176,9 @@ class _ExactDriver:
     def refuse(self, why: str) -> _Left:
         return self._run.refuse(why)
 
+    def fail_for_good(self, why: str) -> _Left:
+        return self._run.fail_for_good(why)
+
     def begin_wait(self, calls: list[AsyncPending[Any]]) -> None:
         self.flow.check_call()
         if self.unawaited:

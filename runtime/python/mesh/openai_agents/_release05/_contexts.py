@@ -17,6 +17,7 @@ from agents.usage import deserialize_usage, serialize_usage
 
 import mesh
 from mesh._clients._task_calls import _own_worker
+from mesh._core._errors import _refusal
 
 from ._changes import NotRepeatable, Part, is_changed, parts_of
 from ._forms import as_json, from_json
@@ -159,8 +160,8 @@ def _parts_in_variables(member: Member) -> list[Part]:
             if not data.program.is_shared(part.value)]
 
 
-def _failure(call: Place, error: NotRepeatable, fate: str) -> mesh.PermanentFailure:
-    return mesh.PermanentFailure(
+def _failure(call: Place, error: NotRepeatable, fate: str) -> Exception:
+    return _refusal(
         f"step '{call.name}' has changed {error}. A replay cannot repeat that. The step has already run, with all its"
         f" effects, and {fate}. Make the change in a hook. Or use in_handler, and move each effect into"
         " current_call().task.step(), because such code runs in each replay. To share a client or a cache, give its"

@@ -10,6 +10,7 @@ from typing import Any, ContextManager
 import agents
 
 import mesh
+from mesh._core._errors import _refusal
 
 from .._chain import ChainedRunner
 from ._contexts import ChangeObserver
@@ -46,9 +47,9 @@ def _block_of(agent: Any, input: Any, options: dict[str, Any]) -> ContextManager
         return without_key()
     for option in ("session", "conversation_id"):
         if options.get(option) is not None:
-            raise mesh.PermanentFailure(f"the run of '{agent.name}' has a {option}, to which a repetition would add its"
-                                        " items twice; give the kind exact=True, or pass result.to_input_list() as the"
-                                        " next input instead")
+            raise _refusal(f"the run of '{agent.name}' has a {option}, to which a repetition would add its"
+                           " items twice; give the kind exact=True, or pass result.to_input_list() as the"
+                           " next input instead")
     is_resumed = isinstance(input, agents.RunState)
     check_agents(agent)
     run = Run(place.names.new(place.name, agent.name), digest(None if is_resumed else input),

@@ -8,7 +8,7 @@ from typing import Any, Callable, Iterator
 
 import agents
 
-import mesh
+from mesh._core._errors import _as_refusal, _is_refusal, _refusal
 
 from .._marks import is_in_handler, step_options_of
 from .._old_failures import ModelFailure, _Cancelled, _OutcomeUnknown, _PermanentFailure, _WrongVersion
@@ -26,7 +26,7 @@ def _raise_control_flow(error: BaseException) -> None:
         if isinstance(error, kind):
             raise error
         if isinstance(error, kind.__bases__[0]) and not isinstance(error, ModelFailure):
-            raise kind(str(error)) from error
+            raise (_as_refusal(kind(str(error))) if _is_refusal(error) else kind(str(error))) from error
     for member in error.exceptions if type(error).__name__ == "ExceptionGroup" else ():  # type: ignore[attr-defined]
         _raise_control_flow(member)
 
@@ -68,10 +68,10 @@ def check_invocations(tools: list[Any]) -> None:
     for tool in tools:
         if not isinstance(tool, agents.FunctionTool):
             if hasattr(tool, "on_invoke_tool"):
-                raise mesh.PermanentFailure(f"the tool '{tool.name}' is a {type(tool).__name__}, whose actions a replay"
-                                            " would repeat; give the kind exact=True, or offer them as function tools")
+                raise _refusal(f"the tool '{tool.name}' is a {type(tool).__name__}, whose actions a replay"
+                               " would repeat; give the kind exact=True, or offer them as function tools")
         elif not (has_seam or tool._is_agent_tool):  # the run of a nested agent has its own check
-            raise mesh.PermanentFailure(
+            raise _refusal(
                 f"openai-agents {agents.__version__} would call the tool '{tool.name}' outside a step, and so again in"
                 " each replay; give the kind exact=True, or install the version that the extra 'openai-agents'"
                 " of this package names")
@@ -89,13 +89,13 @@ async def get_all_tools(list_tools: Callable[..., Any], agent: Any, context: Any
 
 def _check_tools(agent: Any, tools: list[Any]) -> None:
     if agent.mcp_servers:
-        raise mesh.PermanentFailure(f"the agent '{agent.name}' has MCP servers, whose tools may differ in a replay;"
-                                    " give the kind exact=True, call them from function tools, or use a HostedMCPTool")
+        raise _refusal(f"the agent '{agent.name}' has MCP servers, whose tools may differ in a replay;"
+                       " give the kind exact=True, call them from function tools, or use a HostedMCPTool")
     for tool in tools:
         if any(getattr(tool, it, None) for it in ("computer", "executor", "editor")):
-            raise mesh.PermanentFailure(f"the agent '{agent.name}' has a {type(tool).__name__}, whose actions a replay"
-                                        " would repeat; offer them as function tools, or for a shell or patches give"
-                                        " the kind exact=True")
+            raise _refusal(f"the agent '{agent.name}' has a {type(tool).__name__}, whose actions a replay"
+                           " would repeat; offer them as function tools, or for a shell or patches give"
+                           " the kind exact=True")
 
 
 async def invoke_tool(invoke: Callable[..., Any], *, function_tool: Any, context: Any, arguments: str) -> Any:
@@ -104,8 +104,8 @@ async def invoke_tool(invoke: Callable[..., Any], *, function_tool: Any, context
         return await invoke(function_tool=function_tool, context=context, arguments=arguments)
     with passing_control_flow():
         if step_options_of(function_tool):
-            raise mesh.PermanentFailure(f"the tool '{function_tool.name}' has as_step, but its task is not exact;"
-                                        " give the kind exact=True, and start a new task")
+            raise _refusal(f"the tool '{function_tool.name}' has as_step, but its task is not exact;"
+                           " give the kind exact=True, and start a new task")
         call = await place.keyed_call(place.run.part_of(context.tool_call))
     needs_object = context.agent.tool_use_behavior != "run_llm_again" or bool(function_tool.tool_output_guardrails)
 
