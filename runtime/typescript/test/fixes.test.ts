@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { z } from "zod";
 import { dryRun } from "../src/checks/dry-replay.js";
-import { type ExactKind, kind, PermanentFailure, refuseInTask, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
+import { type ExactKind, kind, type KindOptions, PermanentFailure, refuseInTask, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
 import { execute } from "../src/replay/execution.js";
 import type { WorkflowKit } from "../src/testing/index.js";
 import { all, atPeer, direct, unique, until } from "./peer.js";
@@ -158,6 +158,79 @@ for (const [name, [error, code]] of Object.entries(CHILDREN)) {
   testInKit(`after a typo, ${name}`, async (kit, log) => {
     kit.worker.handle("plain", typo).handle(kind.job("mail"), typo).handle(kind("counted", { retries: 10 }), typo);
     await assert.rejects((await start(kit, log, code)).result(), error);
+  });
+}
+
+const REFUSALS: Record<string, (task: SagaContext, isFixed: boolean) => unknown> = {
+  result: (_, isFixed) => isFixed || typo,
+  "result of a step": (task, isFixed) => task.step("ship", () => isFixed || typo),
+  call: (task, isFixed) => task.step("ship", () => isFixed || task.publish(1)),
+  checkpoint: (task, isFixed) => task.step("ship", (it) => it.checkpoint.save("x".repeat(isFixed ? 1 : 40_000))).then(() => true),
+};
+
+const OWNED: Record<string, [KindOptions<unknown, unknown>, TaskOptions?]> = {
+  "is not exact": [{}],
+  "is not exact and names retries": [{ retries: 0 }],
+  "names retries": [{ exact: true, retries: 0 }],
+  "has its own retries": [{ exact: true }, { retries: 0 }],
+};
+
+for (const [refused, code] of Object.entries(REFUSALS)) {
+  for (const [name, [declared, options]] of Object.entries(OWNED)) {
+    testInKit(`a child that ${name} waits after a refused ${refused}`, async (kit, log) => {
+      let isFixed = false;
+      kit.worker.handle(kind("part", declared), (_, it) => code(it as SagaContext, isFixed));
+      const task = await start(kit, log, (it) => it.child("c", "part", null, options));
+      for (let tries = 0; tries < 3; tries++) await assert.rejects(task.result(), /'t:c' waits for a fix/);
+      isFixed = true;
+      assert.deepEqual([await task.result(), log], [true, []]);
+    });
+  }
+
+  testInKit(`a task without the mark fails after a refused ${refused}`, async (kit) => {
+    kit.worker.handle(kind("part"), (_, it) => code(it as SagaContext, false));
+    await assert.rejects(kit.client.run("part", null), { name: "NotCompleted" });
+  });
+}
+
+testInKit("a child that is not exact fails by its own word", async (kit, log) => {
+  kit.worker.handle(kind("part"), decline);
+  await assert.rejects((await start(kit, log, (it) => it.child("c", "part", null))).result(), /declined/);
+  assert.deepEqual(log, ["pay"]);
+});
+
+for (const exact of [true, false]) {
+  testInKit(`${exact ? "an exact" : "another"} child that names retries hands the mark on`, async (kit, log) => {
+    kit.worker.handle(kind("part", { exact, retries: 0 }), (_, it) => it.uncancellable(() => it.child("d", "plain", null))).handle("plain", typo);
+    await assert.rejects((await start(kit, log, (it) => it.child("c", "part", null))).result(), /'t:c:d' waits for a fix/);
+  });
+}
+
+test("a refusal ends an untyped run with the mark as a wrong version", async () => {
+  const claimed = { id: "t", kind: "part", token: 1, attempt: 1, notes: true, level: 5, steps: [{ name: "note:fix", value: "parent" }] };
+  const report = await execute({ ...dryRun(claimed, typo, typo), isUntyped: true }, kind("part"), () => typo).report;
+  assert.deepEqual([report?.wrongVersion, report?.permanent], [true, undefined]);
+});
+
+for (const [name, options] of Object.entries({ "would deadlock": { key: "k" }, "has an id that is in use": { taskId: "taken" } })) {
+  const ship: Code = (it) => it.child("c", "part", null, options);
+  const begin = async (kit: WorkflowKit, log: unknown[], code: Code) => {
+    await kit.client.start("unserved", null, { id: "taken" });
+    return start(kit, log, code, order, { key: "k" });
+  };
+
+  testInKit(`a workflow waits after a child that ${name}, until a cancel gives it up`, async (kit, log) => {
+    const task = await begin(kit, log, ship);
+    for (let tries = 0; tries < 3; tries++) await assert.rejects(task.result(), /waits for a fix: .*; each try replays this failure of 'child:c', so run/);
+    assert.deepEqual(log, []);
+    await task.cancel();
+    await assert.rejects(task.result(), { name: "NotCompleted" });
+    assert.deepEqual(log, ["pay"]);
+  });
+
+  testInKit(`a workflow may catch the failure of a child that ${name}`, async (kit, log) => {
+    const task = await begin(kit, log, (it) => Promise.resolve(ship(it)).catch((error: Error) => it.sleep(1).then(() => error.name)));
+    assert.deepEqual([await task.result(), log], ["NotCompleted", []]);
   });
 }
 

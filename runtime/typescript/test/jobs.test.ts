@@ -1,11 +1,12 @@
 /** The whole handler of a job is one step. */
 import assert from "node:assert/strict";
+import { AsyncResource } from "node:async_hooks";
 import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { z } from "zod";
 import { type Client, kind, RetryAfter, Worker } from "../src/index.js";
-import { atPeer, direct, unique } from "./peer.js";
+import { all, atPeer, direct, unique } from "./peer.js";
 import { decline, testInKit } from "./saga-kit.js";
 
 class Bounced extends Error {
@@ -71,6 +72,29 @@ testInKit("a job that waits for a fix runs once in each later try", async (kit, 
   const task = await kit.client.start("mail", null);
   for (let tries = 0; tries < 2; tries++) await assert.rejects(task.result(), /waits for a fix/);
   assert.deepEqual([await task.result(), log.length], [true, 13]);
+});
+
+for (const [name, result] of Object.entries({ "does not fit": z.string(), "cannot be stored": undefined })) {
+  testInKit(`a workflow's job with retries runs again after a result that ${name}`, async (kit, log) => {
+    kit.worker.handle(kind.job<unknown, unknown>("mail", { retries: 0, result }), () => (log.push(0) > 2 ? "sent" : decline));
+    kit.worker.handle(kind.workflow("order"), (_, task) => task.child("mail", "mail", null));
+    const task = await kit.client.start("order", null);
+    for (let tries = 0; tries < 2; tries++) await assert.rejects(task.result(), /:mail' waits for a fix/);
+    assert.equal(await task.result(), "sent");
+  });
+}
+
+testInKit("a job emits, reports and saves from a callback of elsewhere", async (kit) => {
+  const elsewhere = new AsyncResource("pool");
+  kit.worker.handle(kind.job("mail"), (_, job) => elsewhere.runInAsyncScope(async () => {
+    await job.emit("sent");
+    job.progress("half");
+    await job.checkpoint.save(job.idempotencyKey);
+    return [(await job.checkpoint.load()) === job.idempotencyKey, (await kit.client.task(job.id).describe()).progress];
+  }));
+  const task = await kit.client.start("mail", null);
+  assert.deepEqual(await task.result(), [true, "half"]);
+  assert.deepEqual((await all(task.stream())).flatMap((it) => (it.type === "chunk" ? [it.text] : [])), ["sent"]);
 });
 
 testInKit("a job is offered no steps, and no options of workflows", async (kit) => {

@@ -1,9 +1,13 @@
 /** The rules for errors that hold in all kinds. */
 
-import { Cancelled, MeshError, RetryAfter, WrongVersion } from "../index.js";
+import { Cancelled, MeshError, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
+import { isRefusal, refusal } from "../workflow/defects.js";
 
 export const OF_NETWORKS = /^(UND_ERR_|ERR_(HTTP2|SSL|STREAM)_|E(CONN|HOST|NET|AI_|PIPE|TIMEDOUT|NOTFOUND))/;
 export const CREDENTIAL = /\bBearer\s+[^\s"]+|\bsk-[\w*-]{8,}/g;
+export const PASSING_STATUSES = [408, 409, 429];
+/** These refuse the key, the account or the name of the model, and so each request. */
+const SET_UP_STATUSES = [401, 402, 403, 404];
 const MAX_PAUSE_MILLIS = 30 * 86_400_000;
 
 interface Answered {
@@ -41,6 +45,18 @@ export function toolError(failure: unknown): unknown {
   const { carried, cause, message } = failure as Error & { carried?: { value?: unknown } };
   if (!carried) return failure;
   return cause instanceof Error ? Object.defineProperty(cause, "toString", { value: () => message, configurable: true }) : carried.value;
+}
+
+/** Returns a failure after which a step does not try again. That failure is a refusal if a fix of the program or its set-up can help. */
+export function finalFailure(message: string, thrown: unknown, options?: ErrorOptions): Error {
+  const errors = thrown instanceof Error ? causesOf(thrown) : [Object(thrown) as Error];
+  return errors.some(refusesThisRequest) ? new PermanentFailure(message, options) : refusal(message, options);
+}
+
+function refusesThisRequest(error: Error & { readonly statusCode?: number }): boolean {
+  const { name, statusCode = 0 } = error;
+  if (error instanceof PermanentFailure) return !isRefusal(error);
+  return name === "AI_DownloadError" || (statusCode >= 400 && statusCode < 500 && ![...SET_UP_STATUSES, ...PASSING_STATUSES].includes(statusCode));
 }
 
 /** Returns a failure after which a step tries again, as late as the provider asks. */

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import {
   ASIDE, CANCEL, CANCELLED, CAUSE, CHECKPOINTS, CHUNK, DECIDED, ENDED, type EntryKind, FAILED, FIX, isAnyOf, KEY_STATE, LAST_ATTEMPT, LAST_FAILURE, LATE,
-  NEXT_KEY_STATE, partOf, REJECTED, REPLY, RETRIED, RETRY, SETTLED, START, STATE, STATE_COUNTS, STEP, TAG, TERMINATED, TIMER, UNCANCELLABLE, UNDO,
+  NEXT_KEY_STATE, partOf, REFUSED, REJECTED, REPLY, RETRIED, RETRY, SETTLED, START, STATE, STATE_COUNTS, STEP, TAG, TERMINATED, TIMER, UNCANCELLABLE, UNDO,
   UNKNOWN, UNTAG, UNWIND, WINNER, WORKING,
 } from "../replay/host/entries.js";
 import { readChildStart, readLastFailure, writeChildStart, writeFixMark } from "../replay/host/entry-values.js";
@@ -159,7 +159,12 @@ export class Ledger {
 
   #endDeadlocks(task: TaskRecord): void {
     const [victim, error] = findDeadlock(this, task) ?? [];
-    if (victim) this.fail(victim, { error, permanent: true });
+    if (victim) this.#refuseChild(victim, error);
+  }
+
+  #refuseChild(child: TaskRecord, error?: string): void {
+    if (child.parent?.waitsForFix) tellParent(child, REFUSED, "");
+    this.fail(child, { error, permanent: true });
   }
 
   /** Ends a task of the winners' kind as its winner has ended, or lets it wait. */
@@ -352,8 +357,8 @@ export class Ledger {
     const child = new TaskRecord({ fairTenant: parent.fields.fairTenant, ...fields, id, tags, taskHeaders }, this.now);
     [child.parent, child.entry, child.isAttached] = [parent, request.name, !request.detached];
     parent.store(START.of(child.entry), writeChildStart({ id, check: String(request.check), isAttached: child.isAttached }));
-    if (own && own !== id) return this.fail(child, { error: `another task already has the id '${own}'; choose another id, or delete that task if it has ended`, permanent: true });
-    const inherits = parent.waitsForFix && (child.isAttached || request.owned) && child.ownRetries === undefined;
+    if (own && own !== id) return this.#refuseChild(child, `another task already has the id '${own}'; choose another id, or delete that task if it has ended`);
+    const inherits = parent.waitsForFix && (child.isAttached || request.owned);
     if (inherits) child.store(FIX.entry, writeFixMark({ origin: "parent", isCounted: false }));
     if (child.kind === VOTE_KIND) this.#openVote(child);
     parent.children.push(this.accept(child));

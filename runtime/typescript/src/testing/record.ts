@@ -6,7 +6,7 @@ import {
   POLICY, RETRY, SENT, signalEntry, SLEEP, START, STATE, TAKEN, TIMER, UNWIND, WARNINGS,
 } from "../replay/host/entries.js";
 import {
-  letsWait, readCheckpoints, readChildStart, readFixMark, readWaitNote, readWarnings, type WaitNote, writeSenderHeaders, writeWaitNote, writeWarnings,
+  readCheckpoints, readChildStart, readFixMark, readWaitNote, readWarnings, type WaitNote, writeSenderHeaders, writeWaitNote, writeWarnings,
 } from "../replay/host/entry-values.js";
 import type { WireEntry } from "../replay/host/pages.js";
 import type { Claimed, End } from "../replay/host/run.js";
@@ -264,7 +264,7 @@ export class TaskRecord {
   }
 
   get waitsForFix(): boolean {
-    return letsWait(readFixMark(this.text(FIX.entry)));
+    return this.history.has(FIX.entry);
   }
 
   /** Returns whether the end of a failed run lets the task wait for a fix. */

@@ -116,7 +116,7 @@ export class RemoteRun implements Run, Head {
     this.#replay?.noteCall(entry, given);
   }
 
-  noteWaitsForFix(mark: readonly StepRequest[]): void {
+  noteFixMark(mark: readonly StepRequest[]): void {
     this.#refusal = { steps: mark, wrongVersion: true };
   }
 

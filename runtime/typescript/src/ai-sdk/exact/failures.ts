@@ -5,16 +5,12 @@
  */
 
 import { PermanentFailure, RetryAfter, WrongVersion } from "../../index.js";
-import { isRefusal, refusal } from "../../workflow/defects.js";
-import { BrokenStream, causesOf, CREDENTIAL, OF_NETWORKS, passingFailure, textOf } from "../errors.js";
+import { BrokenStream, causesOf, CREDENTIAL, finalFailure, OF_NETWORKS, PASSING_STATUSES, passingFailure, textOf } from "../errors.js";
 import { AISDKError, exported, RetryError } from "../sdk.js";
 
 /** The documented fields of the SDK's errors that have no part of the request. */
 const FIELDS = ["statusCode", "statusText", "isRetryable", "type", "code", "responseBody", "data", "generationId", "modelId", "modelType", "functionality", "argument"];
 const HEADERS = /^retry-after|ratelimit|request-id$/;
-const PASSING_STATUSES = [408, 409, 429];
-/** These refuse the key, the account or the name of the model, and so each request. */
-const SET_UP_STATUSES = [401, 402, 403, 404];
 
 interface ProviderError extends Error {
   readonly url?: string;
@@ -65,14 +61,7 @@ function streamError(value: unknown): Error {
 function carrierOf(error: Error, message: string): Error {
   if (error instanceof RetryAfter) return new RetryAfter(message, error.afterMillis);
   if (!(error instanceof PermanentFailure) && causesOf(error).some(isPassing)) return passingFailure(message, error as object);
-  return causesOf(error).some(refusesThisRequest) ? new PermanentFailure(message) : refusal(message);
-}
-
-/** Returns whether no fix of the program or its set-up would help. */
-function refusesThisRequest(error: ProviderError): boolean {
-  const { name, statusCode = 0 } = error;
-  if (error instanceof PermanentFailure) return !isRefusal(error);
-  return name === "AI_DownloadError" || (statusCode >= 400 && statusCode < 500 && ![...SET_UP_STATUSES, ...PASSING_STATUSES].includes(statusCode));
+  return finalFailure(message, error);
 }
 
 function isPassing(error: ProviderError): boolean {

@@ -12,7 +12,8 @@
 
 import { createHash, randomBytes } from "node:crypto";
 import { types } from "node:util";
-import { PermanentFailure, type Task } from "../../index.js";
+import type { Task } from "../../index.js";
+import { refusal } from "../../workflow/defects.js";
 import { Copy, type Path } from "../copies.js";
 import type { Agent } from "./agent.js";
 import { isShared, noteUse } from "./sharing.js";
@@ -85,7 +86,7 @@ export function checkChanges({ task, halt }: Pick<Agent, "task" | "halt">, what:
       continue;
     }
     if (isHere) task.warn(message); // the handler may catch the failure
-    const failure = isHere ? new PermanentFailure(message) : new Error(message);
+    const failure = isHere ? refusal(message) : new Error(message);
     halt.raise(failure);
     throw failure;
   }

@@ -2,11 +2,10 @@
 
 import { OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../../index.js";
 import { Copy } from "../copies.js";
-import { BrokenStream, causesOf, CREDENTIAL, isOutcomeUnknown, OF_NETWORKS, passingFailure, textOf } from "../errors.js";
+import { BrokenStream, causesOf, CREDENTIAL, finalFailure, isOutcomeUnknown, OF_NETWORKS, PASSING_STATUSES, passingFailure, textOf } from "../errors.js";
 import { APICallError, RetryError } from "../sdk.js";
 import type { StoredChanges } from "./observer.js";
 
-const PASSING_STATUSES = [408, 409, 429];
 const WRONG_USE = /^AI_(LoadAPIKey|LoadSetting|InvalidArgument|InvalidPrompt|NoSuchModel|UnsupportedFunctionality)Error$/;
 const OF_PROVIDERS = /^(AI_|Gateway)|^(Abort|Timeout)Error$/;
 
@@ -34,7 +33,7 @@ export function modelFailure(thrown: unknown): Error {
     it instanceof BrokenStream || it instanceof RetryAfter || OF_PROVIDERS.test(it.name) || OF_NETWORKS.test(String(it.code)) || "statusCode" in it;
   if (!(thrown instanceof Error) || causesOf(thrown).some(isOfProvider)) return providerFailure(thrown);
   const message = thrown.message.replace(CREDENTIAL, "[key]");
-  return message === thrown.message ? Object.assign(new PermanentFailure(message, { cause: thrown }), { isCarrier: true }) : new PermanentFailure(message);
+  return message === thrown.message ? Object.assign(finalFailure(message, thrown, { cause: thrown }), { isCarrier: true }) : finalFailure(message, thrown);
 }
 
 /** Returns the failure that tells a step whether and when to call the provider again. */
@@ -44,7 +43,7 @@ export function providerFailure(thrown: unknown): Error {
   // Providers quote the key that they refuse.
   const message = statusCode === 401 ? "the provider has refused the API key; check that key" : String(error.message ?? textOf(thrown)).replace(CREDENTIAL, "[key]");
   const isRefused = statusCode !== undefined && statusCode >= 400 && statusCode < 500 && !PASSING_STATUSES.includes(statusCode);
-  const failure = isRefused || WRONG_USE.test(name) || thrown instanceof PermanentFailure ? new PermanentFailure(message) : passingFailure(message, error);
+  const failure = isRefused || WRONG_USE.test(name) || thrown instanceof PermanentFailure ? finalFailure(message, thrown) : passingFailure(message, error);
   if (url === undefined && statusCode === undefined) return failure;
   const code = error.data?.error?.code;
   const request: FailedRequest = { url: String(url ?? "").replace(/\?.*|(?<=\/\/)[^/]*@/g, ""), statusCode, code: typeof code === "string" ? code : undefined };

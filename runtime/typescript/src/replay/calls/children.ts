@@ -79,7 +79,7 @@ function requestChild(flow: Flow, child: ChildTask, kind: string, options: TaskO
   checkHeaders(flow, name, fields);
   // The mesh has one word for each child that no cancel reaches. Only the run knows that it still waits for a shielded one.
   const detached = !child.isOwned || flow.cancels.scope.isShielded;
-  const owned = detached && child.isOwned && flow.host.waitsForFix && flow.host.isAtLevel5;
+  const owned = detached && child.isOwned && flow.host.hasFixMark && flow.host.isAtLevel5;
   const request = (it: Data, all = fields): StepRequest => ({ name, task: { kind, ...all, ...field("payload", it) }, check: kind, detached, ...(owned && { owned }), ...(taskId && { taskId }) });
   const data = flow.host.upload(`the payload of '${name}'`, payload());
   const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));

@@ -3,7 +3,7 @@
 import { withCauses } from "../../workflow/errors.js";
 import type { Flow } from "../flow/flow.js";
 import { type Source, Step } from "../history/sources.js";
-import { CHILD, START, SUPPLIED, UNKNOWN } from "../host/entries.js";
+import { CHILD, REFUSED, START, SUPPLIED, UNKNOWN } from "../host/entries.js";
 import { readChildStart } from "../host/entry-values.js";
 
 const RETRY = "fix the cause, and retry this task";
@@ -23,8 +23,8 @@ function remedyFor({ history, steps }: Flow, failed: Source): string {
   const name = history.has(brief) || [...steps.all].some((it) => it.name === brief) ? failed.entry : brief;
   const runsOnce = (failed instanceof Step && failed.plan.isAtMostOnce) || [UNKNOWN, SUPPLIED].some((it) => history.has(it.of(failed.entry)));
   const rerun = `run this task again from '${name}'`;
-  // A retry would only replay a stored failure.
-  if (history.has(failed.failedEntry)) {
+  // A retry would only replay a stored failure, or the refusal of a child.
+  if (history.has(failed.failedEntry) || history.has(REFUSED.of(failed.entry))) {
     if (!runsOnce) return `fix the cause, and ${rerun}`;
     return `if '${name}' has had no effect, fix the cause, and ${rerun}; otherwise terminate this task, and undo the rest by hand`;
   }

@@ -3,7 +3,7 @@ import { Cancelled, StepStopped, withCauses, WrongVersion } from "../../workflow
 import { isJob, isPermanent, namesRetries } from "../../workflow/kinds.js";
 import type { Flow } from "../flow/flow.js";
 import { ChildTask, isStep, type Source, Step } from "../history/sources.js";
-import { ASIDE, CANCEL, CHILD, FAILED, isByHandler, SLEEP, START, STEP, TIMER, UNWIND } from "../host/entries.js";
+import { ASIDE, CANCEL, CHILD, FAILED, isByHandler, REFUSED, SLEEP, START, STEP, TIMER, UNWIND } from "../host/entries.js";
 
 /** Returns whether failed attempts use up retries. A run that waits for a fix counts only retries that the user has named. */
 export function countsAttempts({ host, kind }: Flow): boolean {
@@ -55,7 +55,7 @@ export class HandlerFailure {
 
   /** Whether a refusal by the library lets the task wait for a fix. */
   get isRefused(): boolean {
-    return this.flow.host.waitsForFix && this.chain.some(isRefusal) && this.isForGood && !this.isPermanentByUser && !this.isBeyondFix;
+    return this.flow.host.hasFixMark && this.chain.some(isRefusal) && this.isForGood && !this.isPermanentByUser && !this.isBeyondFix;
   }
 
   /** The calls whose failures are in the chain and in the history. */
@@ -90,11 +90,11 @@ export class HandlerFailure {
     return (this.isPermanent(this.error) && !isRefusal(this.error)) || this.chain.some((it) => this.isFinalByUser(it));
   }
 
-  /** Returns whether this is the failure of an owned child, or of a step for which the user wants no further try. */
+  /** Returns whether this is the failure of an owned child that the mesh has accepted, or of a step for which the user wants no further try. */
   private isOfDecidedCall(error: unknown): boolean {
     const failed = this.flow.failedSources.get(error);
     if (failed instanceof Step) return !isRefusal(error) && (failed.plan.namesRetries || this.isPermanent(error));
-    return failed instanceof ChildTask && failed.isOwned;
+    return failed instanceof ChildTask && failed.isOwned && !this.flow.history.has(REFUSED.of(failed.entry));
   }
 
   private isPermanent(error: unknown): boolean {

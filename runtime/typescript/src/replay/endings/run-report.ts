@@ -7,7 +7,7 @@ import { failureNote } from "../history/failures.js";
 import { isStep, type Source } from "../history/sources.js";
 import { stackOf } from "../history/stacks.js";
 import { storing } from "../history/unsent-requests.js";
-import { DECIDED, FAILED, LAST_ATTEMPT, LAST_FAILURE, NEXT_KEY_STATE, NOTE, POLICY, SETTLED, UNDO, UNWIND } from "../host/entries.js";
+import { DECIDED, FAILED, LAST_ATTEMPT, LAST_FAILURE, NEXT_KEY_STATE, NOTE, POLICY, REFUSED, SETTLED, UNDO, UNWIND } from "../host/entries.js";
 import { writeWaitNote } from "../host/entry-values.js";
 import type { End } from "../host/run.js";
 import { countsAttempts, HandlerFailure, isLastAttempt, isRetryFutile } from "./handler-failure.js";
@@ -24,8 +24,8 @@ export function errorText(error: unknown): string {
 }
 
 /** Says how a task gets past a failure that each try replays. */
-function remedyFor(call: string, isStored: boolean): string {
-  if (!isStored) return "; retry that task, or cancel this one";
+function remedyFor({ history }: Flow, call: string): string {
+  if (!history.has(FAILED.of(call)) && !history.has(REFUSED.of(call))) return "; retry that task, or cancel this one";
   return `; each try replays this failure of '${call}', so run the task again from that call, or cancel it; to end such tasks, throw a PermanentFailure`;
 }
 
@@ -80,7 +80,8 @@ export class RunReport {
 
   /** Drops what other branches have begun after a typo, because the fixed branch will make its calls first. */
   withdrawSiblings(error: unknown): void {
-    if (!this.flow.host.isOver && this.defectIn(error)?.sources.length === 0) this.flow.history.requests.withdrawCalls();
+    const { history, host } = this.flow;
+    if (host.waitsForFix && !host.isOver && this.defectIn(error)?.sources.length === 0) history.requests.withdrawCalls();
   }
 
   /** Makes this attempt the last one, if no retry can get past these failed calls. */
@@ -95,7 +96,8 @@ export class RunReport {
 
   /** Returns whether this error ends the task whatever its retries are. */
   isForGood(error: unknown): boolean {
-    return new HandlerFailure(this.flow, error).isForGood;
+    const failure = new HandlerFailure(this.flow, error);
+    return failure.isForGood && !failure.isRefused;
   }
 
   /** Tells the mesh that a failure is a decision. Without this note, the mesh lets the task wait for a fix. */
@@ -104,12 +106,12 @@ export class RunReport {
     if (host.waitsForFix && host.isAtLevel5 && !history.has(UNWIND.entry)) history.requests.add(storing(DECIDED.entry));
   }
 
-  /** Returns the failure of the handler or of its undo, if the run waits for a fix and that failure is no decision. */
+  /** Returns the failure of the handler or of its undo, if that failure is a defect. In a run that is not exact, only a refusal is one. */
   private defectIn(error: unknown): HandlerFailure | undefined {
     const { host, isStuck, undoing } = this.flow;
-    if (!host.waitsForFix || this.settled !== undefined || (isStuck && !undoing?.failure)) return undefined;
+    if (!host.hasFixMark || this.settled !== undefined || (isStuck && !undoing?.failure)) return undefined;
     const failure = new HandlerFailure(this.flow, undoing?.failure ? undoing.failure.error : error);
-    return failure.isFinal ? undefined : failure;
+    return (host.waitsForFix ? !failure.isFinal : failure.isRefused) ? failure : undefined;
   }
 
   private wrongVersionAfter(failure: HandlerFailure): End | undefined {
@@ -127,10 +129,10 @@ export class RunReport {
   }
 
   private endAfterDefect(failure: HandlerFailure): End {
-    const { history, undoing } = this.flow;
+    const { undoing } = this.flow;
     const { isRefused, replayed: [call] } = failure;
     const place = undoing?.failure ? `the undo of '${undoing.undo.source.entry}' has failed: ` : "";
-    const remedy = call === undefined ? "" : remedyFor(call, history.has(FAILED.of(call)));
+    const remedy = call === undefined ? "" : remedyFor(this.flow, call);
     const error = (place + this.text).slice(0, MAX_ERROR - remedy.length) + remedy;
     this.undo(failure);
     // Each try stores a removed failure again. After a wrong version, the mesh would take that for progress, and raise no alert.

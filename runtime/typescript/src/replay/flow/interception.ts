@@ -119,7 +119,7 @@ export class Interception {
 }
 
 function endAfter(thrown: unknown, host: Host): End {
-  if (thrown instanceof WrongVersion || (host.waitsForFix && isRefusal(thrown))) return { error: messageOf(thrown), wrongVersion: true };
+  if (thrown instanceof WrongVersion || (host.hasFixMark && isRefusal(thrown))) return { error: messageOf(thrown), wrongVersion: true };
   return thrown instanceof PermanentFailure ? { error: messageOf(thrown), permanent: true } : { error: describe(thrown) };
 }
 

@@ -123,7 +123,7 @@ export class Steps implements TryListener {
       const frozen = freezeUnknown(messageOf(thrown));
       return { position, error: this.thaw(name, frozen), frozen };
     }
-    const isRefused = this.host.waitsForFix && isRefusal(thrown);
+    const isRefused = this.host.hasFixMark && isRefusal(thrown);
     const { entry, losses, hasNamelessClass } = freeze(thrown, this.listingOf(name), this.host.isAtLevel3, this.host.mode, { isAtLevel5: this.host.isAtLevel5, isRefusal: isRefused });
     const { add: warn } = this.values.warnings;
     if (losses.length > 0 && this.host.mode.warnsOfCopies) {

@@ -126,6 +126,7 @@ export const CAUSE = define("cause:");
 export const WINNER = define("winner:");
 export const UNKEPT = define("unkept:");
 export const UNKNOWN = define("unknown:");
+export const REFUSED = define("refused:");
 export const SUPPLIED = define("supplied:");
 export const KEY_STATE = define("key:");
 export const DEFECT = define("note:defect");

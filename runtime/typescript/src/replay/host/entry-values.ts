@@ -177,8 +177,3 @@ export function readFixMark(text: string): FixMark {
 export function writeFixMark({ origin, isCounted }: FixMark): string {
   return isCounted ? `${origin} counted` : origin;
 }
-
-/** Returns whether a task with this mark waits for a fix. A child that names its retries does not inherit that. */
-export function letsWait({ origin, isCounted }: FixMark): boolean {
-  return origin === "kind" || (origin === "parent" && !isCounted);
-}

@@ -31,7 +31,9 @@ export class Host implements Owner {
   /** The run sets these two, once the history is read. */
   mode = RunMode.TYPED;
   branches = UNWATCHED;
-  /** Whether only a decision ends the task with a failure. */
+  /** Whether the task has the fix mark, so that a refusal ends the run as a wrong version. */
+  hasFixMark = false;
+  /** Whether the run has that mark and is exact, so that only a decision ends the task with a failure. */
   waitsForFix = false;
   end: End | undefined;
   /** Whether that end is a refusal. */
@@ -203,6 +205,6 @@ export class Host implements Owner {
     if (!this.end?.permanent && !this.hasRefused) this.end = undefined;
     this.hasRefused = true;
     this.isDrained = true; // a step may await the refused call, whose promise stays pending
-    return this.waitsForFix ? this.wrongVersion(why) : this.leave({ error: why, permanent: true });
+    return this.hasFixMark ? this.wrongVersion(why) : this.leave({ error: why, permanent: true });
   }
 }

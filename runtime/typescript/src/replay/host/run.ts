@@ -130,8 +130,8 @@ export interface Run {
   noteAside?(entry: string, reason: string): void;
   /** Learns that the handler has thrown after it has met its whole history, unless the task then waits for a fix. */
   noteFailureAtEnd?(): void;
-  /** Learns that the run waits for a fix, with the requests that tell the mesh so. */
-  noteWaitsForFix?(mark: readonly StepRequest[]): void;
+  /** Learns that the task has the fix mark, with the requests that tell the mesh so. */
+  noteFixMark?(mark: readonly StepRequest[]): void;
   /** Whether each step ends before the next one begins. */
   readonly isSerial?: boolean;
   /** Whether repeatable steps wait for their reports, too, because the test kit replays the handler at each one. */
