@@ -34,6 +34,12 @@ groups:
         annotations:
           summary: "The key {{ $labels.subject }} is blocked by a failed task."
           description: "`mesh status` names the task. Retry it, or skip it."
+      - alert: MeshTasksWaitForFix
+        expr: max by (job, subject) (mesh_alert{type="waiting-for-fix"})
+        labels: { severity: warning }
+        annotations:
+          summary: "Tasks of the kind {{ $labels.subject }} wait for a fix."
+          description: "`mesh status` names the error. After a fix or a rollback, the tasks go on by themselves."
       - alert: MeshKeysTakeMuchSpace
         expr: max by (job) (mesh_alert{type="key-space"})
         for: 5m
@@ -48,12 +54,6 @@ groups:
         annotations:
           summary: "The task {{ $labels.subject }} has filled at least half of its history."
           description: "Let its handler continue as new, and let callers who poll read a published state."
-      - alert: MeshTasksWaitForFix
-        expr: max by (job, subject) (mesh_alert{type="waiting-for-fix"})
-        labels: { severity: warning }
-        annotations:
-          summary: "Tasks of the kind {{ $labels.subject }} wait for a fix."
-          description: "`mesh status` names the error. After a fix or a rollback, the tasks go on by themselves."
       - alert: MeshTaskStopsSlowly
         expr: max by (job, subject) (mesh_alert{type="slow-stop"})
         labels: { severity: warning }

@@ -116,6 +116,14 @@ final class Cases {
           cheap("`per` of a `limit`", TaskTrials::period),
           cheap("peers of `agree`", TaskTrials::agreement),
           heavy("peers lost while they run one task", WorkerTrials::losses),
+          new HeldBy(
+              "the pause of a task that waits for a fix",
+              "WaitForFixTest#aTypoWaitsAndTakesSignals",
+              SLOW),
+          new HeldBy(
+              "open tries of such tasks, for each kind and ledger",
+              "FixWaitsTest#triesOneTaskAtATimeUntilOneGetsFurther",
+              SLOW),
           cheap("earlier attempts in a task's `history`", WorkerTrials::earlierAttempts),
           cheap("successors that a task shows (`awaitedBy`)", TaskTrials::shownSuccessors),
           cheap("paused kinds", StorageTrials::pausedKinds),
