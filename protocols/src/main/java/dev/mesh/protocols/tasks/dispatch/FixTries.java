@@ -21,8 +21,11 @@ import java.util.Set;
 public final class FixTries {
   private static final int MAX_WINDOW = 64;
 
-  /** A try that hangs, or finds no worker, leaves the window after this time. */
-  private static final long OPEN_MILLIS = 10_000;
+  /** A try that finds no worker leaves the window after this time. */
+  private static final long QUEUED_MILLIS = 10_000;
+
+  /** A try that hangs takes a slot, so it stays until the usual time-outs of clients are over. */
+  private static final long HELD_MILLIS = 300_000;
 
   private static final class Window {
     /** The beginning of each open try, by its task. */
@@ -50,11 +53,17 @@ public final class FixTries {
     windows.keySet().retainAll(kinds);
     for (String kind : kinds) {
       Window window = windows.computeIfAbsent(kind, any -> new Window());
-      window.open.values().removeIf(began -> began + OPEN_MILLIS <= now);
+      window.open.entrySet().removeIf(it -> isOverdue(it.getKey(), now - it.getValue()));
       if (window.open.size() < window.size && window.closedUntil <= now && !pauses.isPaused(kind)) {
         state.defects().due(kind, now, window.size).forEach(id -> begin(id, window));
       }
     }
+  }
+
+  private boolean isOverdue(String id, long openMillis) {
+    return openMillis >= HELD_MILLIS
+        || (openMillis >= QUEUED_MILLIS
+            && state.findBrief(id).filter(it -> it.record().isHeld()).isEmpty());
   }
 
   private void begin(String id, Window window) {

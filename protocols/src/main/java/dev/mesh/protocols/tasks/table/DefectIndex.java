@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * a worker when the leader says so, or at the latest {@link #PARKED_MILLIS} after its try was due.
  */
 public final class DefectIndex {
-  public static final long PARKED_MILLIS = 3_600_000;
+  public static final long PARKED_MILLIS = 86_400_000;
 
   private final BufferedRows rows;
   private final SortedMap<String, Long> counts = new TreeMap<>();

@@ -94,10 +94,22 @@ class FixWaitsTest {
   }
 
   @Test
-  void aTryThatHangsDoesNotHoldUpTheOthers() {
+  void aSlowTryKeepsTheOtherTriesFromTheSlotsForFiveMinutes() {
     parked("t");
     MailDesk other = parked("u");
     nextTry();
+
+    desk.pass(299_999);
+    assertTrue(other.claim().isEmpty());
+    desk.pass(1);
+    assertTrue(other.claim().isPresent());
+  }
+
+  @Test
+  void aTryWithoutAWorkerDoesNotHoldUpTheOthers() {
+    parked("t");
+    MailDesk other = parked("u");
+    desk.pass(30_000);
 
     desk.pass(9_999);
     assertTrue(other.claim().isEmpty());
