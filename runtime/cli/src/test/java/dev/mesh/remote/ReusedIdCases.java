@@ -175,7 +175,11 @@ abstract class ReusedIdCases extends RemoteFixture {
           workflows.handle(kind.exact().retries(0), (order, steps) -> steps.run(task(kind, "a")));
           assertRefused("a child cannot have 'again'", workflows.start(kind.task("a"))::result);
           assertRefused("'again'", () -> workflows.signalOrStart(task(kind, "a"), GO, "", "id"));
+          assertRefused("no id", () -> workflows.start(kind.task("a").again("request")));
         });
+    assertRefused(
+        "no 'id'",
+        () -> mesh.client().post("/v1/tasks", TestNode.json("kind: echo, startAgain: request")));
     Task task = Task.of("echo").again();
     assertRefused("'again'", () -> task.after("other"));
     assertRefused("'again'", () -> task.agree(3, 2));

@@ -9,8 +9,6 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.data.OutgoingSignal;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.usercode.Interceptors;
-import dev.mesh.task.usercode.Returned;
-import java.lang.reflect.Type;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;
@@ -39,9 +37,13 @@ record DoorWorkflows(Door door) implements Workflows {
           "kind '%s' is no job; declare it with Kind.job, or register its handler with handle"
               .formatted(kind));
     }
-    Type result = Returned.typeOfValue(kind.resultType.getType()).orElse(Object.class);
-    door.handle(
-        new KindHandler<>(kind, (payload, steps) -> JobStep.run(steps, payload, result, handler)));
+    Handler<P, byte[]> oneStep =
+        (payload, steps) ->
+            JobStep.run(
+                steps,
+                job -> handler.run(payload, job),
+                it -> KindHandler.bytesOf(it, kind, steps));
+    door.handle(new KindHandler<>(kind, oneStep));
   }
 
   @Override
@@ -51,9 +53,18 @@ record DoorWorkflows(Door door) implements Workflows {
 
   @Override
   public <R> TaskHandle<R> start(TypedTask<R> given) {
-    TypedTask<R> task = given.with(door::named);
+    TypedTask<R> task = named(given);
     intercepted(task, it -> TaskHandle.join(RepeatedSubmission.enqueue(door.blocking(), it)));
     return task(task.kind, task.untyped().id());
+  }
+
+  private <R> TypedTask<R> named(TypedTask<R> task) {
+    if (!task.hasOwnId && task.untyped().metadata().startAgain().isPresent()) {
+      throw new InvalidTaskException(
+          "a task of kind '%s' has 'again', but no id to start again; give it one"
+              .formatted(task.kind));
+    }
+    return task.with(door::named);
   }
 
   private <R, T> T intercepted(TypedTask<R> task, Function<TypedTask<R>, T> submit) {
@@ -62,7 +73,7 @@ record DoorWorkflows(Door door) implements Workflows {
 
   @Override
   public <R> CompletionStage<TaskHandle<R>> startAsync(TypedTask<R> given) {
-    TypedTask<R> task = given.with(door::named);
+    TypedTask<R> task = named(given);
     TransactionWarning.check(task.kind.name());
     return door.interceptors()
         .startAsync(task.untyped(), it -> RepeatedSubmission.enqueue(door, task.with(any -> it)))

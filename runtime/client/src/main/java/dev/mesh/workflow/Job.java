@@ -6,7 +6,8 @@ import java.util.Map;
 
 /**
  * What the handler of a {@linkplain Kind#job job} can ask for. That handler is ordinary code: it
- * may sleep, read the clock and call other systems. It runs again after a failure or a crash.
+ * may sleep, read the clock and call other systems. It runs again after a failure or a crash. Any
+ * thread may use its job.
  *
  * <pre>{@code
  * Kind<String, String> mail = Kind.job("mail", String.class, String.class);

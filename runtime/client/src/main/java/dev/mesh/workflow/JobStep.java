@@ -3,25 +3,45 @@ package dev.mesh.workflow;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Step;
-import java.lang.reflect.Type;
+import dev.mesh.task.usercode.WorkingTry;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apiguardian.api.API;
 
 /** The one step of a job, as its handler sees it. */
 @API(status = API.Status.INTERNAL)
-public record JobStep(Steps steps, Checkpoint checkpoint, String idempotencyKey, int tryNumber)
+public record JobStep(
+    Steps steps,
+    WorkingTry workingTry,
+    Consumer<String> emitter,
+    Checkpoint checkpoint,
+    String idempotencyKey,
+    int tryNumber)
     implements Job {
-  /** Runs a handler as that step. */
-  public static <P, R> R run(Steps steps, P payload, Type result, Job.Handler<P, R> handler)
+  /** The call of a job's handler. */
+  public interface Work {
+    Object run(JobStep job) throws Exception;
+  }
+
+  /**
+   * Runs a handler as that step, and returns the bytes of its result. The step writes these bytes,
+   * so it stores no result that its task would refuse.
+   */
+  public static byte[] run(Steps steps, Work work, Function<Object, byte[]> writer)
       throws Exception {
-    Step<R> step =
-        Step.resumableAs(
+    KindHandler.Run run = (KindHandler.Run) steps;
+    Step<byte[]> step =
+        Step.resumable(
             "job",
-            result,
-            saved ->
-                handler.run(
-                    payload, new JobStep(steps, saved, steps.idempotencyKey(), steps.tryNumber())));
-    return steps.step(((KindHandler.Run) steps).withRetriesOfTask(step));
+            byte[].class,
+            saved -> writer.apply(run.valueOfJob(work.run(ofThisTry(run, saved)))));
+    return steps.step(run.withRetriesOfTask(step));
+  }
+
+  private static JobStep ofThisTry(KindHandler.Run run, Checkpoint saved) {
+    return new JobStep(
+        run, run.workingTry(), run.emitter(), saved, run.idempotencyKey(), run.tryNumber());
   }
 
   @Override
@@ -41,7 +61,7 @@ public record JobStep(Steps steps, Checkpoint checkpoint, String idempotencyKey,
 
   @Override
   public void emit(String text) {
-    steps.emit(text);
+    emitter.accept(text);
   }
 
   @Override
@@ -51,6 +71,6 @@ public record JobStep(Steps steps, Checkpoint checkpoint, String idempotencyKey,
 
   @Override
   public boolean cancelled() {
-    return steps.cancelled();
+    return workingTry.isInterrupted() || steps.cancelled();
   }
 }

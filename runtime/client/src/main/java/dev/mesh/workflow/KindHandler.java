@@ -6,15 +6,18 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.usercode.Returned;
+import dev.mesh.task.usercode.WorkingTry;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apiguardian.api.API;
 
-/** A {@link Handler} in the form that workers run. */
+/**
+ * A {@link Handler} in the form that workers run. That of a job returns the bytes of its result.
+ */
 @API(status = API.Status.INTERNAL)
-public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implements TaskHandler {
+public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, ?> handler) implements TaskHandler {
   /** A run that can follow the rules of a typed kind. */
   public interface Run extends Steps, ResultWriter {
     /** Switches to these rules. Call this before the first step. */
@@ -39,6 +42,12 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
 
     /** Awaits the work that the handler has returned, and returns its value. */
     Object valueOf(Object returned) throws Exception;
+
+    /** Does the same inside the step of a job. */
+    Object valueOfJob(Object returned) throws Exception;
+
+    /** Returns the try whose work this thread does. */
+    WorkingTry workingTry();
   }
 
   public KindHandler {
@@ -72,6 +81,10 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
             : Values.read(bytes, type);
     Object result = run.valueOf(handler.run(payload, run));
     return CompletableFuture.completedStage(
-        run.resultAs(result, Returned.typeOfValue(kind.resultType.getType())));
+        kind.isJob() ? (byte[]) result : bytesOf(result, kind, run));
+  }
+
+  static byte[] bytesOf(Object result, Kind<?, ?> kind, Steps steps) {
+    return ((Run) steps).resultAs(result, Returned.typeOfValue(kind.resultType.getType()));
   }
 }

@@ -1,7 +1,7 @@
 package dev.mesh.workflow;
 
-import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
+import dev.mesh.task.failure.Refusals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -94,7 +94,7 @@ public final class TypedTask<R> {
 
   Task asChildOf(Steps parent) {
     if (hasOwnId && !parent.isExact()) {
-      throw new PermanentFailure(
+      throw Refusals.of(
           "a child cannot have the id '%s', because its id is PARENT:NAME; make the parent's kind exact, or leave the id out, and ask steps.childId(name)"
               .formatted(task.id()));
     } else if (parent instanceof KindHandler.Run run) {

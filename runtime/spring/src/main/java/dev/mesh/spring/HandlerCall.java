@@ -2,6 +2,7 @@ package dev.mesh.spring;
 
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.replay.host.HandlerWork;
+import dev.mesh.task.usercode.WorkingTry;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -34,12 +35,16 @@ final class HandlerCall {
   private final HandlerRun run;
   private final Method method;
 
+  /** The try of a job. Advice may repeat a job freely, because it has no steps. */
+  private final Optional<WorkingTry> job;
+
   private final AtomicBoolean wasEntered = new AtomicBoolean();
 
   /** The failure of the latest entry into the method. */
   private volatile Optional<Throwable> failure = Optional.empty();
 
-  HandlerCall(HandlerRun run, Method method) {
+  HandlerCall(HandlerRun run, Method method, Optional<WorkingTry> job) {
+    this.job = job;
     this.run = run;
     this.method = method;
   }
@@ -98,22 +103,27 @@ final class HandlerCall {
   /** Takes in an executor's thread before any other advice begins a transaction on it. */
   private static Object join(MethodInvocation invocation) throws Throwable {
     return attributeOf(invocation) instanceof HandlerCall call
-        ? call.run.onThisThread(invocation::proceed)
+        ? call.onThisThread(invocation)
         : invocation.proceed();
+  }
+
+  private Object onThisThread(MethodInvocation invocation) throws Throwable {
+    return run.onThisThread(
+        () -> job.isPresent() ? job.get().include(invocation::proceed) : invocation.proceed());
   }
 
   private static Object enter(MethodInvocation invocation) throws Throwable {
     if (!(attributeOf(invocation) instanceof HandlerCall call)) {
       return invocation.proceed();
     }
-    if (call.wasEntered.getAndSet(true)) {
+    if (call.job.isEmpty() && call.wasEntered.getAndSet(true)) {
       call.run.enterAgain(
           call.failure.orElseGet(
               () -> new IllegalStateException("advice has not accepted the handler's result")));
       call.failure = Optional.empty();
     }
     try {
-      return with(null, () -> call.run.onThisThread(invocation::proceed));
+      return with(null, () -> call.onThisThread(invocation));
     } catch (Throwable thrown) {
       call.failure = Optional.of(thrown);
       throw thrown;

@@ -221,7 +221,7 @@ record HandlerMethod(
       Object result =
           unawaited.isPresent()
               ? invoke(arguments)
-              : new HandlerCall(run, method).during(() -> invoke(arguments));
+              : new HandlerCall(run, method, Optional.empty()).during(() -> invoke(arguments));
       return completedStage(write(task, run.valueOf(result)));
     }
     Object result = invoke(arguments);
@@ -239,16 +239,19 @@ record HandlerMethod(
   }
 
   private byte[] runJob(Steps steps) throws Exception {
-    warningOfAsync().ifPresent(steps::warn);
+    Optional<String> unawaited = warningOfAsync();
+    unawaited.ifPresent(steps::warn);
+    Object[] arguments = argumentsOf(steps);
     return JobStep.run(
         steps,
-        argumentsOf(steps),
-        byte[].class,
-        (arguments, job) -> {
-          Object result =
-              invoke(Stream.of(arguments).map(it -> it instanceof Steps ? job : it).toArray());
-          return write(steps, Returned.valueOf(result, new Returned.Watcher() {}));
-        });
+        job -> {
+          Object[] own = Stream.of(arguments).map(it -> it instanceof Steps ? job : it).toArray();
+          return unawaited.isEmpty() && steps instanceof HandlerRun run
+              ? new HandlerCall(run, method, Optional.of(job.workingTry()))
+                  .during(() -> invoke(own))
+              : invoke(own);
+        },
+        it -> write(steps, it));
   }
 
   private Object invoke(Object[] arguments) throws Exception {

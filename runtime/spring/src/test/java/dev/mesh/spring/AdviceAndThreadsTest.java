@@ -11,6 +11,7 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Job;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
@@ -184,6 +185,14 @@ class AdviceAndThreadsTest {
       insert("debit");
       assertThrows(InterruptedException.class, AdviceAndThreadsTest::hang);
       return CompletableFuture.completedFuture("moved");
+    }
+
+    @Async
+    @MeshHandler(value = "pays", job = true)
+    public CompletableFuture<String> pays(Job job) {
+      assertThrows(InterruptedException.class, AdviceAndThreadsTest::hang);
+      EFFECTS.add("cancelled: " + job.cancelled());
+      return CompletableFuture.completedFuture("unpaid");
     }
 
     @MeshHandler("audited")
@@ -397,6 +406,12 @@ class AdviceAndThreadsTest {
     cancelWhenHanging("deaf");
     resultOf("books"); // gets the only slot afterwards
     assertEquals(List.of("booked"), rows());
+  }
+
+  @Test
+  void aCancelInterruptsAnAsyncJob() {
+    cancelWhenHanging("pays");
+    await().atMost(TIMEOUT).until(() -> EFFECTS.contains("cancelled: true"));
   }
 
   @Test

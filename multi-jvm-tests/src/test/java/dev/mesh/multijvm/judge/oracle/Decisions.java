@@ -127,10 +127,7 @@ record Decisions(Log log) {
             : runsOf(frame).anyMatch(it -> it.has(Trait.PROMOTED));
     boolean inherits =
         node.is(Call.CONTINUE_AS_NEW)
-            || (node.is(Call.CHILD, Call.WINNER)
-                && !policy.namesRetries()
-                && !node.has(Option.RETRIES)
-                && !node.has(Option.DETACHED));
+            || (node.is(Call.CHILD, Call.WINNER) && !node.has(Option.DETACHED));
     return policy.waitsForFix()
         || (policy == Policy.PLAIN && isPromoted)
         || (inherits && waitsForFixes(parentOf(frame), surely));

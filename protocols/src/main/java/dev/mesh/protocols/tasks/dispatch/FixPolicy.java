@@ -39,7 +39,7 @@ final class FixPolicy {
                         || Retries.policyOf(task, unstored)
                             .filter(policy -> policy.retries() != Attempts.DEFAULT_RETRIES)
                             .isPresent()))
-        .filter(it -> it.holds() && !task.record().isCleanup());
+        .filter(any -> !task.record().isCleanup());
   }
 
   /**

@@ -205,6 +205,11 @@ public enum EntryKind {
   UNKEPT("unkept:", LEDGER, ABOUT_AN_ENTRY),
   /** {@code unknown:X}, right before {@code ended:X}, says that this child was terminated. */
   UNKNOWN_OUTCOME("unknown:", LEDGER, ABOUT_AN_ENTRY),
+  /**
+   * {@code refused:X} says that the mesh has not let that child run. Only a task with {@link #FIX}
+   * gets the entry. A proxy gets it without a subject.
+   */
+  REFUSED("refused:", LEDGER, ABOUT_AN_ENTRY),
   /** {@code supplied:X} is an operator's word on X: empty behind its result, or else a failure. */
   SUPPLIED("supplied:", LEDGER, SHOWN, ABOUT_AN_ENTRY),
 

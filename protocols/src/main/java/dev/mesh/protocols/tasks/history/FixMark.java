@@ -26,9 +26,4 @@ public record FixMark(boolean isInherited, boolean isCounted) {
   public Bytes toNote() {
     return Bytes.utf8((isInherited ? "parent" : "kind") + (isCounted ? " counted" : ""));
   }
-
-  /** Returns false for a child whose kind names its retries, and so inherits nothing. */
-  public boolean holds() {
-    return !(isInherited && isCounted);
-  }
 }

@@ -223,7 +223,13 @@ public final class ChildProxies {
     TaskRow open =
         proxy
             .at(Seat.Stage.OUTSIDE)
-            .with(proxy.record().history().without(EntryKind.RETURNED).without(EntryKind.REPEATS));
+            .with(
+                proxy
+                    .record()
+                    .history()
+                    .without(EntryKind.RETURNED)
+                    .without(EntryKind.REPEATS)
+                    .without(EntryKind.REFUSED));
     boolean hasPassed =
         followsChild && endOfChild(proxy.record()).filter(End::isPermanent).isPresent();
     Optional<String> own = ownIdOf(open);
@@ -393,7 +399,7 @@ public final class ChildProxies {
     if (queueing.ownId().isPresent()) {
       rules.ownIds.started();
       if (isTaken(letter.task(), queueing)) {
-        fail(letter.task(), caller, OwnIds.whyTaken(letter.task()));
+        refuse(letter.task(), queueing, OwnIds.whyTaken(letter.task()));
         return;
       }
     }
@@ -403,14 +409,26 @@ public final class ChildProxies {
     if (tasks.isKnown(letter.task())) {
       answerAgain(letter.task(), caller);
     } else if (key.isPresent() && keyRows.waiting(key.get()) >= bounds.keyQueue()) {
-      fail(letter.task(), caller, whyFull(key.get(), bounds));
+      refuse(letter.task(), queueing, whyFull(key.get(), bounds));
     } else {
       TaskRow child = tasks.newTask(letter.task(), letter.content());
-      boolean inherits =
-          queueing.serial().flatMap(Serial::caller).filter(Serial.Caller::waitsForFix).isPresent()
-              || queueing.originOf(child.id()).filter(OwnId.Origin::waitsForFix).isPresent();
-      tasks.accept(inherits ? FixWaits.inheriting(child) : child);
+      tasks.accept(waitsForFix(child.id(), queueing) ? FixWaits.inheriting(child) : child);
     }
+  }
+
+  private static boolean waitsForFix(String id, Queueing child) {
+    return child.serial().flatMap(Serial::caller).filter(Serial.Caller::waitsForFix).isPresent()
+        || child.originOf(id).filter(OwnId.Origin::waitsForFix).isPresent();
+  }
+
+  private void refuse(String id, Queueing child, String why) {
+    String caller = child.proxyOf(id).orElseThrow();
+    if (waitsForFix(id, child)) {
+      mail.send(
+          entry.ledger().homeOf(caller),
+          new Letter.Mark(id, caller, EntryKind.REFUSED.entry(), ""));
+    }
+    fail(id, caller, why);
   }
 
   private boolean isTaken(String id, Queueing child) {
@@ -540,10 +558,12 @@ public final class ChildProxies {
     }
   }
 
-  /** Tells a proxy that its child was terminated, or what a new child would repeat. */
+  /** Tells a proxy that its child was terminated or refused, or what a new child would repeat. */
   void sendMarks(History child, Letter.Returned answer) {
     if (child.has(EntryKind.TERMINATED)) {
       sendMark(answer, EntryKind.TERMINATED, "");
+    } else if (child.has(EntryKind.FIX) && FixWaits.isRefused(child)) {
+      sendMark(answer, EntryKind.REFUSED, "");
     } else if (answer.end().status() == Status.FAILED
         && rules.stops.isExact(child)
         && child.has(EntryKind.KEY)) {

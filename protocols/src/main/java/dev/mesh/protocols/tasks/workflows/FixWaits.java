@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.workflows;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.Defects;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.FixMark;
@@ -41,9 +42,19 @@ public final class FixWaits {
 
   /** Returns whether a new child gets the choice of its parent. */
   static boolean isInheritedBy(StepCommand.StartChild child, History parent) {
-    return child.isOwned()
-        && FixMark.of(parent).filter(FixMark::holds).isPresent()
-        && child.content().readSpec().attempts().ownRetries().isEmpty();
+    return child.isOwned() && parent.has(EntryKind.FIX);
+  }
+
+  /** Returns a history that tells its handler that the failure of a child is no decision. */
+  static History withRefusal(History parent, String child, long now) {
+    return parent.has(EntryKind.FIX)
+        ? parent.with(new HistoryEntry(EntryKind.REFUSED.entry(child), now, Bytes.EMPTY))
+        : parent;
+  }
+
+  /** Returns whether the mesh has not let a failed child run, or the child of a failed proxy. */
+  static boolean isRefused(History child) {
+    return child.has(EntryKind.REFUSED) || child.has(EntryKind.DEADLOCK);
   }
 
   static TaskRow inheriting(TaskRow child) {

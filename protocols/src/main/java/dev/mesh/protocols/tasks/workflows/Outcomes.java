@@ -150,7 +150,11 @@ public final class Outcomes {
           .plus(new HistoryEntry(EntryKind.WINNER.entry(name), end.at(), id))
           .plus(failure(name, end.at(), error));
     }
-    return withCause(history, name, child).plus(failure(name, end.at(), error));
+    History explained =
+        end.status() == Status.FAILED && FixWaits.isRefused(child.history())
+            ? FixWaits.withRefusal(history, name, end.at())
+            : history;
+    return withCause(explained, name, child).plus(failure(name, end.at(), error));
   }
 
   /** Adds the exception of a failed child, if its last run has noted one. */

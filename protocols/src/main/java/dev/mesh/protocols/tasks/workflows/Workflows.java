@@ -262,7 +262,8 @@ public final class Workflows {
 
   private History refused(History history, String name, Started.Child child, String why) {
     String error = "task '%s' was not accepted: %s".formatted(child.id(), why);
-    return started(history, name, child).plus(Outcomes.failure(name, entry.wall(), error));
+    return FixWaits.withRefusal(started(history, name, child), name, entry.wall())
+        .plus(Outcomes.failure(name, entry.wall(), error));
   }
 
   // ---- children
@@ -287,8 +288,10 @@ public final class Workflows {
   /** Only a refusal comes right behind the start of its child, and has no task. */
   private boolean isUnheardRefusal(History history, HistoryEntry end) {
     String name = EntryKind.ENDED.subjectOf(end.name());
+    int between = history.has(EntryKind.REFUSED.entry(name)) ? 1 : 0;
     return !history.has(EntryKind.FAILED.entry(name))
-        && history.positionOf(end.name()) == history.positionOf(EntryKind.START.entry(name)) + 1
+        && history.positionOf(end.name())
+            == history.positionOf(EntryKind.START.entry(name)) + between + 1
         && Children.startOf(history, name).filter(it -> !tasks.isKnown(it.id())).isPresent();
   }
 

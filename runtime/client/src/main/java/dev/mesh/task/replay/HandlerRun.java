@@ -27,6 +27,7 @@ import dev.mesh.task.steps.Step;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadGuard;
+import dev.mesh.task.usercode.WorkingTry;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import java.time.Instant;
@@ -275,6 +276,16 @@ public final class HandlerRun extends TypedContext {
   @Override
   public Object valueOf(Object work) throws Exception {
     return parts.returned.ofHandler(work);
+  }
+
+  @Override
+  public Object valueOfJob(Object work) throws Exception {
+    return parts.returned.ofJob(work);
+  }
+
+  @Override
+  public WorkingTry workingTry() {
+    return parts.steps.tries.present();
   }
 
   @Override

@@ -8,12 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TasksException;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.TypedTask;
 import dev.mesh.workflow.Workflows;
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class JobsTest {
@@ -69,6 +72,44 @@ class JobsTest {
     assertTrue(
         fail(MAIL.task("ada").retries(1).backoff(hour, hour)).getMessage().contains("try 2"));
     assertFalse(kit.now().isBefore(start.plus(hour.dividedBy(2))));
+  }
+
+  @Test
+  void usesItsRetriesAfterAnError() {
+    workflows.handleJob(
+        MAIL,
+        (to, job) -> {
+          keys.add(job.idempotencyKey());
+          throw new NoSuchMethodError("send");
+        });
+
+    assertThrows(TasksException.class, workflows.start(MAIL.task("ada"))::result);
+    assertEquals(4, keys.size());
+  }
+
+  record Row(Timestamp at) {}
+
+  @Test
+  void runsAgainAfterItsResultWasRefused() {
+    Kind<Void, Row> load = Kind.job("load", Void.class, Row.class);
+    workflows.handleJob(
+        load, (none, job) -> new Row(Timestamp.from(Instant.ofEpochSecond(1, 1_000))));
+    TaskHandle<Row> task = workflows.start(load.task(null).id("l"));
+    assertThrows(TasksException.class, task::result);
+
+    Row row = new Row(Timestamp.from(Instant.ofEpochSecond(1)));
+    workflows.handleJob(load, (none, job) -> row);
+    kit.retry("l");
+    assertEquals(row, task.result());
+  }
+
+  @Test
+  void emitsFromAnotherThread() {
+    workflows.handleJob(
+        MAIL,
+        (to, job) -> CompletableFuture.runAsync(() -> job.emit(to)).thenApply(any -> to).get());
+
+    assertEquals("ada", workflows.start(MAIL.task("ada")).result());
   }
 
   @Test

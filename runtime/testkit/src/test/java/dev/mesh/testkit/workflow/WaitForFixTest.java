@@ -1,5 +1,6 @@
 package dev.mesh.testkit.workflow;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,11 +15,14 @@ import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.TypedTask;
 import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,6 +46,23 @@ class WaitForFixTest {
       throw new IllegalStateException("typo");
     }
     return "done";
+  }
+
+  private String error() {
+    if (isBad) {
+      throw new NoSuchMethodError("typo");
+    }
+    return "done";
+  }
+
+  private Step<String> invalidTask() {
+    return Step.of(
+        "ship",
+        String.class,
+        () -> {
+          tries++;
+          return Task.of(isBad ? "no kind" : "done").kind();
+        });
   }
 
   private Step<String> ship() {
@@ -111,7 +132,17 @@ class WaitForFixTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"outage", "parallel", "pause", "name", "argument", "checkpoint", "version"})
+      strings = {
+        "outage",
+        "parallel",
+        "pause",
+        "name",
+        "argument",
+        "checkpoint",
+        "version",
+        "error",
+        "argumentInStep"
+      })
   void aDefectWaits(String defect) {
     TaskHandle<String> order =
         start(
@@ -133,6 +164,8 @@ class WaitForFixTest {
                   }
                   case "name" -> steps.step(isBad ? "charge" : "mail", String.class, () -> "done");
                   case "argument" -> Task.of(isBad ? "no kind" : "done").kind();
+                  case "argumentInStep" -> steps.step(invalidTask());
+                  case "error" -> steps.step(Step.of("ship", String.class, this::error).retries(2));
                   case "checkpoint" ->
                       steps.step(
                           Step.resumable(
@@ -181,9 +214,10 @@ class WaitForFixTest {
             }));
   }
 
-  @Test
-  void theNamedRetriesOfAStepAreAllItsTries() {
-    assertUndone(start((none, steps) -> steps.step(ship().retries(2))));
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theNamedRetriesOfAStepAreAllItsTries(boolean isTypo) {
+    assertUndone(start((none, steps) -> steps.step((isTypo ? ship() : invalidTask()).retries(2))));
     assertEquals(3, tries);
   }
 
@@ -229,6 +263,55 @@ class WaitForFixTest {
     assertUndone(
         start(
             (none, steps) -> steps.run(areOfKind ? PACK.task(null) : PACK.task(null).retries(0))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"untyped", "lenient", "kindRetries", "ownRetries"})
+  void aRefusalInAnyChildWaits(String sort) {
+    Kind<Void, String> kind =
+        switch (sort) {
+          case "lenient" -> Kind.of("pack", Void.class, String.class);
+          case "kindRetries" -> PACK.retries(3);
+          default -> PACK;
+        };
+    Callable<String> work = () -> Task.of(isBad ? "no kind" : "done").kind();
+    if (sort.equals("untyped")) {
+      kit.handle("pack", task -> CompletableFuture.completedStage(work.call().getBytes(UTF_8)));
+    } else {
+      workflows.handle(kind, (none, steps) -> work.call());
+    }
+    TaskHandle<String> order =
+        start(
+            (none, steps) ->
+                steps.run(
+                    sort.equals("ownRetries") ? kind.task(null).retries(1) : kind.task(null)));
+
+    assertWaits(order);
+    assertGoesOn(order);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"again", "takenId", "predecessor", "ownKey"})
+  void aChildThatTheMeshRefusesIsNoDecision(String sort) {
+    workflows.handle(PACK, (none, steps) -> "done");
+    workflows.start(PACK.task(null).id("taken")).result();
+    TypedTask<String> wrong =
+        switch (sort) {
+          case "again" -> PACK.task(null).id("own").again();
+          case "takenId" -> PACK.task(null).id("taken");
+          case "predecessor" -> PACK.task(null).with(it -> it.after("nobody"));
+          default -> PACK.task(null).key("k");
+        };
+    deploy(ORDER, (none, steps) -> steps.run(wrong));
+    TaskHandle<String> order = workflows.start(ORDER.task(null).id("o").key("k"));
+
+    for (int i = 0; i < 3; i++) {
+      String error = assertThrows(AssertionError.class, order::result).getMessage();
+      assertTrue(error.contains("run the task again from that call, or cancel it"), error);
+    }
+    assertEquals(List.of("charge"), bank);
+    order.cancel();
+    assertUndone(order);
   }
 
   @Test

@@ -113,24 +113,28 @@ public final class ReturnedWork {
               .formatted(step));
       return returned;
     }
-    Object value =
-        valueOf(
-            returned,
-            new Returned.Watcher() {
-              @Override
-              public void abandon(Future<?> work) {
-                if (settles.getAsBoolean()) {
-                  threads.stayUntil(work::isDone);
-                  if (!work.isDone()) {
-                    steps.tries.interruptedStep().ifPresent(steps.lost::addOverdue);
-                  }
-                } else {
-                  threads.lingerUntil(work::isDone);
-                }
-              }
-            });
+    Object value = ofJob(returned);
     checkNoneIsLost("step '" + step + "'", value);
     return value;
+  }
+
+  /** Works like {@link #ofStep}, but awaits a plain {@code Future}, as for any handler. */
+  public Object ofJob(Object returned) throws Exception {
+    return valueOf(
+        returned,
+        new Returned.Watcher() {
+          @Override
+          public void abandon(Future<?> work) {
+            if (settles.getAsBoolean()) {
+              threads.stayUntil(work::isDone);
+              if (!work.isDone()) {
+                steps.tries.interruptedStep().ifPresent(steps.lost::addOverdue);
+              }
+            } else {
+              threads.lingerUntil(work::isDone);
+            }
+          }
+        });
   }
 
   /** Warns if a result has work in it. */

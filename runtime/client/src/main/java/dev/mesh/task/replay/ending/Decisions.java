@@ -1,6 +1,7 @@
 package dev.mesh.task.replay.ending;
 
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.replay.flow.StartedCalls;
 import dev.mesh.task.replay.history.RunHistory;
@@ -15,7 +16,12 @@ import java.util.List;
 record Decisions(RunHistory history, StoredFailures failures, StartedCalls started) {
   /** Returns whether the library, and not the handler, has called this failure permanent. */
   boolean isRefusal(Throwable failure) {
-    return Refusals.isRefusal(failures.originalOf(failure));
+    return Refusals.isRefusal(failures.originalOf(failure)) && !isInvalidTaskOfCall(failure);
+  }
+
+  /** Returns whether a step or a child has failed with an exception that its retries are for. */
+  boolean isInvalidTaskOfCall(Throwable failure) {
+    return failure instanceof InvalidTaskException && failures.isOfStep(failure);
   }
 
   /** Returns whether an exception is or has the failure of a call whose end the user has chosen. */
@@ -24,11 +30,17 @@ record Decisions(RunHistory history, StoredFailures failures, StartedCalls start
     return started.all().stream()
         .filter(it -> sources.contains(it.name))
         .anyMatch(
-            it ->
-                !(it instanceof StepWork step)
-                    || step.namesRetries
-                    || StoredFailures.withCauses(failure)
-                        .anyMatch(cause -> step.isPermanent(cause) && !isRefusal(cause)));
+            it -> it instanceof StepWork step ? hasEnded(step, failure) : !isRefusedChild(it.name));
+  }
+
+  private boolean hasEnded(StepWork step, Throwable failure) {
+    return (step.namesRetries && !step.hasError())
+        || StoredFailures.withCauses(failure)
+            .anyMatch(it -> step.isPermanent(it) && !isRefusal(it));
+  }
+
+  private boolean isRefusedChild(String call) {
+    return history.has(EntryKind.REFUSED.entry(call));
   }
 
   /** Returns whether a cancel or a later {@code unwind} has given up on the failure of a call. */
@@ -45,7 +57,7 @@ record Decisions(RunHistory history, StoredFailures failures, StartedCalls start
 
   /** Returns the end of the error for a failure of this call, which each try would replay. */
   String adviceOn(String call) {
-    return history.has(EntryKind.FAILED.entry(call))
+    return history.has(EntryKind.FAILED.entry(call)) || isRefusedChild(call)
         ? "; each try replays this failure of '%s', so run the task again from that call, or cancel it; to end such tasks, throw a PermanentFailure"
             .formatted(call)
         : "; retry that task, or cancel this one";

@@ -228,7 +228,12 @@ public final class RunReport {
 
   /** Other code may cause no refusal, so a task that waits for a fix does not fail by one. */
   private Outcome outcomeOfRefusal() {
-    return rules.get().waitsForFix() ? Outcome.WRONG_VERSION : Outcome.PERMANENT_FAILURE;
+    return hasFixMark() ? Outcome.WRONG_VERSION : Outcome.PERMANENT_FAILURE;
+  }
+
+  /** A child of any kind can have the mark of its parent. */
+  private boolean hasFixMark() {
+    return rules.get().waitsForFix() || history.has(EntryKind.FIX);
   }
 
   /**
@@ -269,13 +274,14 @@ public final class RunReport {
 
   private boolean isPermanent(Throwable failure) {
     return failure instanceof PermanentFailure
-        || failure instanceof InvalidTaskException
+        || (failure instanceof InvalidTaskException
+            && !(hasFixMark() && decisions.isInvalidTaskOfCall(failure)))
         || endings.get().isPermanent(failure);
   }
 
   private boolean isWrongVersion(Throwable failure) {
     return failure instanceof WrongVersion
-        || (rules.get().waitsForFix()
+        || (hasFixMark()
             && decisions.isRefusal(failure)
             && !(failures.comesAgain(failure)
                 && failures.sourcesOf(failure).stream().anyMatch(decisions::isGivenUp)))
@@ -289,7 +295,7 @@ public final class RunReport {
    */
   private boolean isLastWord(Throwable failure) {
     if (rules.get().policy().filter(it -> it.kind().isJob()).isPresent()) {
-      return stepsBehind(failure).findAny().isPresent()
+      return stepsBehind(failure).anyMatch(it -> !it.hasError())
           && Behaviour.LAST_ATTEMPT.isAt(host.level());
     }
     return failures.sourcesOf(failure).stream().anyMatch(it -> EntryKind.of(it).isChild())

@@ -7,6 +7,7 @@ import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.usercode.Interrupter;
+import dev.mesh.task.usercode.WorkingTry;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +49,31 @@ public final class StepTries {
         return step.body.call();
       } finally {
         leave(step);
+      }
+    };
+  }
+
+  /** Returns the try whose work this thread does. */
+  public WorkingTry present() {
+    Try present = ofThisThread("workingTry");
+    StepWork step = present.step();
+    return new WorkingTry() {
+      @Override
+      public Object include(Part part) throws Throwable {
+        if (working.containsKey(Thread.currentThread())) {
+          return part.call();
+        }
+        enter(new Try(step, present.number(), Interrupter.ofThisThread(), new AtomicReference<>()));
+        try {
+          return part.call();
+        } finally {
+          leave(step);
+        }
+      }
+
+      @Override
+      public boolean isInterrupted() {
+        return step.isInterrupted;
       }
     };
   }

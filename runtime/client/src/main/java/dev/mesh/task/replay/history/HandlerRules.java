@@ -39,7 +39,7 @@ public record HandlerRules(
 
   /** Returns whether only a decision may fail the task. */
   public boolean waitsForFix() {
-    return isExact() && fixMark.filter(FixMark::holds).isPresent();
+    return isExact() && fixMark.isPresent();
   }
 
   /** Returns whether the kind is exact, even if this run is not. Its calls may then have undos. */

@@ -123,6 +123,11 @@ public final class StepWork extends StartedCall implements Awaitable {
         && !(cause instanceof WrongVersion || cause instanceof Error);
   }
 
+  /** Returns whether an {@code Error} has ended the step, which uses none of its retries. */
+  public boolean hasError() {
+    return failure.filter(it -> StoredFailures.unwrap(it.thrown()) instanceof Error).isPresent();
+  }
+
   public int tryNumber() {
     return 1 + retried + dropped;
   }
