@@ -81,6 +81,9 @@ class InKit(unittest.TestCase):
         for wrong in ("", 0, 7):
             self.assertRaisesRegex(ValueError, "request id", self.start, "a", wrong)
         self.assertRaisesRegex(mesh.MeshError, "request id", self.start, "a", "no spaces")
+        for again in (True, "request"):
+            self.assertRaisesRegex(ValueError, "but no id", self.client.start, self.kind, "a", again=again)
+        self.assertEqual([], list(self.client.tasks(kind=self.kind.name)))
         self.assertRaisesRegex(mesh.MeshError, "'again'", self.start, "a", key="k", debounce=True)
         with self.assertRaisesRegex(ValueError, "'again'"):
             self.client.signal_or_start(self.id, "go", kind=self.kind, payload="a", again=True)

@@ -73,6 +73,8 @@ class _TaskCalls(_Peers):
     async def _submit(self, kind: str | Kind[Any, Any], payload: Any, fields: Json, wait: float = 0) -> Json:
         data, task = self._payload_for(kind, payload), _new_task(kind, {**fields, "again": None}, self._team_prefix)
         if request_id := _request_id(fields.get("again")):
+            if not fields.get("id"):
+                raise ValueError("the start has 'again', but no id; give it the id of the task that is to start again")
             task["startAgain"] = request_id
         # The interceptors wrap only the start, so its request does not wait for the result.
         wait = 0 if self._interceptors.starts else wait
