@@ -91,7 +91,29 @@ class Kit(unittest.TestCase):
         return self.kit._ledger.tasks[task.id].history
 
 
+class Label(str):
+    pass
+
+
+class Column(str):
+    def __new__(cls, name: str, is_quoted: bool) -> Column:
+        return super().__new__(cls, name)
+
+
 class Losses(Kit):
+    def test_a_key_of_a_subclass_of_str_arrives_as_a_str_unless_it_is_declared(self) -> None:
+        def handler(task: mesh.Task) -> None:
+            row = {Column("price", True): Decimal("1.50")}
+            rows = [task.step(f"load-{at}", lambda: row, returns=it)
+                    for at, it in enumerate((dict, dict[str, Any], dict[str, Decimal]))]
+            rows.append(task.step("label", lambda: {Label("price"): Decimal("1.50")}, returns=dict[Label, Any]))
+            seen[:] = [(type(key), key, it) for row in rows for key, it in row.items()]
+
+        seen: list[Any] = []
+        for is_exact in (False, True):
+            self.start(handler, strict=True, exact=is_exact).result()
+            self.assertEqual([(it, "price", Decimal("1.50")) for it in (str, str, str, Label)], seen)
+
     def test_a_warning_names_the_path_once_and_not_the_value(self) -> None:
         def handler(task: mesh.Task) -> None:
             task.step("load", lambda: {"ada@example.org": [{"pin": (4711,)}] * 2})

@@ -5,6 +5,7 @@ from __future__ import annotations
 import collections.abc
 import contextlib
 import dataclasses
+import enum
 import functools
 import re
 import threading
@@ -22,6 +23,8 @@ _DECLARE = "declare a type that describes it, or convert it yourself"
 _KEEP_IN_FIELD = "keep it in an ordinary field, which its class reads as it writes it"
 _LOSES_UNSET = "forgets which of its fields were set"
 _DROPPED = "is dropped"
+_BECOMES_TEXT = "becomes a plain str"  # of a key; it only asks for additions, and is no reason to refuse or to warn
+_KEY_OF = "a key of "
 _MAX_LOGGED = 1_000
 
 
@@ -70,6 +73,9 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
     if kind is not other:
         if kind is dict and (dataclasses.is_dataclass(other) or _is_model(other)):
             yield from _dropped_keys(value, copy, path)
+        elif other is str and path.startswith(_KEY_OF) and isinstance(value, str) and value == copy and (
+                not isinstance(value, enum.Enum)):
+            yield _Loss(path, _BECOMES_TEXT)
         elif not (kind is int and other in (float, Decimal) and value == copy):
             is_fatal = id(value) in in_unions and _is_record(kind) and _is_record(other) and other not in kind.__mro__
             remedy = "tell the classes apart by a field with a Literal" if is_fatal else _DECLARE
@@ -138,7 +144,7 @@ def _paired_parts(value: Any, copy: Any, path: str) -> list[tuple[Any, Any, str]
         is_unordered = not isinstance(value, collections.OrderedDict) and keys.keys() == value.keys()
         pairs = zip(value, map(keys.__getitem__, value) if is_unordered else keys)
         return [it for key, other in pairs
-                for it in ((key, other, "a key of " + path), (value[key], copy[other], _path_to(path, key)))]
+                for it in ((key, other, _KEY_OF + path), (value[key], copy[other], _path_to(path, key)))]
     if isinstance(value, (set, frozenset)):
         value, copy = _in_order(value), _in_order(copy)
     return [(it, other, path + "[*]") for it, other in zip(value, copy)]

@@ -15,7 +15,7 @@ from ._conversions import _conversion_of
 from ._hints import _is_model, _is_record, _options_of
 from ._json_forms import _class_of, _fields_in, _write, _write_json
 from ._kinds import Kind
-from ._losses import _LOSES_UNSET, _differences, _log_once, _Loss, _masked, _path_to
+from ._losses import _BECOMES_TEXT, _LOSES_UNSET, _differences, _log_once, _Loss, _masked, _path_to
 from ._projection import _projected
 from ._simple import _is_simple
 from ._tagger import _Tagger, _Undeclared
@@ -85,7 +85,7 @@ def _pack_for(value: Any, place: _Place, skips_validation: bool = False) -> _Pac
         raise (TypeError if isinstance(error, TypeError) else ValueError)(f"{path}: {error}") from error
     if hint is Any and place.is_open:
         hint, is_own = _own_type(value), True
-    if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, (), place.only_declared, 1)):
+    if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, (), place.only_declared, True)):
         return _Packed(data, [])
     if data is value and losses[0].change != _UNREADABLE:  # bytes go as they are, and may be JSON already
         return _Packed(data, losses if bytes in _options_of(hint) else [])
@@ -133,10 +133,12 @@ def _own_type(value: Any) -> Any:
 
 
 def _losses_of(value: Any, data: bytes, hint: Any, is_own: bool, in_unions: Container[int] = (),
-               only_declared: bool = False, limit: int | None = None) -> list[_Loss]:
+               only_declared: bool = False, is_probe: bool = False) -> list[_Loss]:
+    """is_probe: asks only for the first difference of any sort, which shows that additions may be needed"""
     try:
-        copy = _Converter(is_own).read_once(data, hint)
-        return _first_losses(itertools.islice(_differences(value, copy, "value", in_unions, only_declared), limit))
+        losses = _differences(value, _Converter(is_own).read_once(data, hint), "value", in_unions, only_declared)
+        return [*itertools.islice(losses, 1)] if is_probe else _first_losses(
+            it for it in losses if it.change != _BECOMES_TEXT)
     except Exception as error:  # also from the code of a user's class, which must not fail what can be stored
         return [_Loss(_masked(getattr(error, "path", "value")), _UNREADABLE, "correct the value or the type")]
 
