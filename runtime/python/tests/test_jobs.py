@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 import inspect
+import itertools
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from datetime import date
 from typing import Any
 
@@ -80,6 +82,41 @@ class Plain(FixCase):
         self.job(self.partner, mesh.Kind.job("mail", wait_for_fix=True))
         self.assertIsInstance(self.waits("down"), OSError)
         self.check_fix(effects="")
+
+    def test_a_result_that_its_task_refuses_is_not_stored(self) -> None:
+        self.job(lambda job, payload: 7 if self.is_fixed else True, mesh.Kind.job("mail", Any, int, wait_for_fix=True))
+        self.waits("the result")
+        self.is_fixed = True
+        self.assertEqual(7, self.task.result())
+
+    def test_any_failure_uses_all_named_retries(self) -> None:
+        errors = TimeoutError(), mesh.NotCompleted("x"), mesh.OutcomeUnknown("x"), mesh.MeshError("x"), SystemExit()
+        for error, waits in itertools.product((*errors, mesh.Cancelled("x"), asyncio.CancelledError()), (False, True)):
+            with self.subTest(error=error, waits=waits):
+                self.setUp()
+                self.job(lambda job, payload, error=error: self.effects.append("try") or fail(error),
+                         mesh.Kind.job("mail", retries=2, wait_for_fix=waits))
+                self.check("failed", "try try try")
+
+    def test_other_threads_may_use_it(self) -> None:
+        def on_thread(job: mesh.Job) -> int:
+            self.effects.append((job.try_number(), done := job.checkpoint(0), job.is_lost, job.idempotency_key()))
+            job.emit(str(done))
+            job.progress("sending")
+            job.save_checkpoint(done + 1)
+            return done or fail(OSError())
+
+        def work(job: mesh.Job, payload: Any) -> Any:
+            keys.append(job.idempotency_key())
+            future = pool.submit(on_thread, job)
+            return asyncio.wrap_future(future) if self.is_async else future.result()
+
+        keys: list[str] = []
+        with ThreadPoolExecutor(1) as pool:
+            self.job(work)
+            self.assertEqual(1, self.task.result())
+        self.assertEqual([(1, 0, False, keys[0]), (2, 1, False, keys[0])], self.effects)
+        self.assertEqual("01", "".join(it.text for it in self.kit.client.stream(self.task.id)))
 
     def test_it_goes_on_from_its_checkpoint(self) -> None:
         async def work(job: mesh.Job, payload: Any) -> int:

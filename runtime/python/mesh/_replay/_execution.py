@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Callable, ContextManager
+from typing import Callable, ContextManager
 
-from .._codec._packing import _Place
 from .._core._errors import PermanentFailure, WrongVersion, _Left
 from .._core._values import Json
 from .._http._interceptors import TaskRun, _Around
@@ -123,11 +122,10 @@ class _Execution:
             self.history.unsent.add_policy(_storing(_EntryKind.POLICY.entry(), kind._policy.encode()))
 
     async def _call_handler(self, handler: _HandlerCall) -> Json:
-        place = _Place("the result", self.flow.rules.policy.result if self.flow.rules.policy else Any)
         try:
             with self._interceptors():
                 try:
-                    end: Json = (await self._endings.finish(handler, place)).get()
+                    end: Json = (await self._endings.finish(handler, self.flow.rules.result_place)).get()
                     return end
                 except BaseException as error:
                     self.flow.steps.stacks.reveal_frames(error)

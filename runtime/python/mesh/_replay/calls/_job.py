@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextvars
 from typing import Any, Awaitable, Callable, Union
 
 from ..._codec._kinds import Kind, _Unnamed
 from ..._core._errors import _flat_name
-from ..flow._tries import _result_hint
+from ..._core._values import T
+from ..flow._tries import _current_try, _result_hint
 from ._async_task import AsyncTask, _Rest
 from ._step_calls import _StepOptions
 from ._task import Task
@@ -23,12 +25,14 @@ class Job:
 
     The handler is ordinary code, plain or async. It runs again from its top after a failure or a crash.
     An async handler awaits save_checkpoint(), emit() and progress(); a plain one only calls them.
+    Each thread that the handler starts may use the job, too, until the handler ends.
     """
 
     __module__ = _flat_name(__name__)
 
     def __init__(self, task: _AnyTask) -> None:
         self._task = task
+        self._try = _current_try.get()
         self.id = task.id
         self.kind = task.kind
         self.token = task.token  # the fencing token: a later run has a greater one
@@ -42,31 +46,37 @@ class Job:
     @property
     def is_lost(self) -> bool:
         """Whether the job should stop, as after a cancel, a time-out or a lost lease. Async code is cancelled, too."""
-        return self._task.is_lost
+        return self._in_try(lambda: self._task.is_lost)
 
     def idempotency_key(self) -> str:
         """Returns a UUID by which another system can drop a repeated request. All tries get the same one."""
-        return self._task.idempotency_key()
+        return self._in_try(self._task.idempotency_key)
 
     def try_number(self) -> int:
         """Returns the number of this try, from 1. A try that a crash or a time-out cuts off repeats its number."""
-        return self._task.try_number()
+        return self._in_try(self._task.try_number)
 
     def checkpoint(self, default: Any = None, *, type: Any = Any) -> Any:
         """Returns the value that any try has saved last, or else the default. See Task.checkpoint()."""
-        return self._task.checkpoint(default, type=type)
+        return self._in_try(lambda: self._task.checkpoint(default, type=type))
 
     def save_checkpoint(self, value: Any) -> Awaitable[None]:
         """Stores how far the job has come, in at most 32 KiB."""
-        return self._task.save_checkpoint(value) or _Rest()
+        return self._in_try(lambda: self._task.save_checkpoint(value)) or _Rest()
 
     def emit(self, chunk: str | bytes) -> Awaitable[None]:
         """Adds up to 64 KiB to the stream that Client.stream() reads. See Task.emit()."""
-        return self._task.emit(chunk) or _Rest()
+        return self._in_try(lambda: self._task.emit(chunk)) or _Rest()
 
     def progress(self, note: str) -> Awaitable[None]:
         """Shows a note with the task."""
         return self._task.progress(note) or _Rest()
+
+    def _in_try(self, call: Callable[[], T]) -> T:
+        """Makes a call as the work of the job's step, on any thread."""
+        context = contextvars.copy_context()
+        context.run(_current_try.set, self._try)
+        return context.run(call)
 
 
 def _handler_of_job(function: Callable[..., Any], kind: Kind[Any, Any], is_async: bool) -> Callable[..., Any]:

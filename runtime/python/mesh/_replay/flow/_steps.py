@@ -356,7 +356,10 @@ class _Steps:
 
     def _write(self, step: _Step, result: Any) -> bytes:
         try:
-            return step.write(result)
+            data = step.write(result)
+            if self.rules.is_job:  # no fix could replace a stored result that the task then refuses
+                step._flow.values.checked(step._convert(data), self.rules.result_place)
+            return data
         except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
             raise self.run.refuse(str(error)) from None
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from ..._codec._kinds import Kind
+from ..._codec._packing import _Place
 from ..._core._errors import PermanentFailure
 from ..._core._values import Seconds, _millis
 
@@ -22,6 +23,14 @@ class _HandlerRules(NamedTuple):
     @property
     def is_strict(self) -> bool:
         return bool(self.policy and self.policy.strict)
+
+    @property
+    def is_job(self) -> bool:
+        return bool(self.policy and self.policy._is_job)
+
+    @property
+    def result_place(self) -> _Place:
+        return _Place("the result", self.policy.result if self.policy else Any)
 
     @property
     def do_not_retry(self) -> tuple[type[Exception], ...]:
