@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import asyncio
+import dataclasses
 import functools
 import itertools
 import json
 import pickle
+import sys
 import tempfile
 import unittest
 import uuid
 from pathlib import Path
-from typing import Any
+from typing import Any, Union
 from unittest import mock
 
 import internals
@@ -238,6 +241,35 @@ class Plain(FixCase):
                     self.task.cancel()
                 self.check("failed", "+pay -pay")
 
+    def test_a_defect_in_the_class_of_a_signal_sets_nothing_aside(self) -> None:
+        @dataclasses.dataclass
+        class Paid:
+            cents: int
+
+            def __post_init__(paid) -> None:
+                if paid.cents < 0:
+                    raise ValueError("negative")
+                if not self.is_fixed:
+                    raise NameError("minimun")
+
+        async def rest(hint: Any, task: Any) -> int:
+            return (await got(task.signal(mesh.Signal("paid", hint)))).cents
+
+        for named, (hint, options) in self.each(plain=(Paid, {}), union=(Union[Paid, int], {}),
+                                                counted=(Paid, {"retries": 0})):
+            with named:
+                self.order(functools.partial(rest, hint), **options)
+                for value in ({"cents": -1}, {}, {"cents": "many"}, {"cents": 42}):
+                    self.task.signal("paid", value)
+                self.waits("the code that reads 'signal:paid:4' has failed with NameError: minimun")
+                self.is_fixed = True
+                self.assertEqual(42, self.task.result())
+        self.is_fixed = False
+        self.order(functools.partial(rest, Paid), make=EXACT)
+        self.task.signal("paid", {"cents": 42})
+        self.await_end()
+        self.assertIn("aside:signal:paid", self.kit._ledger.find(self.task.id).history)
+
     def test_a_cancel_waits_for_the_fix_too(self) -> None:
         self.order(lambda task: self.partner() or task.signal("go"))
         self.waits("down")
@@ -430,6 +462,37 @@ class Plain(FixCase):
 
 class Async(Plain):
     is_async = True
+
+    @unittest.skipIf(sys.version_info < (3, 11), "there is no TaskGroup")
+    def test_the_error_of_a_group_names_its_members(self) -> None:
+        async def branch() -> None:
+            self.partner()
+
+        async def rest(task: Any, depth: int = 2) -> None:
+            async with asyncio.TaskGroup() as group:
+                group.create_task(rest(task, depth - 1) if depth else branch())
+
+        self.order(rest)
+        self.waits(r"ExceptionGroup: [^:]*\): OSError: down$")
+        self.order(rest, make=EXACT, retries=0)
+        self.await_end()
+        self.assertNotIn("down", self.task.get()["error"])
+
+    def test_a_time_out_that_each_try_replays_names_the_way_out(self) -> None:
+        async def in_step(task: Any) -> None:
+            await asyncio.wait_for(asyncio.sleep(5), 0.001)
+
+        async def after_sleep(task: Any) -> None:
+            await asyncio.sleep(1)
+            await task.step("ship", in_step, task)
+
+        self.order(lambda task: asyncio.wait_for(task.step("ship", self.partner), 30))
+        self.waits("TimeoutError: ; each try replays this time-out, so run the task again from 'timer:mesh.timeout:1'")
+        self.is_fixed = True
+        self.waits("each try replays this time-out")
+        self.setUp()
+        self.order(after_sleep)
+        self.waits("TimeoutError: $")
 
 
 class AtPeer(PeerCase):

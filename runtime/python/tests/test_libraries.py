@@ -58,6 +58,10 @@ if importlib.util.find_spec("pydantic_core"):
     class NewPatch(Patch):
         frozen: bool = False
 
+    class Declined(Exception):
+        def __init__(self, line: Line) -> None:
+            self.line = line
+
     class Login(pydantic.BaseModel):
         password: pydantic.SecretStr
         pin: str = pydantic.Field("", exclude=True)
@@ -96,6 +100,41 @@ class Libraries(Kit):
             self.assertTrue(self.caught(work).errors()[0]["msg"])
         as_in_0_4 = {name: it for name, it in json.loads(self.stored).items() if name != "whole"}
         self.assertIs(ValueError, type(internals._thaw(json.dumps(as_in_0_4).encode())))
+
+    @needs("pydantic_core")
+    def test_the_error_of_a_child_keeps_its_model(self) -> None:
+        def child(task: mesh.Task) -> None:
+            raise Declined(Line(id=uuid.UUID(int=7)))
+
+        def parent(task: mesh.Task) -> Any:
+            try:
+                task.child("ask", kind).get()
+            except Declined as error:
+                return error.line.id.int
+
+        self.kit.worker.handle(kind := mesh.Kind("ask", exact=True, retries=0))(child)
+        self.assertEqual(7, self.start(parent, exact=True).result())
+
+    @needs("pydantic_core")
+    def test_a_defect_in_a_validator_sets_no_signal_aside(self) -> None:
+        class Paid(pydantic.BaseModel):
+            cents: int
+
+            @pydantic.field_validator("cents")
+            @classmethod
+            def check(cls, cents: int) -> int:
+                assert cents > limits["least"]
+                return cents
+
+        limits: dict[str, int] = {}
+        kind = mesh.Kind.workflow("order")
+        self.kit.worker.handle(kind)(lambda task: task.signal(mesh.Signal("paid", Paid)).cents)
+        task = self.client.start(kind)
+        for cents in ("many", -1, 42):
+            task.signal("paid", {"cents": cents})
+        self.assertRaisesRegex(AssertionError, "waits for a fix: .*'signal:paid:2'.*KeyError", task.result)
+        limits["least"] = 0
+        self.assertEqual(42, task.result())
 
     @needs("requests")
     def test_an_error_of_requests_has_its_response_and_no_credentials(self) -> None:

@@ -43,6 +43,7 @@ _COLLECTIONS: dict[Any, Any] = {
     list: list, tuple: tuple, set: set, frozenset: frozenset, collections.deque: collections.deque,
     collections.abc.Sequence: list, collections.abc.MutableSequence: list, collections.abc.Iterable: list,
     collections.abc.Collection: list, collections.abc.Set: set}
+_VALIDATION_ERRORS = (ValueError, AssertionError, ArithmeticError, RecursionError)
 _MAPPINGS = (dict, collections.abc.Mapping, collections.abc.MutableMapping)
 
 
@@ -159,6 +160,7 @@ class _Converter:
                  may_order: Callable[[], bool] = lambda: True) -> None:
         self.generated: dict[str, tuple[Any, Any]] = {}  # the other defaults, by path, each with its type
         self.losses: list[_Loss] = []
+        self.defects: list[Exception] = []  # the exceptions of users' classes that are no failures of a validation
         self._is_own = is_own
         self._defaults = defaults or {}
         self._may_order = may_order
@@ -168,9 +170,24 @@ class _Converter:
         try:
             return self.read_once(data, hint)
         except _Misfit:  # only now, so that a union keeps the option that fits as it is
-            other = _ForeignConverter(self._is_own, self._defaults, self._may_order)
+            other = self._sibling(_ForeignConverter)
         self.generated, self.losses = other.generated, other.losses
         return other.read_once(data, hint)
+
+    def _sibling(self, kind: type[_Converter]) -> _Converter:
+        other = kind(self._is_own, self._defaults, self._may_order)
+        other.defects = self.defects
+        return other
+
+    def _call_user(self, code: Callable[..., Any], /, *args: Any, **keywords: Any) -> Any:
+        try:
+            return code(*args, **keywords)
+        except _VALIDATION_ERRORS:
+            raise
+        except Exception as error:
+            if error.__traceback__ and error.__traceback__.tb_next:  # or else the arguments do not fit
+                self.defects.append(error)
+            raise
 
     def read_once(self, data: bytes, hint: Any) -> Any:
         if hint is None or hint is type(None):
@@ -256,7 +273,8 @@ class _Converter:
     def _instance(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
         base = _base_and_arguments(hint)[0]
         if conversion := _conversion_of(base):
-            return conversion.read(self.convert(value, conversion.stored_as, path, tag.get("in", [{}])[0]))
+            stored = self.convert(value, conversion.stored_as, path, tag.get("in", [{}])[0])
+            return self._call_user(conversion.read, stored)
         if _is_model(base):
             return self._model(value, base, path, tag)
         if isinstance(base, enum.EnumMeta):
@@ -320,7 +338,7 @@ class _Converter:
         fields.update(kept)
         later = {name: fields.pop(name) for name, it in record.__dataclass_fields__.items()
                  if not it.init and name in fields}
-        made = record(**fields)
+        made = self._call_user(record, **fields)
         for name, it in {**later, **kept}.items():
             object.__setattr__(made, name, it)
         for name in _generated_fields(made, {**fields, **later}):
@@ -347,7 +365,9 @@ class _Converter:
             return model.model_construct(**json.loads(text))
         ready = {key: self.convert(value[key], model.model_fields[name].annotation, f"{path}.{name}", tags)
                  for key, (name, tags) in tag.get("ready", {}).items() if name in model.model_fields}
-        return model.model_validate({**json.loads(text), **ready}) if ready else model.model_validate_json(text)
+        if ready:
+            return self._call_user(model.model_validate, {**json.loads(text), **ready})
+        return self._call_user(model.model_validate_json, text)
 
     def _settle_defaults(self, model: Any, value: Any, path: str, build: Callable[[], Any]) -> None:
         """Restores or notes what a model has generated. A hidden value counts only if a second reading has another."""
@@ -376,7 +396,7 @@ class _Converter:
             return self.convert(value, options[0] if len(options) == 1 else type(value), path, tag)
         fitting = []
         for option in options:
-            trial = type(self)(self._is_own, self._defaults, self._may_order)
+            trial = self._sibling(type(self))
             with contextlib.suppress(_Misfit):
                 fitting.append((trial.convert(value, option, path, tag), trial))
         if not fitting:

@@ -155,6 +155,15 @@ def _describe(error: BaseException) -> str:
     return f"{type(error).__name__}: {_text_of(error)}"
 
 
+def _describe_with_members(error: BaseException) -> str:
+    """Also names the different exceptions in a group, at any depth."""
+    found = [error]
+    for it in found:  # the list grows
+        found += _members_of(it)
+    members = " | ".join(dict.fromkeys(_describe(it) for it in found[1:] if not _members_of(it)))
+    return f"{_describe(error)}: {members[:_MAX_TEXT // 2]}" if members else _describe(error)
+
+
 def _members_of(error: BaseException) -> tuple[BaseException, ...]:
     """Returns the exceptions of a group, such as that of a TaskGroup."""
     return getattr(error, "exceptions", ()) if isinstance(error, _GROUP) else ()

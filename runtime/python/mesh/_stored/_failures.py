@@ -46,11 +46,12 @@ def _freeze(error: Exception, needs_form_of_0_3: bool = False, keeps_library_obj
     return _freeze(Exception(_describe(error)), needs_form_of_0_3)
 
 
-def _forms_for_callers(error: Exception, keeps_library_objects: bool) -> Iterator[bytes]:
+def _forms_for_callers(error: Exception, keeps_library_objects: bool, keeps_clients: bool) -> Iterator[bytes]:
     """Returns ever shorter forms of a handler's exception. They have "error" for other languages."""
     shown = {"type": type(error).__name__, "fields": dict(_plain_fields(error))}
-    for keeps in (keeps_library_objects, False):
-        yield _dump_failure({**json.loads(_freeze(error, False, keeps, lambda _: None)), "error": shown})
+    for keeps, keeps_all in (keeps_library_objects, keeps_clients), (keeps_library_objects, False), (False, False):
+        frozen = _freeze(error, False, keeps, lambda _: None, keeps_models=keeps_all, keeps_clients=keeps_all)
+        yield _dump_failure({**json.loads(frozen), "error": shown})
     for fields in (shown["fields"], {}):
         yield _dump_failure({"message": _text_of(error)[:500], "error": {**shown, "fields": fields}})
 

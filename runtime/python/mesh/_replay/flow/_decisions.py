@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Callable
 
-from ..._core._errors import PermanentFailure, _is_refusal, _members_of, _with_causes
+from ..._core._errors import PermanentFailure, _describe_with_members, _is_refusal, _members_of, _with_causes
 from ..._core._values import Json
 from ..._stored._entries import _EntryKind, _kind_of
 from ._failed_attempts import _AttemptFailure
@@ -119,6 +120,23 @@ class _Decisions(_Refusals):
             return super()._failed(error, failed, undo)
         advice, end = self._advice(chain), super()._failed(error, failed, undo)
         return end if end.get("wrongVersion") else {"error": end["error"] + advice, "permanent": False}
+
+    def _text_for(self, error: BaseException) -> str:
+        return _describe_with_members(error)
+
+    def _advice(self, chain: list[BaseException]) -> str:
+        if (advice := super()._advice(chain)) or not self._has_timed_out(chain):
+            return advice
+        timer = f"'{fired[0]}'" if len(fired := self.flow.fired_timers) == 1 else "its timer"
+        return (f"; each try replays this time-out, so run the task again from {timer}, or let the handler catch the"
+                " time-out; to end such tasks, raise a PermanentFailure")
+
+    def _has_timed_out(self, chain: list[BaseException]) -> bool:
+        """Returns whether asyncio has raised one of some exceptions in the handler, whose timers are all stored."""
+        of_calls = {id(it) for failure in self.flow.failures.got().values() for it in _with_causes(failure)}
+        return bool(self.flow.fired_timers) and any(
+            isinstance(it, asyncio.TimeoutError) and isinstance(it.__cause__, asyncio.CancelledError)
+            for it in chain if id(it) not in of_calls)
 
     def _has_failed_child(self, chain: list[BaseException]) -> bool:
         """Leaves out the children that the handler has detached, and those that the mesh has refused."""

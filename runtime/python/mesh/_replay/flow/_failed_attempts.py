@@ -116,7 +116,7 @@ class _AttemptFailure:
     def _forms_of(self, error: Exception) -> Iterator[bytes]:
         if not self.run.has(_Feature.FIX_MARKS):
             _unmark_refusals(error)
-        return _forms_for_callers(error, self.flow.values.has_additions)
+        return _forms_for_callers(error, self.flow.values.has_additions, self.flow.values.keeps_client_objects())
 
     def _keep_final_failures(self) -> None:
         """Keeps permanent failures of steps as after an exception of the handler, if a call has failed the attempt."""
@@ -139,7 +139,7 @@ class _AttemptFailure:
 
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
         """Returns whether each retry would only meet the same failed child, or a job has used up its tries."""
-        if (kind := self.flow.rules.policy) and kind._is_job:
+        if self.flow.rules.is_job:
             return bool(self._steps_behind(chain))
         return any(map(self.flow.failures.is_of_child, chain)) and not self.flow.knows_attempt
 
@@ -157,8 +157,11 @@ class _AttemptFailure:
         if isinstance(error, PermanentFailure):
             return {"error": _text_of(error), "permanent": True}
         if self._is_permanent(error, failed):
-            return {"error": _describe(error), "permanent": True}
-        return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
+            return {"error": self._text_for(error), "permanent": True}
+        return {"error": self._text_for(error), "permanent": bool(again) and not undo(again)}
+
+    def _text_for(self, error: BaseException) -> str:
+        return _describe(error)
 
     def _is_permanent(self, error: BaseException, failed: list[_Step]) -> bool:
         chain, rules = _with_causes(error), self.flow.rules

@@ -73,6 +73,7 @@ class _Flow:
         self.on_claim: list[Callable[[Json], None]] = []  # each gets the claim with which a parked run goes on
         self.call_numbers = itertools.count()
         self.has_branches = False  # whether several asyncio tasks make calls
+        self.fired_timers: list[str] = []  # the entries of the timers of asyncio that are over
         self.stays_retryable = False  # whether the border stores only outcomes that a manual retry voids
         self.has_result = False  # whether the handler has returned, so that its calls come too late
         self.knows_attempt = False

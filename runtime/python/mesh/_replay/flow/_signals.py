@@ -49,7 +49,7 @@ class _Signals:
             return False
         if _reference_in(data := history.entries[entry].value):
             data = await history.run.aside(history.run.download, f"the value of '{entry}'", data)
-        if why := signal._flow.values.misfit(data, hint):
+        if why := signal._flow.values.misfit(f"'{entry}'", data, hint):
             cut = why.encode(errors="replace")[:self.MAX_REASON_BYTES]
             self.marks[_EntryKind.ASIDE.entry(entry)] = cut.decode(errors="ignore").encode()
             self._pass_wait_ahead_on()

@@ -21,7 +21,7 @@ from ..._codec._simple import _is_simple
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _Converter
 from ..._codec._unknown_fields import _log_kept_fields, _PartMatcher, _UnknownFields
-from ..._core._errors import PermanentFailure, _refusal, _unmark_refusals
+from ..._core._errors import PermanentFailure, _describe, _refusal, _unmark_refusals
 from ..._core._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
 from ..._stored._failures import _freeze
 from ..._stored._old_releases import _Feature
@@ -82,7 +82,7 @@ class _RunValues:
                 pass
         place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
         if is_strict or self._is_strict:
-            place = place._replace(undeclared=_Undeclared.ALL, may_skip_validation=self._keeps_client_objects(),
+            place = place._replace(undeclared=_Undeclared.ALL, may_skip_validation=self.keeps_client_objects(),
                                    only_declared=place.only_declared or self._run.mode.is_exact)
         is_plain = self._is_plain and place.is_known_to_0_4 and not is_strict
         try:
@@ -92,7 +92,7 @@ class _RunValues:
         _check_size(subject or place.name, packed.data, place.max_bytes)
         return self._accept(packed, place, is_strict) if packed.losses or packed.hidden else packed.data
 
-    def _keeps_client_objects(self) -> bool:
+    def keeps_client_objects(self) -> bool:
         return self._run.mode.is_exact and self._run.has(_Feature.CLIENT_OBJECTS)
 
     def _accept(self, packed: _Packed, place: _Place, is_strict: bool = False) -> bytes:
@@ -157,7 +157,7 @@ class _RunValues:
         is_silent = self._is_plain or self._run.mode.is_exact
         return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
                        lambda loss: None if is_silent else self.warn(f"in {place}, {loss}"),
-                       keeps_models=self._run.mode.is_exact, keeps_clients=self._keeps_client_objects())
+                       keeps_models=self._run.mode.is_exact, keeps_clients=self.keeps_client_objects())
 
     def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
         """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""
@@ -184,12 +184,19 @@ class _RunValues:
                                 "check whether a finished step has used another value").describe(place))
         return value
 
-    def misfit(self, data: bytes, hint: Any) -> str:
-        """Returns why an exact run cannot convert a value; empty if it can. Stores nothing, and gives no warning."""
+    def misfit(self, place: str, data: bytes, hint: Any) -> str:
+        """Returns why an exact run cannot convert a value; empty if it can. Stores nothing, and gives no warning.
+
+        In a run that waits for a fix, a defect in the code of the value's class ends that run as a wrong version.
+        """
         converter = _Converter(False)
         try:
             converter.read(data, hint)
         except ValueError as error:
+            if converter.defects and self._run.waits_for_fix:
+                raise self._run.wrong_version(
+                    f"the code that reads {place} has failed with {_describe(converter.defects[0])}; correct that code,"
+                    " or let it raise a ValueError for a value that does not fit") from None
             return str(error) or "the value does not fit its type"
         return next((f"{it.path} {it.change}" for it in _first_losses(converter.losses)), "")
 

@@ -94,6 +94,7 @@ class _DurableTimers:
         flow.history.reach(flow.history.position(wait.call))
         _check_place_of_timer(flow, wait.call, wait in self._late)
         self.note_outcome(wait.call)
+        flow.fired_timers.append(wait.call)
         self._loop.ready.append(timer)
 
 
