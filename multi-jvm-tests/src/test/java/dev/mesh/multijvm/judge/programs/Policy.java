@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Policy implements Word {
   /** An exact kind that names one retry. */
   EXACT,
-  /** An exact kind that names no retries, so it inherits the wait for a fix. */
+  /** An exact kind that names no retries, so under a workflow its typos wait for a fix. */
   PLAIN,
   /** Waits for a fix: as a {@code workflow} if it has a grace, and otherwise by the option. */
   WORKFLOW,
