@@ -77,6 +77,11 @@ test("finds the types inside maps, sets and unions", async () => {
   for (const it of [zod, valibot]) assert.deepEqual(await read({ a: [{ at: ISO, text: ISO }] }, it), new Map([["a", new Set([{ at: TIME, text: ISO }])]]));
 });
 
+test("reads bytes in both alphabets of Base64", async () => {
+  for (const it of ["//77AA==", "__77AA=="]) assert.deepEqual(await read(it, z.instanceof(Buffer)), Buffer.of(255, 254, 251, 0));
+  assert.deepEqual(await read("-_8=", z.instanceof(Uint8Array)), Uint8Array.of(251, 255));
+});
+
 test("guesses no unit and no zone, and changes nothing that a schema accepts", async () => {
   for (const it of [1803859200, [2027, 3, 1], "2027-03-01T00:00:00", "2027-02-30", "1", null]) await assert.rejects(read(it, z.date()), /convert its unit/);
   const misfits = [[[1, 1], z.set(z.int())], ["5", z.number()], ["5", z.bigint()], ["no!", z.instanceof(Buffer)], [[300], z.instanceof(Int8Array)]] as const;

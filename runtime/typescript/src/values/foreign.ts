@@ -3,7 +3,7 @@
  * Valibot do, that part becomes this type if it has the type's JSON form. A number never becomes a time, for it has no unit.
  */
 
-import { builtinNamed, isObject, isRecord } from "./builtins.js";
+import { type Builtin, builtinNamed, isObject, isRecord } from "./builtins.js";
 import { type Data, textOf } from "./data.js";
 import type { Path } from "./differences.js";
 import { parse, validate } from "./reading.js";
@@ -88,16 +88,25 @@ function convert(json: unknown, expected: string): unknown {
         return isRecord(json) ? new Map(Object.entries(json)) : undefined;
       case "Set":
         return Array.isArray(json) && new Set(json).size === json.length ? new Set(json) : undefined;
+      case "Buffer":
+      case "Uint8Array":
+      case "ArrayBuffer":
+        return typeof json === "string" ? fromExactJson(type, json.replaceAll("-", "+").replaceAll("_", "/")) : undefined; // Pydantic's Base64 is URL-safe
       default: {
         const plain = parse(stringifyJson(json));
         if (isRecord(plain) && "length" in plain) return undefined; // it could ask for any amount of memory
-        const made = type.fromJson(plain as never);
-        return stringifyJson(type.toJson(made as never)) === stringifyJson(plain) ? made : undefined;
+        return fromExactJson(type, plain);
       }
     }
   } catch {
     return undefined; // the type's constructor has refused the JSON
   }
+}
+
+/** Returns undefined unless the type would write the same JSON again. */
+function fromExactJson(type: Builtin, json: unknown): unknown {
+  const made = type.fromJson(json as never);
+  return stringifyJson(type.toJson(made as never)) === stringifyJson(json) ? made : undefined;
 }
 
 function dateOf(text: string): Date | undefined {
