@@ -70,6 +70,7 @@ for (const isKit of [true, false]) {
   test(`${place}, the option is never ignored`, options, async (context) => {
     const { id, kind, client, run } = connect(context, isKit);
     for (const again of ["", "no spaces", 7 as never]) await assert.rejects(run("a", { again }), /request id/);
+    for (const again of [true, "request"]) await assert.rejects(run("a", { id: undefined, again }), { name: "InvalidValue", message: /'again' but no id/ });
     await assert.rejects(run("a", { key: "k", keyMode: "debounce" }), /'again'/);
     await assert.rejects(client.signalOrStart(kind, "a", { id, again: true } as { id: string }, "go", null), /'again'/);
   });

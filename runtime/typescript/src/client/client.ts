@@ -28,7 +28,7 @@ import type { BlockedKeys, DecisionView, KeyView, ListedKey, TaskStatus, TaskVie
 
 /** An abort ends only the call. The task goes on. */
 export interface StartOptions extends TaskOptions, Abortable {
-  /** Starts a new task if the one with this id has ended. A text is a request id, such as a step's idempotency key: all calls with it start at most one task. */
+  /** Starts a new task if the one with this id has ended. Needs `id`. A text is a request id, such as a step's idempotency key: all calls with it start at most one task. */
   readonly again?: boolean | string;
 }
 
@@ -68,7 +68,8 @@ function idOf({ id = randomUUID(), key }: TaskOptions, teamPrefix: string): stri
 }
 
 /** Returns the field with the request id that all tries of one call share. */
-function requestOf(again: StartOptions["again"] = false): { startAgain?: string } {
+function requestOf(id: string | undefined, again: StartOptions["again"] = false): { startAgain?: string } {
+  if (again !== false && id === undefined) throw new InvalidValue("a task has 'again' but no id, so each call would start another task; give it an id");
   if (typeof again === "boolean") return again ? { startAgain: randomUUID() } : {};
   if (typeof again !== "string" || !again) throw new InvalidValue(`again is '${String(again)}'; give true, or a request id as text`);
   return { startAgain: again };
@@ -196,7 +197,7 @@ export class Client {
   async #submit(kind: Kind, payload: unknown, { signal, again, ...options }: StartOptions, poll?: typeof POLL): Promise<Pick<TaskView, "id">> {
     checked("a task", { signal });
     const id = idOf(options, this.#api.teamPrefix);
-    const request = requestOf(again);
+    const request = requestOf(options.id, again);
     const isAlone = this.#orderingKey(kind, options) === undefined;
     const answer = await this.#begin(kind, id, options, this.#encodePayload(kind, payload), signal, (fields, data) => {
       const task = { ...fields, ...request };
