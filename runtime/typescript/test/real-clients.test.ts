@@ -6,9 +6,11 @@ import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { inspect } from "node:util";
+import { kind } from "../src/index.js";
 import { freeze, thaw } from "../src/replay/history/failures.js";
 import { RunMode } from "../src/replay/host/run-mode.js";
-import { Anthropic, CALL, type CALLS, kit, latest, OpenAI, readingsOf, SECRET } from "./real-clients.js";
+import { WorkflowKit } from "../src/testing/index.js";
+import { Anthropic, CALL, CALLS, kit, latest, OpenAI, readingsOf, SECRET } from "./real-clients.js";
 
 const ANSWER = {
   object: "response",
@@ -40,6 +42,22 @@ test("a handler reads the same as a bare program, but no credentials", async (co
     assert.ok(!inspect(latest.copy, { depth: null }).includes(SECRET), String(call));
   }
   assert.equal(await kit.replayInNewProcess(new URL("real-clients.js", import.meta.url)), calls.length);
+});
+
+test("the error of a child keeps the headers of Axios, as that of a step does", async (context) => {
+  context.mock.method(console, "warn", () => undefined);
+  const server = http.createServer(serve).listen(0, "127.0.0.1");
+  context.after(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  const ask = () => CALLS.axios(`http://127.0.0.1:${(server.address() as AddressInfo).port}/busy`);
+  const read = ({ response, config }: { response: Response; config: { method: string } }) => [response.status, response.headers.get("Retry-After"), config.method];
+  const { client, worker } = new WorkflowKit({ replayEveryStep: true });
+  worker.handle(kind.job("ask", { retries: 0 }), ask).handle(kind.workflow("order"), async (_, task) => [
+    await task.step("ask", ask, { retries: 0 }).catch(read as never),
+    await task.child("ask", "ask", null).catch(read as never),
+    await task.sleep(1).then(() => "replayed"),
+  ]);
+  assert.deepEqual(await client.run("order", null), [[429, "3", "get"], [429, "3", "get"], "replayed"]);
 });
 
 test("from level 5 on, a stored error keeps its class when a deploy lists a namesake", () => {

@@ -14,7 +14,7 @@ import { writeLastFailure } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
 import { RunMode } from "../host/run-mode.js";
 import { ErrorClasses, type Listing, simpleNameOf } from "./error-classes.js";
-import { freezeHeaders, type StoredHeaders, thawHeaders } from "./http-headers.js";
+import { freezeHeaders, isLookup, type StoredHeaders, thawHeaders } from "./http-headers.js";
 
 const LANGUAGE = "typescript:";
 const MAX_ERRORS = 20;
@@ -103,7 +103,7 @@ class Writer {
       stored.errors = errors.map((it) => this.write(it));
     }
     const keys = [...new Set([...Object.keys(source), ...HIDDEN_FIELDS])].filter((it) => it === "type" || !Object.hasOwn(stored, it));
-    stored.fields = this.fields(source, keys, "");
+    stored.fields = this.fields(source, keys.filter((it) => !this.hasLookup(source, it)), "");
     if (!("headers" in stored.fields)) Object.assign(stored, this.headers("headers", source));
     if (!("response" in stored.fields) && isObject(source["response"])) {
       Object.assign(stored, this.headers("responseHeaders", source["response"]));
@@ -119,6 +119,12 @@ class Writer {
     const listed = this.classes.placeOf(type, stored.name);
     this.hasNamelessClass ||= listed !== undefined;
     return this.isAtLevel3 ? { ...stored, listed, family: this.classes.familyToStore(type) } : stored;
+  }
+
+  /** Returns whether a field of a copy has headers that need their own stored form. The failure of a child is copied more than once. */
+  private hasLookup(source: Record<string, unknown>, key: string): boolean {
+    if (!this.mode.keepsResponses) return false;
+    return key === "response" ? isObject(source[key]) && isLookup(source[key]["headers"]) : key === "headers" && isLookup(source[key]);
   }
 
   private fields(source: Record<string, unknown>, keys: string[], prefix: string): Record<string, unknown> {

@@ -9,6 +9,13 @@ export interface StoredHeaders {
   readonly values: Readonly<Record<string, string>>;
 }
 
+/** The copies with a method `get`, which would pass for plain data, and lose that method in a second copy. */
+const lookups = new WeakSet<object>();
+
+export function isLookup(headers: unknown): boolean {
+  return isObject(headers) && lookups.has(headers);
+}
+
 /** Leaves out cookies and authorizations. */
 export function freezeHeaders(headers: unknown): StoredHeaders | undefined {
   if (!isObject(headers) || Array.isArray(headers)) return undefined;
@@ -22,5 +29,7 @@ export function thawHeaders({ form, values }: StoredHeaders): object {
   if (form === "fetch") return new Headers(values);
   if (form === "record") return values;
   const get = (name: string): string | undefined => Object.entries(values).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
-  return Object.defineProperties({ ...values }, { get: { value: get }, has: { value: (name: string) => get(name) !== undefined } });
+  const lookup = Object.defineProperties({ ...values }, { get: { value: get }, has: { value: (name: string) => get(name) !== undefined } });
+  lookups.add(lookup);
+  return lookup;
 }
