@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { z } from "zod";
 import { dryRun } from "../src/checks/dry-replay.js";
-import { type ExactKind, kind, type KindOptions, PermanentFailure, refuseInTask, type SagaContext, type SagaHandler, type TaskOptions, Worker } from "../src/index.js";
+import { type ExactKind, kind, type KindOptions, PermanentFailure, refuseInTask, type SagaContext, type SagaHandler, signal, type TaskOptions, Worker } from "../src/index.js";
 import { execute } from "../src/replay/execution.js";
 import type { WorkflowKit } from "../src/testing/index.js";
 import { all, atPeer, direct, unique, until } from "./peer.js";
@@ -160,6 +160,26 @@ for (const [name, [error, code]] of Object.entries(CHILDREN)) {
     await assert.rejects((await start(kit, log, code)).result(), error);
   });
 }
+
+for (const [name, at] of Object.entries({ "plain JSON": z.string(), "a converted date": z.date() })) {
+  testInKit(`a schema that throws at ${name} sets no signal aside, and one that reports an issue does`, async (kit, log) => {
+    let isFixed = false;
+    const paid = signal("paid", { value: z.object({ at, cents: z.number() }).refine(() => isFixed || typo()) });
+    const task = await start(kit, log, (it) => it.signal(paid).then(({ cents }) => cents));
+    for (const cents of ["many", 42]) await task.signal("paid", { at: "2027-01-01", cents });
+    await assert.rejects(task.result(), /waits for a fix: the schema of 'signal:paid:2' has thrown TypeError: typo; /);
+    isFixed = true;
+    assert.deepEqual([await task.result(), log], [42, []]);
+  });
+}
+
+testInKit("the error of an uncaught time-out names the way out", async (kit, log) => {
+  const code: Code = (it) => it.signal("go", { timeout: "1h" }).finally(() => it.step("tell", () => 1));
+  const task = await start(kit, log, code);
+  await assert.rejects(task.result(), /not come in time; each try replays this time-out of 'timer:go:1', so run the task again from that call, or catch/);
+  deploy(kit, afterPayment(log, (it) => Promise.resolve(code(it)).catch(() => "late")));
+  assert.deepEqual([await task.result(), log], ["late", []]);
+});
 
 const REFUSALS: Record<string, (task: SagaContext, isFixed: boolean) => unknown> = {
   result: (_, isFixed) => isFixed || typo,

@@ -62,8 +62,10 @@ function take<T>(door: Door, create: () => NextSignal, options: Within | undefin
     const call = flow.nextName(FIRST.of(`${next.signal}:`));
     const timer = startUnnamedTimer(flow, flow.unnamed(TIMER.of(`${next.signal}:`)), millis(options.timeout));
     return door.turns.wait(new FirstWait(flow, call, [next, timer])).then((winner) => {
-      if (winner === 1) throw new TimedOut(`the signal '${next.signal}' has not come in time`);
-      return door.promise(() => door.get<T>(next));
+      if (winner === 0) return door.promise(() => door.get<T>(next));
+      const error = new TimedOut(`the signal '${next.signal}' has not come in time`);
+      flow.timeouts.set(error, timer.entry);
+      throw error;
     });
   });
 }

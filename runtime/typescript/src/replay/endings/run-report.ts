@@ -13,6 +13,7 @@ import type { End } from "../host/run.js";
 import { countsAttempts, HandlerFailure, isLastAttempt, isRetryFutile } from "./handler-failure.js";
 
 const MAX_ERROR = 2000;
+const TO_END = "to end such tasks, throw a PermanentFailure";
 
 /** Returns a text that the mesh takes as the error of a task. */
 export function fitError(text: string): string {
@@ -23,10 +24,14 @@ export function errorText(error: unknown): string {
   return fitError(error instanceof PermanentFailure ? messageOf(error) : describe(error));
 }
 
-/** Says how a task gets past a failure that each try replays. */
-function remedyFor({ history }: Flow, call: string): string {
+/** Says how a task gets past a failure or a time-out that each try replays. Returns an empty text for any other defect. */
+function remedyFor({ history, timeouts }: Flow, { chain, replayed: [call] }: HandlerFailure): string {
+  if (call === undefined) {
+    const timer = chain.map((it) => timeouts.get(it as Error)).find(Boolean);
+    return timer ? `; each try replays this time-out of '${timer}', so run the task again from that call, or catch the error; ${TO_END}` : "";
+  }
   if (!history.has(FAILED.of(call)) && !history.has(REFUSED.of(call))) return "; retry that task, or cancel this one";
-  return `; each try replays this failure of '${call}', so run the task again from that call, or cancel it; to end such tasks, throw a PermanentFailure`;
+  return `; each try replays this failure of '${call}', so run the task again from that call, or cancel it; ${TO_END}`;
 }
 
 /** Decides what the last report of a run says: the end after an error of the handler, and the last notes. `HandlerFailure` says which errors are final. */
@@ -130,9 +135,9 @@ export class RunReport {
 
   private endAfterDefect(failure: HandlerFailure): End {
     const { undoing } = this.flow;
-    const { isRefused, replayed: [call] } = failure;
+    const { isRefused } = failure;
     const place = undoing?.failure ? `the undo of '${undoing.undo.source.entry}' has failed: ` : "";
-    const remedy = call === undefined ? "" : remedyFor(this.flow, call);
+    const remedy = remedyFor(this.flow, failure);
     const error = (place + this.text).slice(0, MAX_ERROR - remedy.length) + remedy;
     this.undo(failure);
     // Each try stores a removed failure again. After a wrong version, the mesh would take that for progress, and raise no alert.
