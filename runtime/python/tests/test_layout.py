@@ -28,8 +28,8 @@ ORDER = [f"{it.attrib['dir']}/{file.removesuffix('.py')}"
          for it in ElementTree.parse(ROOT / "single-file.xml").iter("filelist")
          for file in it.attrib["files"].split()][1:]
 KIT_ORDER = [f"mesh/testing/{it}" for it in ("_letters", "_record", "_keys", "_ledger", "_endings", "_fixes",
-                                             "_replays", "_scheduler", "_mailbox", "_door", "_unread", "_exports",
-                                             "_clocks", "_async_tests", "_new_process", "_kit",
+                                             "_replays", "_scheduler", "_starts", "_mailbox", "_door", "_unread",
+                                             "_exports", "_clocks", "_async_tests", "_new_process", "_kit",
                                              "pytest_plugin", "__init__")]
 EXACT_ENDING = ["_execution", "_exact_endings", "calls/_endings", "calls/_undos", "calls/_continuation",
                 "calls/_key_state", "flow/_flow", "flow/_scopes", "flow/_cancellation", "flow/_settling", "flow/_lost",
