@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +45,7 @@ class BadDeployIT {
   }
 
   @MeshTest
-  void noOrderIsUndone(MeshCluster cluster) {
+  void noOrderIsUndone(MeshCluster cluster) throws TimeoutException {
     RemoteMesh mesh = RemoteMesh.at(cluster.urls().split(",", -1));
     Shop one = new Shop(mesh, "one-is-bad");
     Shop all = new Shop(mesh, "all-are-bad");
@@ -136,8 +137,10 @@ class BadDeployIT {
       return orders.stream().map(it -> mesh.history(it.id(), 0).entries().size()).toList();
     }
 
-    void assertCompleted() {
-      orders.forEach(it -> assertEquals("parcel", it.result(TestPeer.TIMEOUT)));
+    void assertCompleted() throws TimeoutException {
+      for (TaskHandle<String> order : orders) {
+        assertEquals("parcel", order.result(TestPeer.TIMEOUT));
+      }
       assertEquals(charged, mailed);
       assertEquals(Set.of(), refunded);
     }
