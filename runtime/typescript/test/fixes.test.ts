@@ -254,6 +254,16 @@ for (const [name, options] of Object.entries({ "would deadlock": { key: "k" }, "
   });
 }
 
+test("a refusal that Java has stored is no decision", async () => {
+  for (const refusal of [true, undefined]) {
+    const ledger = ledgerAt(5);
+    const value = JSON.stringify({ type: "dev.mesh.task.PermanentFailure", message: "no", refusal });
+    ledger.entries.push({ name: "mesh.exact", value: "true" }, { name: "failed:ship", value });
+    await ledger.run(order, (_, task) => task.step("ship", typo));
+    assert.equal(ledger.requests.includes("note:decided"), !refusal);
+  }
+});
+
 test("the mark goes with the first report, and a decision is noted once", async () => {
   const requestsOf = async (handler: SagaHandler, declared: ExactKind = order): Promise<string> => {
     const ledger = ledgerAt(5);

@@ -8,7 +8,7 @@ import { messageOf } from "../../values/errors.js";
 import { parse } from "../../values/reading.js";
 import { parseTagged } from "../../values/tags.js";
 import { write } from "../../values/writer.js";
-import { markRefusal } from "../../workflow/defects.js";
+import { markRefusal, refusal } from "../../workflow/defects.js";
 import { NotCompleted, OutcomeUnknown, PermanentFailure, StepStopped, WrongVersion } from "../../workflow/errors.js";
 import { writeLastFailure } from "../host/entry-values.js";
 import type { Host } from "../host/host.js";
@@ -37,7 +37,7 @@ interface Summary {
   readonly fields: unknown;
 }
 
-/** A failure from another language has only `message` and `type` in this form. */
+/** A failure from another language has only `message`, `type` and `refusal` in this form. */
 interface Stored {
   message: string;
   type?: string;
@@ -229,9 +229,9 @@ function build(stored: Stored, classes: ErrorClasses): Error {
 }
 
 /** Another language keeps fields in its own way, so only a class without any can stand in. */
-function buildForeign({ type = "Error", message }: Stored): Error {
+function buildForeign({ type = "Error", message, refusal: isRefusal }: Stored): Error {
   const name = type.replace(/.*[:.$]/, "");
-  if (name === "PermanentFailure") return new PermanentFailure(message);
+  if (name === "PermanentFailure") return isRefusal ? refusal(message) : new PermanentFailure(message);
   if (name === "OutcomeUnknown") return new OutcomeUnknown(message);
   if (name === "StepStopped") return new StepStopped(message);
   if (name === "NotCompleted") return new NotCompleted(message);
