@@ -28,7 +28,8 @@ def _remedy_for(flow: _Flow, failed: _Effect[Any]) -> str:
     history, entry = flow.history, failed._name
     name = entry if (brief := _EntryKind.CHILD.subject(entry)) in flow.names.used else brief
     rerun = f"run this task again from '{name}'"
-    runs_once = (isinstance(failed, _Step) and failed.is_at_most_once) or any(
+    has_begun = _EntryKind.ANNOUNCED.entry(entry) in history
+    runs_once = (isinstance(failed, _Step) and failed.is_at_most_once and has_begun) or any(
         it.entry(entry) in history for it in (_EntryKind.UNKNOWN, _EntryKind.SUPPLIED))
     if entry in flow.failures.stored or _EntryKind.REFUSED.entry(entry) in history:  # a retry would only replay that
         return (f"if '{name}' has had no effect, fix the cause, and {rerun}; otherwise terminate this task, and undo"

@@ -3,7 +3,7 @@
 import { withCauses } from "../../workflow/errors.js";
 import type { Flow } from "../flow/flow.js";
 import { type Source, Step } from "../history/sources.js";
-import { CHILD, REFUSED, START, SUPPLIED, UNKNOWN } from "../host/entries.js";
+import { ANNOUNCED, CHILD, REFUSED, START, SUPPLIED, UNKNOWN } from "../host/entries.js";
 import { readChildStart } from "../host/entry-values.js";
 
 const RETRY = "fix the cause, and retry this task";
@@ -21,7 +21,8 @@ export function remedyAfter(flow: Flow, calls: readonly Source[], error: unknown
 function remedyFor({ history, steps }: Flow, failed: Source): string {
   const brief = CHILD.subject(failed.entry);
   const name = history.has(brief) || [...steps.all].some((it) => it.name === brief) ? failed.entry : brief;
-  const runsOnce = (failed instanceof Step && failed.plan.isAtMostOnce) || [UNKNOWN, SUPPLIED].some((it) => history.has(it.of(failed.entry)));
+  const hasBegun = history.has(ANNOUNCED.of(failed.entry));
+  const runsOnce = (failed instanceof Step && failed.plan.isAtMostOnce && hasBegun) || [UNKNOWN, SUPPLIED].some((it) => history.has(it.of(failed.entry)));
   const rerun = `run this task again from '${name}'`;
   // A retry would only replay a stored failure, or the refusal of a child.
   if (history.has(failed.failedEntry) || history.has(REFUSED.of(failed.entry))) {

@@ -77,11 +77,12 @@ record UndoAdvice(RunHistory history, StartedCalls started, StartedCall undone, 
 
   /** Returns whether a retry would only replay the failure of a call. */
   private boolean isStored(StartedCall call) {
-    return history.has(EntryKind.FAILED.entry(call.name));
+    return history.has(EntryKind.FAILED.entry(call.name))
+        || history.has(EntryKind.REFUSED.entry(call.name));
   }
 
   private boolean runsOnce(StartedCall call) {
-    return (call instanceof StepWork step && step.isAtMostOnce)
+    return (call instanceof StepWork step && step.isAtMostOnce && step.announcedKey.isPresent())
         || history.has(EntryKind.UNKNOWN_OUTCOME.entry(call.name))
         || history.has(EntryKind.SUPPLIED.entry(call.name));
   }
