@@ -413,15 +413,27 @@ class Plain(FixCase):
                 self.check_fix()
 
     def test_a_child_that_the_mesh_refuses_is_no_decision(self) -> None:
-        for named, fields in self.each(deadlock={"key": "ada"}, taken={"task_id": "taken"}):
+        taken = {"task_id": "taken"}
+        for named, (fields, own) in self.each(deadlock=({"key": "ada"}, {}), taken=(taken, {}),
+                                              counted=(taken, {"retries": 1})):
             with named:
                 self.deploy(self.ship, "ship", EXACT)
                 self.kit.client.submit("other", id="taken")
-                self.order(lambda task, fields=fields: task.child("ship", "ship", **fields), {"key": "ada"})
+                self.order(lambda task, fields=fields: task.child("ship", "ship", **fields), {"key": "ada", **own})
                 for _ in range(2):
                     self.waits("each try replays this failure of 'child:ship', so run the task again from that call")
                 self.task.cancel()
                 self.check("failed", "+pay -pay")
+
+    def test_a_refused_grandchild_of_any_kind_is_no_decision(self) -> None:
+        async def ship(task: Any) -> None:
+            await got(task.child("pack", "pack", key="ada"))
+
+        self.deploy(ship, "ship", mesh.Kind)
+        self.deploy(self.ship, "pack", EXACT)
+        self.order(lambda task: task.child("ship", "ship"), {"key": "ada"})
+        for _ in range(2):
+            self.waits("each try replays this failure of 'child:pack'", ":ship")
 
     def test_a_parent_without_the_mark_learns_of_no_refusal(self) -> None:
         self.order(lambda task: task.child("ship", "ship", key="ada"), {"key": "ada"}, make=EXACT)

@@ -234,10 +234,16 @@ test("a refusal ends an untyped run with the mark as a wrong version", async () 
 
 for (const [name, options] of Object.entries({ "would deadlock": { key: "k" }, "has an id that is in use": { taskId: "taken" } })) {
   const ship: Code = (it) => it.child("c", "part", null, options);
-  const begin = async (kit: WorkflowKit, log: unknown[], code: Code) => {
+  const begin = async (kit: WorkflowKit, log: unknown[], code: Code, retries?: number) => {
     await kit.client.start("unserved", null, { id: "taken" });
-    return start(kit, log, code, order, { key: "k" });
+    return start(kit, log, code, order, { key: "k", retries });
   };
+
+  testInKit(`a workflow with named retries waits after a child that ${name}`, async (kit, log) => {
+    const task = await begin(kit, log, ship, 1);
+    for (let tries = 0; tries < 3; tries++) await assert.rejects(task.result(), /waits for a fix: .*; each try replays this failure of 'child:c', so run/);
+    assert.deepEqual(log, []);
+  });
 
   testInKit(`a workflow waits after a child that ${name}, until a cancel gives it up`, async (kit, log) => {
     const task = await begin(kit, log, ship);

@@ -13,12 +13,15 @@ from ._tries import _Step
 
 
 class _Refusals(_AttemptFailure):
-    """Lets a refusal of the library count as a wrong version in any run with the fix mark, exact or not."""
+    """Lets a refusal of the library, or of a child by the mesh, count as a wrong version in any run with the fix mark."""
 
     def is_refused(self, error: BaseException) -> bool:
         chain, rules = _with_causes(error), self.flow.rules
-        if not (self.run.has_fix_mark and any(map(_is_refusal, chain))
-                and self._is_permanent(error, failed := self._steps_behind(chain))):
+        if not self.run.has_fix_mark:
+            return False
+        failed = self._steps_behind(chain)
+        if not (any(map(self._is_refused_child, self._failed_tasks(chain)))
+                or (any(map(_is_refusal, chain)) and self._is_permanent(error, failed))):
             return False
         return not (any(rules.is_permanent(it) and not _is_refusal(it) for it in (error, *_members_of(error)))
                     or any(it.is_at_most_once for it in failed) or self._has_failed_child(chain)
@@ -44,7 +47,10 @@ class _Refusals(_AttemptFailure):
 
     def _has_failed_child(self, chain: list[BaseException]) -> bool:
         """Returns whether some exceptions have the failure of another task that ends this one, too."""
-        return bool(self._failed_tasks(chain))
+        return not all(map(self._is_refused_child, self._failed_tasks(chain)))
+
+    def _is_refused_child(self, call: str) -> bool:
+        return _EntryKind.REFUSED.entry(call) in self.history
 
     def _replayed_calls(self, chain: list[BaseException]) -> list[str]:
         """Returns the calls whose failures each try would get again."""
@@ -64,7 +70,7 @@ class _Refusals(_AttemptFailure):
     def _advice(self, chain: list[BaseException]) -> str:
         if not (replayed := self._replayed_calls(chain)):
             return ""
-        if replayed[0] not in self.flow.failures.stored and _EntryKind.REFUSED.entry(replayed[0]) not in self.history:
+        if replayed[0] not in self.flow.failures.stored and not self._is_refused_child(replayed[0]):
             return "; retry that task, or cancel this one"
         return (f"; each try replays this failure of '{replayed[0]}', so run the task again from that call, or cancel"
                 " it; to end such tasks, raise a PermanentFailure")
@@ -141,4 +147,4 @@ class _Decisions(_Refusals):
     def _has_failed_child(self, chain: list[BaseException]) -> bool:
         """Leaves out the children that the handler has detached, and those that the mesh has refused."""
         owned = {it._name for it in self.flow.steps.effects}
-        return any(it in owned and _EntryKind.REFUSED.entry(it) not in self.history for it in self._failed_tasks(chain))
+        return any(it in owned and not self._is_refused_child(it) for it in self._failed_tasks(chain))

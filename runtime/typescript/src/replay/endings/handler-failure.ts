@@ -53,9 +53,12 @@ export class HandlerFailure {
     return this.error instanceof WrongVersion || (this.flow.mismatch !== undefined && this.chain.includes(this.flow.mismatch));
   }
 
-  /** Whether a refusal by the library lets the task wait for a fix. */
+  /** Whether a refusal by the library, or that of a child by the mesh, lets the task wait for a fix. */
   get isRefused(): boolean {
-    return this.flow.host.hasFixMark && this.chain.some(isRefusal) && this.isForGood && !this.isPermanentByUser && !this.isBeyondFix;
+    const { history, host } = this.flow;
+    if (!host.hasFixMark) return false;
+    const hasRefusal = (this.chain.some(isRefusal) && this.isForGood) || this.sources.some((it) => history.has(REFUSED.of(it.entry)));
+    return hasRefusal && !this.isPermanentByUser && !this.isBeyondFix;
   }
 
   /** The calls whose failures are in the chain and in the history. */
@@ -90,11 +93,11 @@ export class HandlerFailure {
     return (this.isPermanent(this.error) && !isRefusal(this.error)) || this.chain.some((it) => this.isFinalByUser(it));
   }
 
-  /** Returns whether this is the failure of an owned child that the mesh has accepted, or of a step for which the user wants no further try. */
+  /** Returns whether this is the failure of an owned child, or of a step for which the user wants no further try. */
   private isOfDecidedCall(error: unknown): boolean {
     const failed = this.flow.failedSources.get(error);
     if (failed instanceof Step) return !isRefusal(error) && (failed.plan.namesRetries || this.isPermanent(error));
-    return failed instanceof ChildTask && failed.isOwned && !this.flow.history.has(REFUSED.of(failed.entry));
+    return failed instanceof ChildTask && failed.isOwned;
   }
 
   private isPermanent(error: unknown): boolean {

@@ -264,8 +264,8 @@ public final class Kind<P, R> {
   /**
    * Lets only a decision fail a task and undo its work: a permanent or final failure, retries that
    * you have named, a cancel or a deadline. After any other exception, a refused value or a wrong
-   * version, the task stays open, and is tried again at a slow pace. Its attached children do
-   * the same. Only for an {@link #exact} kind, from feature level 5 on.
+   * version, the task stays open, and is tried again at a slow pace. Its attached children do the
+   * same. Only for an {@link #exact} kind, from feature level 5 on.
    */
   public Kind<P, R> waitForFix() {
     return with(it -> it.waitsForFix = true);

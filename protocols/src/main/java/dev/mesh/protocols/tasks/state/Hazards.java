@@ -169,7 +169,8 @@ final class Hazards {
             it ->
                 exact.isPresent()
                     && state.has(Behaviour.TRUE_ADVICE)
-                    && Started.Child.isStoredIn(it))
+                    && Started.Child.isStoredIn(it)
+                    && !task.history().has(EntryKind.REFUSED.entry(Started.nameOf(it))))
         .limit(RepairPlanner.MAX_NAMED)
         .flatMap(it -> state.tasks.findRecord(Started.Child.of(it).id()).stream())
         .flatMap(it -> it.content().readQueueing().called().stream())

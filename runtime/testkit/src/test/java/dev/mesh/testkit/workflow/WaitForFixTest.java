@@ -141,7 +141,8 @@ class WaitForFixTest {
         "checkpoint",
         "version",
         "error",
-        "argumentInStep"
+        "argumentInStep",
+        "unwritable"
       })
   void aDefectWaits(String defect) {
     TaskHandle<String> order =
@@ -166,6 +167,16 @@ class WaitForFixTest {
                   case "argument" -> Task.of(isBad ? "no kind" : "done").kind();
                   case "argumentInStep" -> steps.step(invalidTask());
                   case "error" -> steps.step(Step.of("ship", String.class, this::error).retries(2));
+                  case "unwritable" ->
+                      steps.step(
+                          Step.resumable(
+                                  "load",
+                                  String.class,
+                                  saved -> {
+                                    saved.save(isBad ? Thread.currentThread() : 1);
+                                    return "done";
+                                  })
+                              .retries(1));
                   case "checkpoint" ->
                       steps.step(
                           Step.resumable(
@@ -291,18 +302,18 @@ class WaitForFixTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"again", "takenId", "predecessor", "ownKey"})
+  @ValueSource(strings = {"again", "takenId", "predecessor", "ownKey", "counted"})
   void aChildThatTheMeshRefusesIsNoDecision(String sort) {
     workflows.handle(PACK, (none, steps) -> "done");
     workflows.start(PACK.task(null).id("taken")).result();
     TypedTask<String> wrong =
         switch (sort) {
           case "again" -> PACK.task(null).id("own").again();
-          case "takenId" -> PACK.task(null).id("taken");
+          case "takenId", "counted" -> PACK.task(null).id("taken");
           case "predecessor" -> PACK.task(null).with(it -> it.after("nobody"));
           default -> PACK.task(null).key("k");
         };
-    deploy(ORDER, (none, steps) -> steps.run(wrong));
+    deploy(sort.equals("counted") ? ORDER.retries(1) : ORDER, (none, steps) -> steps.run(wrong));
     TaskHandle<String> order = workflows.start(ORDER.task(null).id("o").key("k"));
 
     for (int i = 0; i < 3; i++) {
@@ -312,6 +323,15 @@ class WaitForFixTest {
     assertEquals(List.of("charge"), bank);
     order.cancel();
     assertUndone(order);
+  }
+
+  @Test
+  void aRefusedGrandchildOfAnyKindIsNoDecision() {
+    Kind<Void, String> lenient = Kind.of("pack", Void.class, String.class);
+    workflows.handle(
+        lenient, (none, steps) -> steps.run(lenient.task(null).with(it -> it.after("nobody"))));
+
+    assertWaits(start((none, steps) -> steps.run(lenient.task(null))));
   }
 
   @Test

@@ -69,7 +69,17 @@ public final class Checkpoints {
   }
 
   private String jsonOf(String step, Object value) {
-    WrittenValue written = calls.values().writeOwn(value, Optional.empty());
+    WrittenValue written;
+    try {
+      written = calls.values().writeOwn(value, Optional.empty());
+    } catch (IllegalArgumentException e) {
+      throw calls.values().hasFixMark()
+          ? calls
+              .end()
+              .refuse(
+                  "step '%s' saves a checkpoint, but the mesh %s".formatted(step, e.getMessage()))
+          : e;
+    }
     Bytes json = calls.accept("the checkpoint of step '%s'".formatted(step), written);
     if (written.hasClasses()) {
       unsent.expectAdditions(EntryKind.CHECKPOINTS.entry());

@@ -62,6 +62,10 @@ public final class RunValues {
     return rules.get().isExact();
   }
 
+  boolean hasFixMark() {
+    return rules.get().fixMark().isPresent();
+  }
+
   boolean refusesLosses() {
     return rules.get().refusesLosses();
   }

@@ -8,6 +8,7 @@ import dev.mesh.task.replay.history.RunHistory;
 import dev.mesh.task.replay.history.StepWork;
 import dev.mesh.task.replay.history.StoredFailures;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Tells a decision from a defect, in a run that waits for a fix. Only a decision ends such a task.
@@ -29,14 +30,20 @@ record Decisions(RunHistory history, StoredFailures failures, StartedCalls start
     List<String> sources = failures.sourcesOf(failure);
     return started.all().stream()
         .filter(it -> sources.contains(it.name))
-        .anyMatch(
-            it -> it instanceof StepWork step ? hasEnded(step, failure) : !isRefusedChild(it.name));
+        .anyMatch(it -> !(it instanceof StepWork step) || hasEnded(step, failure));
   }
 
   private boolean hasEnded(StepWork step, Throwable failure) {
     return (step.namesRetries && !step.hasError())
         || StoredFailures.withCauses(failure)
             .anyMatch(it -> step.isPermanent(it) && !isRefusal(it));
+  }
+
+  /** Returns the refused child whose failure an exception is or has, unless that is given up. */
+  Optional<String> refusedChild(Throwable failure) {
+    return failures.sourcesOf(failure).stream()
+        .filter(it -> isRefusedChild(it) && !isGivenUp(it))
+        .findFirst();
   }
 
   private boolean isRefusedChild(String call) {

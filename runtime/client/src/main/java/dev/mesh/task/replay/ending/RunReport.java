@@ -279,8 +279,16 @@ public final class RunReport {
         || endings.get().isPermanent(failure);
   }
 
+  /** The mesh's refusal of a child counts like one of the library, except in an undo. */
+  private Optional<String> refusedChild(Throwable failure) {
+    return decisions
+        .refusedChild(failure)
+        .filter(any -> verdict == Verdict.NONE && !isPermanent(failure) && !isCalledFinal(failure));
+  }
+
   private boolean isWrongVersion(Throwable failure) {
     return failure instanceof WrongVersion
+        || refusedChild(failure).isPresent()
         || (hasFixMark()
             && decisions.isRefusal(failure)
             && !(failures.comesAgain(failure)
@@ -335,6 +343,8 @@ public final class RunReport {
     String error = errorOf(failure);
     if (!isWrongVersion && verdict == Verdict.NONE && isDefect(failure)) {
       error += replayedCall(failure).map(decisions::adviceOn).orElse("");
+    } else {
+      error += refusedChild(failure).map(decisions::adviceOn).orElse("");
     }
     endings.get().beforeFailure(failure);
     Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
