@@ -314,8 +314,9 @@ class Interpreter:
         _, _, policy, *options = self.task.kind.split("-")
         policy = node.get("policy", policy)
         name = "-".join(["judge", self.dialect_of(node), policy, *([] if policy.endswith("job") else options)])
+        taken = {"task_id": self.setup["root"]} if self.has_bug(node, "taken_id") else {}
         return self.task.child(call.name, kind(name), payload, task_headers=headers, **call.id, **self.undo(call),
-                               **dict(it for option, it in fields.items() if option in node))
+                               **taken, **dict(it for option, it in fields.items() if option in node))
 
     async def do_first(self, race):
         async def take_winner():

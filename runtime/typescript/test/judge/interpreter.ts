@@ -218,7 +218,7 @@ class Interpreter extends Witness {
       detached: node.detached,
       retries: node.retries,
       key: node.keyed && key,
-      taskId: node.own_id && call.ownId,
+      taskId: this.hasBug(node, "taken_id") ? setup.root : node.own_id && call.ownId,
       after: node.follows && [`${setup.play}p`],
       deadline: node.expires && millis(setup.deadline),
     });

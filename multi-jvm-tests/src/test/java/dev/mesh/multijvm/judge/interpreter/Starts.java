@@ -280,7 +280,7 @@ final class Starts {
             Option.EXPIRES, Json.of("deadline", frame.setup("deadline")),
             Option.RETRIES, Json.of("retries", node.number(Option.RETRIES, 0)))
         .forEach((option, field) -> fields.setAll(node.has(option) ? field : Json.of()));
-    return fields;
+    return frame.hasBug(node, Bug.TAKEN_ID) ? fields.set("id", frame.setup("root")) : fields;
   }
 
   private String kindOf(Node child) {

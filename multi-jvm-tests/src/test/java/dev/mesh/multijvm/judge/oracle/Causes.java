@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /** Looks for the drawn cause of each failure, cancel and warning. */
 record Causes(Log log) {
   static final String NEW_CHILD = "starts a new child in place of task";
+  static final String TAKEN_ID = "already has the id";
   static final String RUNS_AGAIN = "runs again, and may have its effect twice";
   static final String SKIPPED_CLEAN_UP = "clean-up has not run";
 
@@ -52,7 +53,7 @@ record Causes(Log log) {
           Map.entry("has not reached", "tells"),
           Map.entry(
               RUNS_AGAIN + "|without its checkpoint|cannot get the id|blocks its key", "rerun"),
-          Map.entry("already has the id", "rerun retried"),
+          Map.entry(TAKEN_ID, "rerun retried bug"),
           Map.entry("by its own id|so no retry runs it", "keyed own_id"),
           Map.entry("may still|lost", "timeout kill freeze"));
 

@@ -71,8 +71,19 @@ record Decisions(Log log) {
                   it -> !isCounted(run) && !isDecided(run, it) && !(mayBeGivenUp && isOfWork(it)));
       boolean isRefusal =
           Causes.BAD_CODE.matcher(task.error()).find() && run.entriesOf(Call.CHILD).isEmpty();
-      log.require(!isDefect && !isRefusal, "a task fails without a decision", task);
+      log.require(
+          !isDefect && !isRefusal && !hasFailedByRefusedChild(run, task),
+          "a task fails without a decision",
+          task);
     }
+  }
+
+  /** A task gives such a child up after a cancel or an unwind, and in an undo. */
+  private boolean hasFailedByRefusedChild(Run run, Stage.View task) {
+    return task.error().contains(Causes.TAKEN_ID)
+        && run.entriesOf(Call.CHILD).stream().allMatch(it -> it.node().hasBug(Bug.TAKEN_ID))
+        && run.entriesOf(Call.UNWIND).isEmpty()
+        && !(task.stuck() || Causes.mayBeCancelled(log, run));
   }
 
   /** The failure of a child decides, and so does that of a step with named retries or none. */

@@ -13,5 +13,7 @@ public enum Bug implements Word {
    */
   STRAY_STEP,
   /** Such a step under a new version. */
-  STRAY_VERSION
+  STRAY_VERSION,
+  /** A child asks for the id of the root, so the mesh refuses it. */
+  TAKEN_ID
 }

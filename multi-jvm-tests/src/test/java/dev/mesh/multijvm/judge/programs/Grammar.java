@@ -124,7 +124,11 @@ public final class Grammar {
    * replay.
    */
   private static boolean canBeRolledBack(Node node) {
-    if (node.hasBug(Bug.TYPO_IN_WORK) || node.is(Call.PROGRAM)) {
+    if (node.hasBug(Bug.TAKEN_ID)) {
+      return node.is(Call.CHILD)
+          && Stream.of(Option.KEYED, Option.FOLLOWS, Option.OWN_ID).noneMatch(node::has)
+          && node.path().stream().noneMatch(it -> it.is(Call.PROGRAM) && it.has(Option.KEYED));
+    } else if (node.hasBug(Bug.TYPO_IN_WORK) || node.is(Call.PROGRAM)) {
       return (node.is(Call.STEP) || node.isJob())
           && (node.hasBug(Bug.TYPO_IN_WORK) || node.hasBug(Bug.UNFIT_RESULT));
     }
