@@ -38,11 +38,10 @@ public final class Defects {
     Set<String> surplus = new LinkedHashSet<>();
     Map<String, String> renamed = new LinkedHashMap<>();
     for (HistoryEntry it : history.entries()) {
-      if (!it.name().endsWith(":1")) {
-        continue;
-      } else if (it.kind() == EntryKind.UNSEEN) {
+      boolean isFirst = it.name().endsWith(":1");
+      if (isFirst && it.kind() == EntryKind.UNSEEN) {
         surplus.addAll(repeatedFailures(seriesOf(it, history)));
-      } else if (EntryKind.START.kindOfSubject(it.name()) == EntryKind.LOST) {
+      } else if (isFirst && EntryKind.START.kindOfSubject(it.name()) == EntryKind.LOST) {
         keepFirstAndLast(seriesOf(it, history), surplus, renamed);
       }
     }
