@@ -13,7 +13,7 @@ from ._tries import _Step
 
 
 class _Refusals(_AttemptFailure):
-    """Lets a refusal of the library, or of a child by the mesh, count as a wrong version in any run with the fix mark."""
+    """Lets a refused value, call or child count as a wrong version in any run with the fix mark, exact or not."""
 
     def is_refused(self, error: BaseException) -> bool:
         chain, rules = _with_causes(error), self.flow.rules
