@@ -48,6 +48,11 @@ class WaitForFixTest {
     return "done";
   }
 
+  /** A value that JSON cannot hold. */
+  static final class Circle {
+    public final Circle self = this;
+  }
+
   private String error() {
     if (isBad) {
       throw new NoSuchMethodError("typo");
@@ -173,7 +178,7 @@ class WaitForFixTest {
                                   "load",
                                   String.class,
                                   saved -> {
-                                    saved.save(isBad ? Thread.currentThread() : 1);
+                                    saved.save(isBad ? new Circle() : 1);
                                     return "done";
                                   })
                               .retries(1));
