@@ -145,8 +145,6 @@ public record NewTask(
       throw new WireException("'after' and 'afterAny' exclude each other; send only one");
     } else if (metadata.traceparent().isEmpty() && metadata.tracestate().isPresent()) {
       throw new WireException("'tracestate' has no 'traceparent'; send both or neither");
-    } else if (id.isEmpty() && metadata.startAgain().isPresent()) {
-      throw new WireException("'startAgain' has no 'id' to start again; add one");
     }
     return new Task(
         id.orElseGet(() -> UUID.randomUUID().toString()),

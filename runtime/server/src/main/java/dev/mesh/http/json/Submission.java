@@ -54,6 +54,9 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
     Optional<String> warning = ForeignFields.removeOwn(json, tags, now);
     JsonNode payload = json.path("payload");
     Task task = NewTask.parse(json, now);
+    if (task.metadata().startAgain().isPresent() && !json.hasNonNull("id")) {
+      throw Problem.invalid("'startAgain' has no 'id' to start again; add one");
+    }
     if (json.hasNonNull("retries")
         && task.retries() == 0
         && task.timing().backoff().isEmpty()
