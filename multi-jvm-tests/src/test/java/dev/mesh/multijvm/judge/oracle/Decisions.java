@@ -57,8 +57,10 @@ record Decisions(Log log) {
   private void checkFailure(Run run, Stage.View task) {
     if (waitsForFixes(run.frame, true)) {
       // A stored failure ends a task after an unwind or a cancel, and in an undo.
+      boolean mayHaveGoneOn =
+          !run.entriesOf(Call.TRY).isEmpty() || log.words().contains(Option.SETTLED.word());
       boolean mayBeGivenUp =
-          !run.entriesOf(Call.TRY).isEmpty()
+          mayHaveGoneOn
               && (!run.entriesOf(Call.UNWIND).isEmpty()
                   || task.stuck()
                   || Causes.mayBeCancelled(log, run));
