@@ -86,6 +86,8 @@ final class States {
       for (String id : List.of("first", "second")) {
         submit("'id':'%s','kind':'s-mode','serialKey':'%s','serialMode':'%<s'".formatted(id, mode));
       }
+      // The leader ends a superseded task in an entry of its own, after it has answered.
+      awaitTask(mode + (mode.equals("debounce") ? "~first" : "~second"), it -> it.has("ended"));
       noteTask("first of " + mode, mode + "~first");
       noteTask("second of " + mode, mode + "~second");
     }
