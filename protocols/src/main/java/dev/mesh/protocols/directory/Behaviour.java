@@ -265,7 +265,11 @@ public enum Behaviour {
   /** A running child with an undo settles. Before, it ends at once if it has stored nothing. */
   SETTLED_CHILDREN(LEVEL_5),
   /** The repairs that a stuck task advises end that task. Before, some have no effect. */
-  TRUE_ADVICE(LEVEL_5);
+  TRUE_ADVICE(LEVEL_5),
+  /** A worker says how each try went. Before, the leader infers that from the entries. */
+  TRY_REPORTS(LEVEL_5),
+  /** A leader shows the workers that crash again and again. Before, it shows none. */
+  CRASH_LOOPS(LEVEL_5);
 
   private final int level;
 

@@ -153,19 +153,7 @@ final class KeyBatches {
 
   /** Returns the part of a report that is about its own task. */
   static Result withoutBatch(Result report) {
-    for (StepCommand command : report.commands()) {
-      if (isAboutBatch(command)) {
-        List<StepCommand> own = report.commands().stream().filter(it -> !isAboutBatch(it)).toList();
-        return new Result(
-            report.id(),
-            report.token(),
-            report.startedAt(),
-            report.outcome(),
-            report.output(),
-            own);
-      }
-    }
-    return report;
+    return report.without(KeyBatches::isAboutBatch);
   }
 
   /**

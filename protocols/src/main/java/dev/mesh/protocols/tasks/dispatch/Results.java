@@ -176,7 +176,7 @@ public final class Results {
   }
 
   private void decide(Result report, AfterCommit then) {
-    Result result = KeyBatches.withoutBatch(report);
+    Result result = KeyBatches.withoutBatch(report).without(it -> it.kind() == EntryKind.TRY);
     TaskRow task = accepting(result).orElse(null);
     Optional<String> missing =
         task == null

@@ -134,6 +134,8 @@ public enum EntryKind {
   CACHED("note:cached", 20, EXACT, REQUEST),
   /** Says that no retry can end otherwise than this failed attempt. */
   LAST_ATTEMPT("note:last", 0, EXACT, REQUEST),
+  /** Says how the run went for its worker, see {@link TryNote}. */
+  TRY("note:try", 1024, EXACT, REQUEST),
   /**
    * Says that nothing of an exact task works any more or is left to undo. The value is empty beside
    * a failure, and {@code cancelled} beside the empty result of a stopped task.

@@ -23,7 +23,7 @@ public final class UseOfSteps {
       EnumSet.of(EntryKind.FAILURE, EntryKind.WORKING);
 
   private static final Set<EntryKind> NEUTRAL =
-      EnumSet.of(EntryKind.STATE, EntryKind.FIX, EntryKind.DECIDED);
+      EnumSet.of(EntryKind.STATE, EntryKind.FIX, EntryKind.DECIDED, EntryKind.TRY);
 
   private UseOfSteps() {}
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * A message from a worker to the ledger's leader. Reports may be lost: results are repeated until
@@ -149,6 +150,19 @@ public record WorkerReport(
 
     public Result startedAt(long time) {
       return new Result(id, token, time, outcome, output, commands);
+    }
+
+    /** Returns the result without some of its commands. */
+    public Result without(Predicate<StepCommand> isLeftOut) {
+      return commands.stream().noneMatch(isLeftOut)
+          ? this
+          : new Result(
+              id,
+              token,
+              startedAt,
+              outcome,
+              output,
+              commands.stream().filter(isLeftOut.negate()).toList());
     }
 
     /** Returns the report of steps with its number among the reports of the run, from 1. */

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.FixMark;
 import dev.mesh.protocols.tasks.history.StepCommand.Store;
+import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.EnumSet;
 import java.util.Map;
@@ -29,7 +30,8 @@ final class EndingChecks {
           EntryKind.SEND,
           EntryKind.SETTLED,
           EntryKind.FIX,
-          EntryKind.DECIDED);
+          EntryKind.DECIDED,
+          EntryKind.TRY);
   private static final Map<EntryKind, Behaviour> OF_LEVEL_5 =
       Map.of(
           EntryKind.STANDS,
@@ -37,7 +39,9 @@ final class EndingChecks {
           EntryKind.FIX,
           Behaviour.WAITS_FOR_FIX,
           EntryKind.DECIDED,
-          Behaviour.WAITS_FOR_FIX);
+          Behaviour.WAITS_FOR_FIX,
+          EntryKind.TRY,
+          Behaviour.TRY_REPORTS);
 
   private static final Pattern REASON = Pattern.compile("(?s)cancel|return|failure .*");
   private static final Pattern NUMBER = Pattern.compile("[1-9][0-9]{0,8}");
@@ -107,6 +111,12 @@ final class EndingChecks {
           require(
               FixMark.ofNote(request.value()).isPresent(),
               "'%s' has the value '%.100s'; give it 'kind' or 'parent', and perhaps ' counted'",
+              request.name(),
+              request.value().asUtf8());
+      case TRY ->
+          require(
+              TryNote.read(request.value()).isPresent(),
+              "'%s' has the value '%.100s'; give it 'good', 'none', 'failed ERROR' or 'last ERROR'",
               request.name(),
               request.value().asUtf8());
       case SETTLED ->
