@@ -65,7 +65,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "The worker {{ $labels.subject }} rests, because it fails while others succeed."
+          summary: "The worker {{ $labels.subject }} fails while others do not, or crashes again and again."
           description: "`mesh status` has the kind and the error. Fix the worker, or stop it."
       - alert: MeshBacklog
         expr: max by (job, subject) (mesh_alert{type="backlog"})

@@ -16,6 +16,7 @@ import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What the mesh tells about agents that die, restart or are drained. */
@@ -95,6 +96,25 @@ abstract class AgentCases extends McpFixture {
     assertFalse(claim(ann).has("yours"));
     await().until(() -> claim(ann).at("/yours/0/id").asText().equals(first));
     assertFalse(claim(bob).has("yours"));
+  }
+
+  @Test
+  void anAgentThatPicksItsTasksRestsAndIsOfferedOnlyProbes() {
+    bob.call("task_claim", "id: '%s'".formatted(submit()));
+    String ready = "kinds: [%s]".formatted(kind);
+    await()
+        .until(
+            () -> {
+              JsonNode task = ann.call("task_claim", "id: '%s'".formatted(submit())).path("task");
+              ann.call(
+                  "task_complete",
+                  "id: %s, token: %s, error: no compiler"
+                      .formatted(task.get("id"), task.get("token")));
+              return ann.call("task_ready", ready).path("note").asText().contains("rests you");
+            });
+    IntStream.range(0, 20).forEach(it -> submit());
+    assertEquals(20, bob.call("task_ready", ready).path("ready").size());
+    assertTrue(ann.call("task_ready", ready).path("ready").size() < 20);
   }
 
   @Test

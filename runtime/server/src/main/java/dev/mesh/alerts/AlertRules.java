@@ -218,13 +218,26 @@ public final class AlertRules {
     return "'mesh tasks %s --status %s'".formatted(ShellWords.option("--kind", kind), status);
   }
 
-  /** Names each worker that rests and fails its probes, unless an operator has drained it. */
+  /** Names each worker that fails its probes or is in a crash loop, unless it is drained. */
   public static Alerts ofWorkers(List<WorkerView> workers) {
     return Alerts.first(
         workers.stream()
             .filter(it -> !it.isDrained())
-            .flatMap(it -> failing(it).stream())
+            .flatMap(it -> crashing(it).or(() -> failing(it)).stream())
             .toList());
+  }
+
+  private static Optional<Alert> crashing(WorkerView worker) {
+    String remedy =
+        "see the end of its log for the cause, such as too little memory; if one task causes it, cancel that task";
+    return worker.kinds().stream()
+        .filter(it -> it.health() == WorkerView.Health.CRASHING)
+        .findFirst()
+        .map(
+            it ->
+                "workers of kind '%s' start, take tasks and crash, again and again; the latest time, %s"
+                    .formatted(it.kind(), oneLine(it.lastError())))
+        .map(what -> new Alert(Alert.FAILING_WORKER, worker.id().text(), what, remedy));
   }
 
   private static Optional<Alert> failing(WorkerView worker) {
@@ -234,7 +247,7 @@ public final class AlertRules {
       return Optional.empty();
     }
     String what =
-        "%s %s rests, because it fails at kind '%s'%s while others succeed: %s"
+        "%s %s rests, because it fails at kind '%s'%s while others do not: %s"
             .formatted(
                 worker.id().isOutside() ? "worker" : "peer",
                 worker.id().text(),

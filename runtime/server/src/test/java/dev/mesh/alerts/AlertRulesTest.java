@@ -149,10 +149,12 @@ class AlertRulesTest {
         List.of(
             worker("a", WorkerView.Health.RESTING, false),
             worker("b", WorkerView.Health.FAILING, false),
-            worker("c", WorkerView.Health.FAILING, true));
+            worker("c", WorkerView.Health.FAILING, true),
+            worker("d", WorkerView.Health.CRASHING, false));
     assertEquals(
         List.of(
-            "worker w@b rests, because it fails at kind 'mail' and 1 other kind while others succeed: no disk"),
+            "worker w@b rests, because it fails at kind 'mail' and 1 other kind while others do not: no disk",
+            "workers of kind 'mail' start, take tasks and crash, again and again; the latest time, no disk"),
         AlertRules.ofWorkers(workers).listed().stream().map(Alert::what).toList());
   }
 

@@ -34,7 +34,9 @@ public record WorkerView(
     /** It has failed alone, and gets only probes. A few bad tasks can cause that for a moment. */
     RESTING,
     /** It rests, and has failed several probes, too. This deserves an alert. */
-    FAILING
+    FAILING,
+    /** It is the latest of several workers that have crashed soon after their start. Level 5. */
+    CRASHING
   }
 
   /**

@@ -5,8 +5,6 @@ import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.reputation.Reputation;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.spec.WorkerId;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -17,9 +15,6 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
   /** A program without a claim and without tasks still counts as present for so long. */
   static final long PRESENT_MILLIS = 5_000;
 
-  /** A full worker gets on with a kind if it has won such a task within this time, or two runs. */
-  private static final long GETS_ON_MILLIS = 10_000;
-
   /** Runs may take this much longer than those of the fastest worker, because tasks differ. */
   private static final double EQUALLY_FAST = 1.5;
 
@@ -28,10 +23,13 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
 
   final LedgerClock clock;
 
-  /** When the worker has last won a task of each kind. */
-  private final Map<String, Long> wonAt = new HashMap<>();
+  /** When the worker has last won a task, and when the time-outs of its tasks are over. */
+  private long wonAt;
+
+  private long mayWorkUntil;
 
   Contender(TrackRecord record, LedgerClock clock) {
+    this.wonAt = clock.steady();
     this.record = record;
     this.clock = clock;
   }
@@ -65,24 +63,27 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
   }
 
   final void won(String kind) {
-    wonAt.put(kind, clock.steady());
+    wonAt = clock.steady();
     rest(kind).ifPresent(it -> it.probe(clock.steady()));
   }
 
-  /** Returns whether the worker is worth waiting for: it has room, or keeps taking such tasks. */
-  final boolean getsOn(String kind) {
-    double span = Math.max((double) GETS_ON_MILLIS, 2 * performance(kind).runMillis().orElse(0));
-    return hasSpareSlot(kind)
-        || (wonAt.containsKey(kind) && (double) (clock.steady() - wonAt.get(kind)) < span);
+  /** Notes the end of a task's time-out by the steady clock. Until then, the worker is not hung. */
+  public final void mayWorkUntil(long end) {
+    mayWorkUntil = Math.max(mayWorkUntil, end);
+  }
+
+  private boolean hangs(String kind) {
+    long patience = SoundWorkers.patienceFor((long) performance(kind).runMillis().orElse(0));
+    return clock.steady() >= Math.max(wonAt + patience, mayWorkUntil) && !hasSpareSlot(kind);
   }
 
   final Optional<Rest> rest(String kind) {
     return record.find(kind).flatMap(KindRecord::rest);
   }
 
-  /** Returns whether the worker can stand in for one that rests. */
+  /** Returns whether the worker is one of the {@link SoundWorkers}. */
   final boolean isSound(String kind) {
-    return isPresent() && getsOn(kind) && record.find(kind).map(KindRecord::isSound).orElse(true);
+    return isPresent() && !hangs(kind) && record.find(kind).map(KindRecord::isSound).orElse(true);
   }
 
   @Override

@@ -13,10 +13,8 @@ final class FailedTries {
   /** How long a retry waits for a busy worker that is new to it. */
   private static final long WAIT_MILLIS = 2_000;
 
-  /** How long the first retry, and each later one, waits before it serves as a probe. */
-  private static final long FIRST_PROBE_MILLIS = 10_000;
-
-  private static final long LATER_PROBE_MILLIS = 60_000;
+  /** How long a retry waits before it serves as a probe. */
+  private static final long PROBE_MILLIS = 10_000;
 
   /** A task whose deadline is this near takes any worker. */
   private static final long URGENT_MILLIS = 60_000;
@@ -26,21 +24,30 @@ final class FailedTries {
   private final Set<TrackRecord> workers = new LinkedHashSet<>(2);
   private int count;
   private long token;
+  private boolean isNextTryLast;
+
+  /** The start of the worker that has crashed with the task, if one more crash fails that task. */
+  private OptionalLong crashedSince = OptionalLong.empty();
+
   private OptionalLong waitsSince = OptionalLong.empty();
 
+  private final String kind;
   private final long deadline;
 
   /** A task with a limit stands in front of the others of that limit, so it must not wait. */
   private final boolean hasLimit;
 
-  FailedTries(TaskSpec task) {
+  FailedTries(String kind, TaskSpec task) {
+    this.kind = kind;
     this.deadline = task.deadline();
     this.hasLimit = task.limit().isPresent();
   }
 
   /** Adds a failed run, and returns whether it is the first one at its worker. */
-  boolean add(Contender worker, long runToken) {
+  boolean add(Contender worker, long runToken, boolean isLastLeft) {
     count++;
+    isNextTryLast = isLastLeft;
+    crashedSince = OptionalLong.empty();
     token = runToken;
     waitsSince = OptionalLong.empty();
     boolean isFirst = workers.add(worker.record);
@@ -48,6 +55,12 @@ final class FailedTries {
       workers.remove(workers.iterator().next());
     }
     return isFirst;
+  }
+
+  /** Adds the last crash that the task survives. */
+  void addLastCrash(Contender worker, long runToken) {
+    add(worker, runToken, true);
+    crashedSince = OptionalLong.of(worker.record.since);
   }
 
   /** Returns the first worker if the task has failed at exactly two. */
@@ -59,8 +72,12 @@ final class FailedTries {
     return token == runToken;
   }
 
+  /** After a crash, a younger worker without a success may be the same one, started again. */
   boolean has(Contender worker) {
-    return workers.contains(worker.record);
+    return workers.contains(worker.record)
+        || (crashedSince.isPresent()
+            && worker.record.since > crashedSince.getAsLong()
+            && worker.performance(kind).runMillis().isEmpty());
   }
 
   /** Notes that the task is due, and has got no worker. */
@@ -68,15 +85,31 @@ final class FailedTries {
     waitsSince = OptionalLong.of(waitsSince.orElse(now));
   }
 
-  boolean mayWait(LedgerClock clock) {
-    return !hasLimit && waited(clock) < WAIT_MILLIS && deadline - clock.wall() > URGENT_MILLIS;
+  /**
+   * Returns whether the task waits for a busy worker that is new to it. After several failures, it
+   * saves its last try for such a worker while one of the others is suspect.
+   */
+  boolean mayWait(SoundWorkers untried, LedgerClock clock) {
+    boolean savesLastTry =
+        crashedSince.isPresent()
+            || (isNextTryLast
+                && count > 1
+                && workers.stream()
+                    .flatMap(it -> it.find(kind).stream())
+                    .anyMatch(KindRecord::isSuspect));
+    return !untried.isEmpty()
+        && !hasLimit
+        && waited(clock) < (savesLastTry ? untried.patienceMillis() : WAIT_MILLIS)
+        && deadline - clock.wall() > URGENT_MILLIS;
   }
 
   /**
    * Returns whether the task has waited so long that a resting worker is worth one of its retries.
    */
-  boolean mayProbe(LedgerClock clock) {
-    return waited(clock) >= (count == 1 ? FIRST_PROBE_MILLIS : LATER_PROBE_MILLIS);
+  boolean mayProbe(Rest rest, SoundWorkers sound, LedgerClock clock) {
+    return isNextTryLast
+        ? waited(clock) >= sound.patienceMillis()
+        : rest.isHealing() || waited(clock) >= PROBE_MILLIS;
   }
 
   private long waited(LedgerClock clock) {

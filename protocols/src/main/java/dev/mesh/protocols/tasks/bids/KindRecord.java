@@ -7,10 +7,11 @@ import java.util.Optional;
 /**
  * The tries of one kind at one worker. Times are by the steady clock.
  *
- * <p>A worker rests when its failures are too many to be chance, given the failures of the others.
- * The test is Page's CUSUM: it sums the evidence that this worker fails half of the tries at which
- * the others succeed. Five failures in a row are enough beside sound workers. The test also finds a
- * worker that fails only at one step of several, and finds nothing when all fail alike.
+ * <p>A worker rests when its failures are too many to be chance, given those of the {@link
+ * SoundWorkers}. The test is Page's CUSUM: it sums the evidence that this worker fails half of the
+ * tries at which the others succeed. Five failures in a row are enough beside sound workers. The
+ * test also finds a worker that fails only at one step of several, and finds nothing when all fail
+ * alike.
  */
 final class KindRecord {
   /** The logarithm of the odds at which a worker rests: 100,000 to 1. */
@@ -37,11 +38,10 @@ final class KindRecord {
   /** The time that a healed worker has to earn its reputation back. */
   private static final long HEALED_MILLIS = 600_000;
 
-  private static final int MAX_ERROR_CHARS = 200;
-
   private Performance performance = Performance.UNTRIED;
   private long triedAt;
   private long succeededAt;
+  private long goodTryBeganAt;
   private long healedUntil;
   private long tries;
   private long failures;
@@ -57,6 +57,7 @@ final class KindRecord {
     triedAt = now;
     tries++;
     succeededAt = now;
+    goodTryBeganAt = Math.max(goodTryBeganAt, now - runMillis);
     count(0);
     evidence = Math.max(0, evidence + EVIDENCE_OF_SUCCESS);
     rest.ifPresent(it -> it.tried(EVIDENCE_OF_SUCCESS, now));
@@ -76,12 +77,8 @@ final class KindRecord {
   void failed(String error, boolean isNews) {
     tries++;
     failures++;
-    lastError =
-        error.codePointCount(0, error.length()) <= MAX_ERROR_CHARS
-            ? error
-            : error.substring(0, error.offsetByCodePoints(0, MAX_ERROR_CHARS)) + "...";
+    lastError = error;
     if (isNews) {
-
       count(1);
     }
   }
@@ -106,7 +103,7 @@ final class KindRecord {
     return freshness(now) < 0.5 ? Performance.UNTRIED : performance;
   }
 
-  /** Weighs a failure against the failure rate of the other workers, and may begin a rest. */
+  /** Weighs a failure against the failure rate of the sound workers, and may begin a rest. */
   void suspect(double rateOfOthers, long now) {
     double usual = Math.max(LEAST_FAILURE_RATE, rateOfOthers);
     double more = Math.log((1 + usual) / (2 * usual));
@@ -126,6 +123,10 @@ final class KindRecord {
     return succeededAt;
   }
 
+  long goodTryBeganAt() {
+    return goodTryBeganAt;
+  }
+
   boolean hasJustHealed(long now) {
     return now < healedUntil;
   }
@@ -137,6 +138,16 @@ final class KindRecord {
   /** Returns whether the worker does well enough to stand in for one that rests. */
   boolean isSound() {
     return rest.isEmpty() && failureRate < UNSOUND_RATE && streak < UNSOUND_STREAK;
+  }
+
+  /** Returns whether the worker has failed at new tasks, and has not made up for that yet. */
+  boolean isSuspect() {
+    return evidence > 0;
+  }
+
+  /** Returns whether the worker is half way to a rest. */
+  boolean isNearRest() {
+    return evidence >= ENOUGH_EVIDENCE / 2;
   }
 
   double failureRate() {

@@ -4,10 +4,10 @@ import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -15,7 +15,11 @@ import java.util.stream.Stream;
 
 /**
  * Learns from each try: at which workers a task has failed, and which worker fails alone. A try is
- * one run of a handler. It has failed if the handler or one of its steps has.
+ * one run of a handler, and {@link TryOutcomes} says how it went.
+ *
+ * <p>There is one rule for rests: a worker rests while it fails far more often than the {@link
+ * SoundWorkers} that could take its tasks. {@link KindRecord} weighs the evidence, and {@link Rest}
+ * paces the probes.
  *
  * <p>Only the leader knows all this, so the next leader learns it again.
  */
@@ -38,16 +42,22 @@ public final class Learning {
    * Takes a report that the ledger has accepted.
    *
    * @param task the task before that report
+   * @param isNextAttemptLast whether the task has just used its last retry
    */
-  public void reported(Contender worker, TaskRow task, WorkerReport.Result report) {
+  public void reported(
+      Contender worker, TaskRow task, WorkerReport.Result report, boolean isNextAttemptLast) {
+    TryNote note = TryOutcomes.of(report, task.record(), worker.record);
     FailedTries earlier = failed.get(task.id());
     if (earlier != null && earlier.hasRun(report.token())) {
       return;
     }
-    Optional<String> error = TryOutcomes.failureIn(report);
-    if (error.isPresent()) {
-      failed(worker, task, report.token(), error.get());
-    } else if (TryOutcomes.hasGotOn(task.record(), report)) {
+    if (note.isFailure()) {
+      failed(
+          worker,
+          task,
+          report.token(),
+          isNextAttemptLast ? TryNote.failed(note.error(), true) : note);
+    } else if (note.verdict() == TryNote.Verdict.GOOD) {
       long startedAt = Math.max(report.startedAt(), task.record().award().orElseThrow().at());
       worker
           .record
@@ -74,17 +84,13 @@ public final class Learning {
             && success.outcome() == WorkerReport.Outcome.SUCCESS);
   }
 
-  private void failed(Contender worker, TaskRow task, long token, String error) {
+  private void failed(Contender worker, TaskRow task, long token, TryNote note) {
     String kind = task.kind();
     // A task that has failed elsewhere may be bad, so it is no evidence against this worker.
     boolean isFirst = !failed.containsKey(task.id());
-    boolean isNews =
-        failed.computeIfAbsent(task.id(), any -> new FailedTries(task.spec())).add(worker, token);
-    if (failed.size() > MAX_TASKS) {
-      forget(failed.keySet().iterator().next());
-    }
+    boolean isNews = triesOf(task).add(worker, token, note.verdict() == TryNote.Verdict.LAST);
     KindRecord record = worker.record.of(kind);
-    record.failed(error, isNews);
+    record.failed(note.error(), isNews);
     if (isFirst) {
       record.blame(clock.steady());
     } else if (isNews) {
@@ -100,52 +106,55 @@ public final class Learning {
       if (isEvidence) {
         compareWithOthers(worker, requirement);
       }
-      endRestsIfAllFail(kind);
+      checkRests(kind);
     }
+  }
+
+  /** Notes that a task has lost its worker, and will fail if it loses another one. */
+  void lostForLastTime(Contender worker, TaskRow task) {
+    triesOf(task).addLastCrash(worker, task.record().award().orElseThrow().token());
+  }
+
+  private FailedTries triesOf(TaskRow task) {
+    if (failed.size() >= MAX_TASKS && !failed.containsKey(task.id())) {
+      forget(failed.keySet().iterator().next());
+    }
+    return failed.computeIfAbsent(task.id(), any -> new FailedTries(task.kind(), task.spec()));
   }
 
   private void compareWithOthers(Contender worker, Requirement requirement) {
     String kind = requirement.kind();
-    List<KindRecord> others =
-        workersOf(kind)
-            .filter(
-                it ->
-                    it.record != worker.record
-                        && it.mayRun(requirement)
-                        && it.rest(kind).isEmpty()
-                        && it.getsOn(kind))
-            .map(it -> it.record.find(kind).orElseGet(KindRecord::new))
-            .toList();
-    if (others.stream().anyMatch(KindRecord::isSound)) {
-      worker.rest(kind).ifPresent(rest -> others.forEach(it -> rest.compare(it.succeededAt())));
-      worker
-          .record
-          .of(kind)
-          .suspect(
-              others.stream().mapToDouble(KindRecord::failureRate).average().orElseThrow(),
-              clock.steady());
+    SoundWorkers others =
+        SoundWorkers.among(
+            workersOf(kind).filter(it -> it.record != worker.record && it.mayRun(requirement)),
+            kind);
+    if (!others.isEmpty()) {
+      worker.record.of(kind).suspect(others.failureRate(), clock.steady());
     }
   }
 
   private Stream<Contender> workersOf(String kind) {
-    return workers
-        .get()
-        .filter(it -> it.kinds().contains(kind) && it.isPresent() && !it.isDraining(kind));
+    return workers.get().filter(it -> it.kinds().contains(kind) && !it.isDraining(kind));
   }
 
-  /** Ends the rests for which no sound worker stands in any more. */
+  /** Adapts the rests to the sound workers, and ends those for which none stands in any more. */
   void checkRests() {
     workers
         .get()
         .flatMap(worker -> worker.record.kinds().stream().filter(it -> worker.rest(it).isPresent()))
         .distinct()
         .toList()
-        .forEach(this::endRestsIfAllFail);
+        .forEach(this::checkRests);
   }
 
-  private void endRestsIfAllFail(String kind) {
-    if (workersOf(kind).noneMatch(it -> it.isSound(kind))) {
+  private void checkRests(String kind) {
+    SoundWorkers sound = SoundWorkers.among(workersOf(kind), kind);
+    if (sound.isEmpty()) {
       workers.get().forEach(it -> it.record.find(kind).ifPresent(KindRecord::endRest));
+    } else {
+      workers
+          .get()
+          .forEach(it -> it.rest(kind).ifPresent(rest -> rest.compare(sound, clock.steady())));
     }
   }
 

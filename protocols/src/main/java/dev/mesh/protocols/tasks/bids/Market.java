@@ -125,6 +125,29 @@ public final class Market {
     return !isByHash() && any(field(id), it -> it != holder && it.hasFreeSlot(kind));
   }
 
+  /**
+   * Returns whether the rules for rests and retries would give a task to a program, if that program
+   * asked for one now.
+   */
+  boolean wouldGive(Contender program, String id) {
+    if (isByHash()) {
+      return true;
+    }
+    learning.holdsOut(id);
+    Optional<FailedTries> failures = learning.failuresOf(id);
+    if (restOf(program).isPresent()) {
+      return isProbeDue(program, failures);
+    }
+    List<Candidate<Contender>> working =
+        hasRests() ? only(all, it -> it.rest(kind).isEmpty()) : all;
+    return failures.filter(it -> it.has(program) && !awaited(working, it).isEmpty()).isEmpty();
+  }
+
+  /** Returns the rest of a worker, if a sound one stands in for it in this market. */
+  Optional<Rest> restOf(Contender worker) {
+    return worker.rest(kind).filter(any -> !isByHash() && any(all, it -> it.isSound(kind)));
+  }
+
   // ---- the rules
 
   private List<Candidate<Contender>> field(String id) {
@@ -136,14 +159,15 @@ public final class Market {
     Optional<FailedTries> failures = learning.failuresOf(id);
     List<Candidate<Contender>> field = withoutResting(failures);
     if (failures.isPresent()) {
-      field = withoutFailed(field, failures.get());
+      List<Candidate<Contender>> awaited = awaited(field, failures.get());
+      field = awaited.isEmpty() ? field : awaited;
     }
     return withoutWorseThanExpected(withoutHot(field));
   }
 
   /** A retry may be the last one of its task, so it is a probe only if no other worker is free. */
   private List<Candidate<Contender>> withoutResting(Optional<FailedTries> failures) {
-    if (!any(all, it -> it.rest(kind).isPresent()) || !any(all, it -> it.isSound(kind))) {
+    if (!hasRests()) {
       return all;
     }
     List<Candidate<Contender>> working = only(all, it -> it.rest(kind).isEmpty());
@@ -160,25 +184,34 @@ public final class Market {
     return probes.isEmpty() ? working : probes;
   }
 
+  private boolean hasRests() {
+    return any(all, it -> it.rest(kind).isPresent()) && any(all, it -> it.isSound(kind));
+  }
+
+  private SoundWorkers soundAmong(List<Candidate<Contender>> field) {
+    return SoundWorkers.among(field.stream().map(Candidate::bidder), kind);
+  }
+
   private boolean isProbeDue(Contender worker, Optional<FailedTries> failures) {
     return worker
         .rest(kind)
-        .filter(it -> it.isProbeDue(clock.steady()))
+        .filter(it -> it.dueProbes(clock.steady()) > 0)
         .filter(
             it ->
                 failures.isEmpty()
                     || (it.isProbeLeftOver(clock.steady())
-                        && (it.isHealing() || failures.get().mayProbe(clock))))
+                        && failures.get().mayProbe(it, soundAmong(all), clock)))
         .isPresent();
   }
 
-  private List<Candidate<Contender>> withoutFailed(
+  /** Returns the workers that are new to a task; empty if the task does not wait for them. */
+  private List<Candidate<Contender>> awaited(
       List<Candidate<Contender>> field, FailedTries failures) {
     List<Candidate<Contender>> untried =
         only(field, it -> !failures.has(it) && it.wasActiveWithin(RETRY_SILENCE_MILLIS));
-    return any(untried, it -> isAvailable(it) || (it.getsOn(kind) && failures.mayWait(clock)))
+    return any(untried, this::isAvailable) || failures.mayWait(soundAmong(untried), clock)
         ? untried
-        : field;
+        : List.of();
   }
 
   private List<Candidate<Contender>> withoutHot(List<Candidate<Contender>> field) {

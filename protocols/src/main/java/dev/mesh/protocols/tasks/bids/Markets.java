@@ -11,12 +11,16 @@ import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** All workers that a leader knows, and the {@link Market} for each requirement. */
@@ -34,6 +38,7 @@ public final class Markets {
   private final WorkerAccounts peers;
   private final ProgramBids programs;
   private final Learning learning;
+  private final CrashLoops crashLoops;
   private final RecentAuctions recent = new RecentAuctions();
   private long turns;
 
@@ -44,6 +49,7 @@ public final class Markets {
     this.peers = new WorkerAccounts(ring, clock, () -> ++turns);
     this.programs = new ProgramBids(books.state(), clock, () -> ++turns, this::update);
     this.learning = new Learning(books, this::workers);
+    this.crashLoops = new CrashLoops(clock);
   }
 
   public WorkerAccounts peers() {
@@ -56,6 +62,21 @@ public final class Markets {
 
   public Learning learning() {
     return learning;
+  }
+
+  CrashLoops crashLoops() {
+    return crashLoops;
+  }
+
+  /**
+   * Notes that the worker of a held task is lost.
+   *
+   * @param isNextLossLast whether the task will fail if it loses another worker
+   */
+  public void lost(TaskRow task, String why, boolean isNextLossLast) {
+    Optional<Contender> worker = holderOf(task.record());
+    worker.ifPresent(it -> crashLoops.lost(it, task.record(), why));
+    worker.filter(any -> isNextLossLast).ifPresent(it -> learning.lostForLastTime(it, task));
   }
 
   Stream<Contender> workers() {
@@ -109,6 +130,38 @@ public final class Markets {
   /** Notes an award without an auction. */
   public void assigned(String id) {
     recent.add(id, List.of());
+  }
+
+  /** Notes that a program has got a task by its id. That is a probe if the program rests. */
+  public void picked(String id, String kind, ProgramBid program) {
+    assigned(id);
+    program.won(kind);
+  }
+
+  /**
+   * Returns those of some due tasks that a program would get with claims, in their order. A program
+   * that looks for work is present, like one that claims.
+   */
+  public List<Place> offeredTo(String session, Set<String> kinds, List<Place> due) {
+    List<ProgramBid> bids = programs.ofSession(session);
+    bids.stream().filter(it -> !Collections.disjoint(it.kinds(), kinds)).forEach(ProgramBid::look);
+    if (bids.isEmpty()) {
+      return due;
+    }
+    ProgramBid program = bids.get(0);
+    Map<Rest, Integer> probes = new HashMap<>();
+    List<Place> offered = new ArrayList<>();
+    for (Place task : program.isDrained() ? List.<Place>of() : due) {
+      Market market = of(task.line().requirement());
+      if (market.wouldGive(program, task.position().id())
+          && market
+              .restOf(program)
+              .map(it -> probes.merge(it, 1, Integer::sum) <= it.dueProbes(clock.steady()))
+              .orElse(true)) {
+        offered.add(task);
+      }
+    }
+    return offered;
   }
 
   /** Returns the present bids for a task if it waits, and otherwise those of its latest award. */

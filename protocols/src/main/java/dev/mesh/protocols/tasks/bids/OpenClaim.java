@@ -38,8 +38,13 @@ public final class OpenClaim {
     return claim.wanted().max() == 0;
   }
 
+  /** Returns whether the claim names its task, and so takes part in no auction. */
+  public boolean isById() {
+    return claim.wanted().task().isPresent();
+  }
+
   boolean hasRoom() {
-    return uncommitted < claim.wanted().max() && bytes < MAX_ANSWER_BYTES;
+    return !isById() && uncommitted < claim.wanted().max() && bytes < MAX_ANSWER_BYTES;
   }
 
   /** Returns the number of awards that are not committed yet. */

@@ -76,24 +76,31 @@ public final class ProgramBid extends Contender {
 
   /** Lets a claim take part in auctions. */
   public void add(OpenClaim claim) {
-    if (isIdle()
-        && (silentMillis() >= pauseMillis / 2 || clock.steady() - pausedAt > Minute.MILLIS)) {
-      pauseMillis = silentMillis();
-      pausedAt = clock.steady();
-    }
+    look();
     claims.add(claim);
-    hasLeft = false;
     if (!claim.isWatch()) {
       inferredSlots = held;
       claims.forEach(it -> inferredSlots += it.claim.wanted().max());
     }
   }
 
+  /** Notes that the program looks for work. */
+  void look() {
+    if (isIdle()
+        && (silentMillis() >= pauseMillis / 2 || clock.steady() - pausedAt > Minute.MILLIS)) {
+      pauseMillis = silentMillis();
+      pausedAt = clock.steady();
+    }
+    activeAt = clock.steady();
+    hasLeft = false;
+  }
+
   /** Takes a claim out of the auctions. */
   public void remove(OpenClaim claim) {
     claims.remove(claim);
     activeAt = clock.steady();
-    boolean hasMoreRoom = claim.uncommitted() > 0 && held + claim.uncommitted() < slots();
+    boolean hasMoreRoom =
+        claim.uncommitted() > 0 && !claim.isById() && held + claim.uncommitted() < slots();
     expectedUntil = hasMoreRoom ? activeAt + RETURN_MILLIS : 0;
   }
 
@@ -124,7 +131,7 @@ public final class ProgramBid extends Contender {
 
   /** Returns the oldest claim that only watches. */
   public Optional<OpenClaim> watch() {
-    return first(OpenClaim::isWatch);
+    return first(it -> it.isWatch() && !it.isById());
   }
 
   private Optional<OpenClaim> first(Predicate<OpenClaim> test) {

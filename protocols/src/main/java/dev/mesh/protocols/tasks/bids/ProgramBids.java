@@ -1,6 +1,8 @@
 package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.placement.WantedCapability;
 import dev.mesh.protocols.tasks.activity.Minute;
 import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
@@ -36,9 +38,7 @@ public final class ProgramBids {
    */
   private static final int MAX_IDLE = 1_000;
 
-  /**
-   * The offer of a program that only takes tasks by their ids, or has not asked this leader yet.
-   */
+  /** The offer of a program that has not asked this leader for any known task yet. */
   private static final WorkerCall.Wanted NOTHING =
       new WorkerCall.Wanted(Set.of(), Set.of(), Optional.empty(), 0);
 
@@ -87,26 +87,40 @@ public final class ProgramBids {
 
   /** Adds a claim to the bid of its program. */
   public OpenClaim open(PeerId caller, WorkerCall.Claim claim, WorkerCall.Load load, long until) {
-    WorkerCall.Wanted wanted = claim.wanted();
     WorkerId id =
         new WorkerId(
             claim.worker().peer(),
             0,
             claim.ownsSession() ? Optional.empty() : claim.worker().session());
-    ProgramBid bid =
-        bidOf(
-            id,
-            wanted.task().isPresent()
-                ? NOTHING
-                : new WorkerCall.Wanted(
-                    wanted.kinds(), wanted.capabilities(), Optional.empty(), 0));
+    ProgramBid bid = bidOf(id, offerOf(claim.wanted()));
     identify(id, claim, load);
     OpenClaim open = new OpenClaim(caller, claim, bid, until, turns.getAsLong());
-    if (bid.update(load) && id.session().isPresent() && !isPartOfFullPool(id, bid)) {
+    if (!open.isById()
+        && bid.update(load)
+        && id.session().isPresent()
+        && !isPartOfFullPool(id, bid)) {
       bid.record.noteSlots(bid.kinds(), load.slots());
     }
     bid.add(open);
     return open;
+  }
+
+  /** A claim by id shows that the program takes such tasks, whatever else the claim says. */
+  private WorkerCall.Wanted offerOf(WorkerCall.Wanted wanted) {
+    if (wanted.task().isEmpty()) {
+      return new WorkerCall.Wanted(wanted.kinds(), wanted.capabilities(), Optional.empty(), 0);
+    }
+    Optional<Requirement> task =
+        state.findBrief(wanted.task().get()).map(it -> Requirement.fromBytes(it.requirement()));
+    if (task.isEmpty()) {
+      return NOTHING;
+    }
+    Set<String> capabilities = new HashSet<>(wanted.capabilities());
+    task.get().capabilities().stream()
+        .flatMap(it -> WantedCapability.parse(it).stream())
+        .filter(it -> it.level() != WantedCapability.Level.PREFERRED)
+        .forEach(it -> capabilities.add(it.name()));
+    return new WorkerCall.Wanted(Set.of(task.get().kind()), capabilities, Optional.empty(), 0);
   }
 
   /** A full program may ask for some of its kinds, to end a deadlock. */
@@ -130,7 +144,7 @@ public final class ProgramBids {
           load.instance().isEmpty()
               ? WorkerName.of(id.peer(), id.session(), true)
               : new WorkerName(id.peer().value(), load.instance(), true);
-      program.record = records.computeIfAbsent(name, TrackRecord::new);
+      program.record = recordOf(name);
       program.bids.values().forEach(it -> it.record = program.record);
       onChange.run();
     }
@@ -138,7 +152,11 @@ public final class ProgramBids {
 
   private ProgramBid bidOf(WorkerId id, WorkerCall.Wanted offer) {
     Program program =
-        programs.computeIfAbsent(id, any -> new Program(recordOf(id.peer()), clock.steady()));
+        programs.computeIfAbsent(
+            id,
+            any ->
+                new Program(
+                    recordOf(WorkerName.of(id.peer(), Optional.empty(), true)), clock.steady()));
     if (!program.bids.containsKey(offer)) {
       program.bids.put(offer, new ProgramBid(id, offer, program.record, state.drains(), clock));
       onChange.run();
@@ -146,8 +164,8 @@ public final class ProgramBids {
     return program.bids.get(offer);
   }
 
-  private TrackRecord recordOf(PeerId name) {
-    return records.computeIfAbsent(WorkerName.of(name, Optional.empty(), true), TrackRecord::new);
+  private TrackRecord recordOf(WorkerName name) {
+    return records.computeIfAbsent(name, any -> new TrackRecord(name, clock.steady()));
   }
 
   /** Notes a committed award. */
@@ -183,6 +201,13 @@ public final class ProgramBids {
   public Collection<ProgramBid> of(WorkerId worker) {
     Program program = programs.get(new WorkerId(worker.peer(), 0, worker.session()));
     return program == null ? List.of() : program.bids.values();
+  }
+
+  List<ProgramBid> ofSession(String session) {
+    return programs.entrySet().stream()
+        .filter(it -> it.getKey().session().filter(session::equals).isPresent())
+        .flatMap(it -> it.getValue().bids.values().stream())
+        .toList();
   }
 
   /** Returns whether a kind of this program has room or not, whatever its other kinds do. */

@@ -12,6 +12,13 @@ final class TrackRecord {
   private static final int MAX_KINDS = 2_000;
 
   final WorkerName name;
+
+  /** When the leader has first heard from the worker, by the steady clock. */
+  final long since;
+
+  /** Whether the worker says how its tries go. */
+  boolean tellsTries;
+
   private final Map<String, KindRecord> kinds = new LinkedHashMap<>();
 
   /**
@@ -20,8 +27,9 @@ final class TrackRecord {
    */
   private final Map<String, Integer> ownSlots = new LinkedHashMap<>();
 
-  TrackRecord(WorkerName name) {
+  TrackRecord(WorkerName name, long since) {
     this.name = name;
+    this.since = since;
   }
 
   Optional<KindRecord> find(String kind) {

@@ -4,6 +4,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import java.util.List;
@@ -20,38 +21,50 @@ final class TryOutcomes {
   private TryOutcomes() {}
 
   /**
-   * Returns the error of a failed handler or step. A handler's permanent failure and the failure of
-   * a child do not count, since they would happen at any worker.
+   * Returns the worker's own note if the report has one. The entries count only for a worker that
+   * has never sent such a note.
+   *
+   * @param before the task before the report
    */
-  static Optional<String> failureIn(WorkerReport.Result report) {
-    boolean mayEndOtherwise = true;
+  static TryNote of(WorkerReport.Result report, TaskRecord before, TrackRecord worker) {
+    Optional<TryNote> told = TryNote.findIn(report.commands());
+    worker.tellsTries |= told.isPresent();
+    return told.or(() -> worker.tellsTries ? Optional.empty() : inferred(report, before))
+        .orElseGet(() -> ofOutcome(report));
+  }
+
+  /** A permanent failure does not count, since it would happen at any worker. */
+  private static TryNote ofOutcome(WorkerReport.Result report) {
+    return switch (report.outcome()) {
+      case SUCCESS, CONTINUED -> TryNote.GOOD;
+      case FAILURE -> TryNote.failed(report.output().asUtf8(), false);
+      case STEP, SUSPENDED, PERMANENT_FAILURE, WRONG_VERSION -> TryNote.NONE;
+    };
+  }
+
+  private static Optional<TryNote> inferred(WorkerReport.Result report, TaskRecord before) {
+    boolean isLastWord = false;
     for (StepCommand command : report.commands()) {
       if (command instanceof StepCommand.StartTimer it && it.kind() == EntryKind.RETRY) {
-        return Optional.of(it.note());
+        return Optional.of(TryNote.failed(it.note(), false));
       } else if (command instanceof StepCommand.Store it
           && EntryKind.FAILED.kindOfSubject(it.name()) == EntryKind.STEP) {
         Matcher message = MESSAGE.matcher(it.value().asUtf8());
-        return Optional.of(
+        String error =
             "step '%s' has failed%s"
                 .formatted(
                     EntryKind.FAILED.subjectOf(it.name()),
-                    message.lookingAt() ? ": " + message.group(1) : ""));
+                    message.lookingAt() ? ": " + message.group(1) : "");
+        return Optional.of(TryNote.failed(error, false));
       }
-      mayEndOtherwise &= !EntryKind.LAST_ATTEMPT.matches(command.name());
+      isLastWord |= EntryKind.LAST_ATTEMPT.matches(command.name());
     }
-    return report.outcome() == WorkerReport.Outcome.FAILURE && mayEndOtherwise
-        ? Optional.of(report.output().asUtf8())
-        : Optional.empty();
-  }
-
-  /** Returns whether a run has ended with a result, or waits after it has completed a step. */
-  static boolean hasGotOn(TaskRecord before, WorkerReport.Result report) {
-    return switch (report.outcome()) {
-      case SUCCESS, CONTINUED -> true;
-      case SUSPENDED ->
-          hasStoredStep(before) || report.commands().stream().anyMatch(it -> isStep(it.name()));
-      case STEP, FAILURE, PERMANENT_FAILURE, WRONG_VERSION -> false;
-    };
+    if (report.outcome() == WorkerReport.Outcome.SUSPENDED
+        && (hasStoredStep(before)
+            || report.commands().stream().anyMatch(it -> isStep(it.name())))) {
+      return Optional.of(TryNote.GOOD);
+    }
+    return isLastWord ? Optional.of(TryNote.NONE) : Optional.empty();
   }
 
   private static boolean isStep(String entry) {

@@ -65,7 +65,8 @@ public final class WorkerAccount extends Contender {
   private boolean needsReport;
 
   public WorkerAccount(WorkerId id, StandingBid bid, LedgerClock clock, LongSupplier turns) {
-    super(new TrackRecord(WorkerName.of(id.peer(), Optional.empty(), false)), clock);
+    super(
+        new TrackRecord(WorkerName.of(id.peer(), Optional.empty(), false), clock.steady()), clock);
     this.turns = turns;
     this.id = id;
     this.bid = bid;

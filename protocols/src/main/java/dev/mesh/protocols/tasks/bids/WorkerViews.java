@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.activity.Demand;
@@ -70,6 +71,9 @@ public final class WorkerViews {
   public Answer.Workers answer(WorkerCall.GetWorkers call) {
     markets.tidy();
     List<WorkerView> workers = workers();
+    if (state.has(Behaviour.CRASH_LOOPS)) {
+      workers.addAll(markets.crashLoops().views());
+    }
     List<Demand> demands = demands();
     workers.sort(
         Comparator.comparing(

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Lists the tasks that a claim could get, and those that a session holds. */
 record ReadyLists(LedgerState state, TaskQueue queue) {
@@ -23,8 +24,14 @@ record ReadyLists(LedgerState state, TaskQueue queue) {
       Comparator.<Place>comparingInt(it -> -it.line().priority()).thenComparing(Place.BY_RANK);
 
   Answer.Ready listReady(WorkerCall.ListReady call) {
+    Predicate<Requirement> isWanted = requirement -> isFor(call, requirement);
+    List<Place> due =
+        call.session()
+            .filter(any -> call.capabilities().isPresent())
+            .map(it -> queue.dueFor(it, call.kinds(), isWanted, call.limit()))
+            .orElseGet(() -> queue.due(isWanted, call.limit()));
     List<Answer.Preview> ready =
-        queue.due(requirement -> isFor(call, requirement), call.limit()).stream()
+        due.stream()
             .sorted(call.capabilities().isPresent() ? Place.BY_RANK : BY_PRIORITY)
             .limit(call.limit())
             .map(it -> preview(state.openTask(it.position().id()).orElseThrow()))

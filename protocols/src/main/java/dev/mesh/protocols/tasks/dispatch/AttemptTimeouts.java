@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.dispatch;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.bids.Markets;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
@@ -29,9 +30,11 @@ public final class AttemptTimeouts {
 
   private final LedgerClock clock;
   private final LedgerState state;
+  private final Markets markets;
   private final Map<String, Watched> runs = new HashMap<>();
 
-  AttemptTimeouts(Books books) {
+  AttemptTimeouts(Books books, Markets markets) {
+    this.markets = markets;
     this.clock = books.clock();
     this.state = books.state();
   }
@@ -45,6 +48,7 @@ public final class AttemptTimeouts {
       long left = timeout - Math.max(0, clock.wall() - startedAt);
       Watched run = new Watched(token, startedAt, clock.steady() + left);
       runs.merge(id, run, (known, next) -> known.token() == token ? known : next);
+      markets.holderOf(task.record()).ifPresent(it -> it.mayWorkUntil(run.end()));
     }
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.dispatch;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.bids.Markets;
 import dev.mesh.protocols.tasks.bids.WorkerAccount;
 import dev.mesh.protocols.tasks.bids.WorkerAccounts;
 import dev.mesh.protocols.tasks.bids.WorkerLiveness;
@@ -73,6 +74,7 @@ public final class Awards {
   private final LedgerClock clock;
   private final Drafts drafts;
   private final Endings endings;
+  private final Markets markets;
   private final WorkerAccounts workers;
   private final AttemptTimeouts timeouts;
   private final LedgerState state;
@@ -82,11 +84,12 @@ public final class Awards {
   private final Map<String, LastReport> lastReports = new HashMap<>();
   private final Map<PeerId, Long> awaySince = new HashMap<>();
 
-  Awards(Books books, TaskQueue queue, WorkerAccounts workers, AttemptTimeouts timeouts) {
+  Awards(Books books, TaskQueue queue, Markets markets, AttemptTimeouts timeouts) {
     this.clock = books.clock();
     this.drafts = books.drafts();
     this.endings = books.endings();
-    this.workers = workers;
+    this.markets = markets;
+    this.workers = markets.peers();
     this.timeouts = timeouts;
     this.state = books.state();
     this.queue = queue;
@@ -309,11 +312,12 @@ public final class Awards {
    * fails after {@value #MAX_LOSSES} lost workers.
    */
   private void lose(TaskRecord task, boolean ran, String why) {
+    TaskRow held = state.heldTask(task.id()).orElseThrow();
+    markets.lost(held, why, ran && task.tries().losses() + 2 == MAX_LOSSES);
     long token = task.award().orElseThrow().token();
     if (ran && task.tries().losses() + 1 >= MAX_LOSSES) {
       String error =
           "%s workers were lost while they ran the task; the latest: %s".formatted(MAX_LOSSES, why);
-      TaskRow held = state.heldTask(task.id()).orElseThrow();
       if (FixPolicy.covers(held, List.of())) {
         Drafts.Draft draft = drafts.latestToRewrite(held, 0);
         draft.entry.add(

@@ -22,7 +22,6 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,9 +51,6 @@ public final class Claims {
 
   /** The sessions that were opened for a single claim, and have received tasks from this leader. */
   private final Set<String> ownSessions = new HashSet<>();
-
-  /** When a program has last asked for a task of each kind by its id. */
-  private final Map<String, Long> askedById = new HashMap<>();
 
   Claims(Books books, Markets markets, WorkerCaches caches, KeyBatches batches) {
     this.state = books.state();
@@ -130,7 +126,7 @@ public final class Claims {
   List<OpenClaim> byId() {
     List<OpenClaim> claims = new ArrayList<>();
     for (OpenClaim it : open.values()) {
-      if (it.claim.wanted().task().isPresent() && it.uncommitted() == 0) {
+      if (it.isById() && it.uncommitted() == 0) {
         claims.add(it);
       }
     }
@@ -163,8 +159,7 @@ public final class Claims {
     served.clear();
     List<OpenClaim> over = new ArrayList<>();
     for (OpenClaim it : open.values()) {
-      if (it.uncommitted() == 0
-          && (it.until <= clock.steady() || it.claim.wanted().task().isPresent())) {
+      if (it.uncommitted() == 0 && (it.until <= clock.steady() || it.isById())) {
         over.add(it);
       }
     }
@@ -192,15 +187,6 @@ public final class Claims {
 
   private void answer(OpenClaim it, List<AwardedTask> tasks) {
     open.remove(it.claim.worker());
-    it.claim
-        .wanted()
-        .task()
-        .flatMap(state::findBrief)
-        .ifPresent(
-            task -> {
-              askedById.values().removeIf(at -> clock.steady() - at > Minute.MILLIS);
-              askedById.put(task.kind(), clock.steady());
-            });
     answers.send(it.caller, new Answer.Claimed(it.claim.number(), bounded(tasks)));
   }
 
@@ -239,14 +225,13 @@ public final class Claims {
   }
 
   private boolean isWanted(String kind) {
-    return (askedById.containsKey(kind) && clock.steady() - askedById.get(kind) <= Minute.MILLIS)
-        || programs
-            .all()
-            .anyMatch(
-                it ->
-                    it.kinds().contains(kind)
-                        && it.silentMillis() <= Minute.MILLIS
-                        && !it.isDraining(kind));
+    return programs
+        .all()
+        .anyMatch(
+            it ->
+                it.kinds().contains(kind)
+                    && it.silentMillis() <= Minute.MILLIS
+                    && !it.isDraining(kind));
   }
 
   /**

@@ -48,10 +48,10 @@ public record Dispatch(
               }
             });
     KeyBatches batches = new KeyBatches(books);
-    AttemptTimeouts timeouts = new AttemptTimeouts(books);
+    AttemptTimeouts timeouts = new AttemptTimeouts(books, markets);
     Claims claims = new Claims(books, markets, caches, batches);
     TaskQueue queue = new TaskQueue(books, markets, claims, caches, batches, timeouts);
-    Awards awards = new Awards(books, queue, markets.peers(), timeouts);
+    Awards awards = new Awards(books, queue, markets, timeouts);
     Results results = new Results(books, markets, queue, batches, random);
     return new Dispatch(
         markets,

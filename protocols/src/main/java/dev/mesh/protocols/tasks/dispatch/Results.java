@@ -201,9 +201,9 @@ public final class Results {
         || refusesEnding(task, result, then)) {
       return;
     } else if (result.commands().isEmpty()) {
-      conclude(task, result, learning(task, result, then));
+      conclude(task, result, learning(task, report, then));
     } else {
-      writeWithCommands(task, result, learning(task, result, then));
+      writeWithCommands(task, result, learning(task, report, then));
     }
     if (task != null && result.outcome() != Outcome.STEP) {
       lastWaits.release(result.id());
@@ -309,7 +309,9 @@ public final class Results {
     Optional<Contender> worker = markets.holderOf(task.record());
     return verdict -> {
       if (verdict == Verdict.DONE && worker.isPresent()) {
-        markets.learning().reported(worker.get(), task, result);
+        markets
+            .learning()
+            .reported(worker.get(), task, result, Retries.usesLastRetry(task, result));
       }
       then.run(verdict);
     };

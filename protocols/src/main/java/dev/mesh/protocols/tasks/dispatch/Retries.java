@@ -38,6 +38,13 @@ final class Retries {
         .or(() -> task.record().history().find(kind).map(HistoryEntry::result));
   }
 
+  /** Returns whether a task runs exactly once more after the failure in this result. */
+  static boolean usesLastRetry(TaskRow task, Result result) {
+    return isRetried(task, result)
+        && task.record().tries().failures() + 1 == attemptsOf(task, result.commands()).retries()
+        && FixPolicy.defectIn(task, result).isEmpty();
+  }
+
   /** Returns whether a task runs again after the failure in this result. */
   static boolean isRetried(TaskRow task, Result result) {
     return result.outcome() == Outcome.FAILURE

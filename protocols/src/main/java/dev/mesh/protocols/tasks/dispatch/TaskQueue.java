@@ -298,7 +298,7 @@ public final class TaskQueue {
         && !open.isWatch()
         && !markets.programs().isDrainedAndEmpty(open.bid)) {
       Position task = place.get().position();
-      markets.assigned(task.id());
+      markets.picked(task.id(), Requirement.kindOf(place.get().line().requirement()), open.bid);
       award(
           task,
           claims.pledge(open, winners.bytesFor(open.bid, task)),
@@ -409,6 +409,19 @@ public final class TaskQueue {
           return isWanted.test(requirement) && !pauses.isPaused(requirement.kind());
         },
         limit);
+  }
+
+  /**
+   * Returns the first tasks that the claims of a session would get, in their order.
+   *
+   * @param kinds the kinds that the session looks for
+   */
+  public List<Place> dueFor(
+      String session, Set<String> kinds, Predicate<Requirement> isWanted, int limit) {
+    return markets.offeredTo(
+        session,
+        kinds,
+        due(isWanted, limit + MAX_PASSED_OVER).stream().sorted(Place.BY_RANK).toList());
   }
 
   /** Returns the view of a task without a worker, with the reason why it waits. */

@@ -6,11 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.simulation.Seeds;
 import dev.mesh.protocols.tasks.activity.WorkerView;
-import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.WorkerCall;
 import java.util.Collections;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +25,7 @@ class AuctionSimulationTest {
   @Test
   void routesAroundTrouble() {
     Seeds.run(
-        Day.Trouble.values().length,
+        Day.OF_STREAMS.size(),
         seed -> {
           SeededRandom draws = new SeededRandom(seed);
           play(Day.draw(seed, draws), draws);
@@ -40,9 +39,11 @@ class AuctionSimulationTest {
     play(
         new Day(
             Day.Trouble.BROKEN,
+            1,
             Collections.nCopies(3, Day.Sort.LIBRARY),
             1,
             200,
+            Day.Handler.STEPS,
             true,
             0,
             false,
@@ -57,38 +58,25 @@ class AuctionSimulationTest {
     ledgers = new Ledgers(day, draws);
     jobs = new Jobs(day, ledgers, draws);
     alerts.clear();
-    for (int worker = 0; worker < day.sorts().size(); worker++) {
-      if (day.sorts().get(worker) == Day.Sort.PEER) {
-        new PeerWorker(worker, day, ledgers, jobs).tick();
-      } else {
-        new ProgramWorker(worker, day, ledgers, jobs).ask();
-      }
-    }
+    ledgers.start(day, jobs);
     for (long left = Day.END / 1_000 * Day.TASKS_PER_SECOND; left > 0; left--) {
       ledgers.events.after(draws.between(100, Day.END), jobs::submit);
     }
     long end = Day.END + 20_000;
     LongStream.range(0, end / 100).forEach(it -> ledgers.events.after(100 * it, ledgers::tick));
-    LongStream.range(0, end / 1_000).forEach(it -> ledgers.events.after(1_000 * it, this::look));
+    LongStream.range(0, end / 1_000)
+        .forEach(it -> ledgers.events.after(1_000 * it, () -> ledgers.look(this::check)));
     if (day.hasElection()) {
       ledgers.events.after(Day.TROUBLE_BEGINS + draws.below(5_000), ledgers::elect);
     }
     ledgers.events.run(end, () -> false);
   }
 
-  private void look() {
-    for (int ledger = 0; ledger < day.ledgers(); ledger++) {
-      ledgers.call(
-          ledger,
-          WorkerCall.GetWorkers::new,
-          it -> ((Answer.Workers) it).workers().forEach(this::check));
-    }
-  }
-
   private void check(WorkerView worker) {
     long now = ledgers.events.now();
     boolean mayFail =
-        worker.capabilities().contains("number0")
+        IntStream.range(0, day.troubled())
+                .anyMatch(it -> worker.capabilities().contains("number" + it))
             && now < Day.END
             && (day.trouble() == Day.Trouble.BROKEN || day.trouble() == Day.Trouble.FLAPPING);
     for (WorkerView.Kind kind : worker.kinds()) {
@@ -111,7 +99,7 @@ class AuctionSimulationTest {
         switch (day.trouble()) {
           case BROKEN, HOT -> 0.08;
           case SLOW -> 0.15;
-          case FLAPPING, OUTAGE, BROWNOUT, NONE -> 0.6;
+          case FLAPPING, OUTAGE, BROWNOUT, NONE, HANGING, CRASHING -> 0.6;
         };
     expect(share <= most, "the share in the trouble is " + share);
     if (day.trouble() != Day.Trouble.OUTAGE && day.trouble() != Day.Trouble.BROWNOUT) {

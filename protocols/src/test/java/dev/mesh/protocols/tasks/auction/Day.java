@@ -4,20 +4,23 @@ import dev.mesh.protocols.simulation.SeededRandom;
 import java.util.List;
 
 /**
- * The scenario of one seed: three workers, a steady stream of tasks, and a trouble that comes and
- * goes.
+ * The scenario of one seed, with three workers and a trouble. Short tasks come in a steady stream,
+ * and their trouble comes and goes. Long tasks come as a backlog, which keeps the workers busy.
  *
- * @param sorts the sort of each worker; the first one has the trouble, unless it hits all
- * @param hasSteps whether a task has a step, a sleep, and the step that may fail
+ * @param troubled the number of workers with the trouble, unless it hits all; they come first
+ * @param sorts the sort of each worker
+ * @param tellsTries whether the workers say how each try went, as those of release 0.7 do
  * @param badPercent the share of tasks that fail at every worker
  * @param hasElection whether the ledgers get new leaders during the trouble
  */
 record Day(
     Trouble trouble,
+    int troubled,
     List<Sort> sorts,
     int ledgers,
     long runMillis,
-    boolean hasSteps,
+    Handler handler,
+    boolean tellsTries,
     int badPercent,
     boolean hasElection,
     boolean learns) {
@@ -36,7 +39,19 @@ record Day(
     OUTAGE,
     /** A third of the tries fails, at all workers. */
     BROWNOUT,
-    NONE
+    NONE,
+    /** The worker takes tasks, and ends none of them. */
+    HANGING,
+    /** The worker crashes soon after it has taken a task, and is started again. */
+    CRASHING
+  }
+
+  enum Handler {
+    PLAIN,
+    /** A task has a step, a sleep, and the step that may fail. */
+    STEPS,
+    /** The step that may fail starts at most once, so its failure fails the task for good. */
+    AT_MOST_ONCE
   }
 
   enum Sort {
@@ -46,33 +61,84 @@ record Day(
     /** A program that gets a new session with each claim, and tells nothing. */
     BARE,
     /** A program that takes a new session each second, and tells nothing. */
-    ROTATING
+    ROTATING,
+    /** An agent that lists the ready tasks, and claims the first one by its id. */
+    PICKING
+  }
+
+  static final List<Trouble> OF_STREAMS = List.of(Trouble.values()).subList(0, 7);
+  static final List<Trouble> OF_BACKLOGS =
+      List.of(
+          Trouble.BROKEN,
+          Trouble.BROKEN,
+          Trouble.BROKEN,
+          Trouble.OUTAGE,
+          Trouble.NONE,
+          Trouble.HANGING,
+          Trouble.CRASHING);
+
+  /** Goes through all pairs of a trouble and a sort in 35 seeds. */
+  static Day drawBacklog(long seed, SeededRandom draws) {
+    Trouble trouble = OF_BACKLOGS.get((int) (seed % OF_BACKLOGS.size()));
+    List<Sort> all = List.of(Sort.values());
+    Handler handler = draws.pick(List.of(Handler.values()));
+    return new Day(
+        trouble,
+        trouble == Trouble.BROKEN && draws.chance(40) ? 2 : 1,
+        List.of(
+            trouble == Trouble.CRASHING ? Sort.LIBRARY : all.get((int) (seed % all.size())),
+            draws.pick(all),
+            draws.pick(all)),
+        1,
+        draws.pick(List.of(60_000L, 60_000L, 1_200_000L)),
+        handler,
+        handler != Handler.PLAIN || draws.chance(50),
+        trouble == Trouble.NONE ? 10 : draws.pick(List.of(0, 0, 3)),
+        false,
+        true);
   }
 
   /** Goes through all pairs of a trouble and a sort in 28 seeds. */
   static Day draw(long seed, SeededRandom draws) {
-    Trouble trouble = Trouble.values()[(int) (seed % Trouble.values().length)];
+    Trouble trouble = OF_STREAMS.get((int) (seed % OF_STREAMS.size()));
     List<Sort> all =
-        trouble == Trouble.HOT ? List.of(Sort.PEER, Sort.LIBRARY) : List.of(Sort.values());
+        trouble == Trouble.HOT
+            ? List.of(Sort.PEER, Sort.LIBRARY)
+            : List.of(Sort.PEER, Sort.LIBRARY, Sort.BARE, Sort.ROTATING);
     return new Day(
         trouble,
+        trouble == Trouble.BROKEN && draws.chance(40) ? 2 : 1,
         List.of(all.get((int) (seed % all.size())), draws.pick(all), draws.pick(all)),
         draws.chance(30) ? 2 : 1,
         draws.pick(List.of(20L, 200L, 2_000L)),
+        draws.pick(List.of(Handler.PLAIN, Handler.STEPS)),
         draws.chance(50),
         draws.pick(List.of(0, 0, 3)),
         draws.chance(25),
         true);
   }
 
-  /** Returns the slots of each worker. Two workers can do all the work. */
+  boolean isBacklog() {
+    return runMillis >= 60_000;
+  }
+
+  boolean hasSteps() {
+    return handler == Handler.STEPS;
+  }
+
+  /** Returns the slots of each worker. In a stream, the sound workers can do all the work. */
   int slots() {
-    return 2 + (int) (TASKS_PER_SECOND * runMillis * (hasSteps ? 2 : 1) * 8 / 10_000);
+    long runs = (long) TASKS_PER_SECOND * (hasSteps() ? 2 : 1) * troubled;
+    return isBacklog() ? 4 : 2 + (int) (runs * runMillis * 8 / 10_000);
   }
 
   Trouble troubleOf(int worker, long now) {
-    boolean isHit = worker == 0 || trouble == Trouble.OUTAGE || trouble == Trouble.BROWNOUT;
-    return isHit && now >= TROUBLE_BEGINS && now < TROUBLE_ENDS ? trouble : Trouble.NONE;
+    boolean isHit = worker < troubled || trouble == Trouble.OUTAGE || trouble == Trouble.BROWNOUT;
+    boolean isNow =
+        isBacklog()
+            ? trouble != Trouble.OUTAGE || now >= 2 * runMillis
+            : now >= TROUBLE_BEGINS && now < TROUBLE_ENDS;
+    return isHit && isNow ? trouble : Trouble.NONE;
   }
 
   int cpuPercent(int worker, long now) {

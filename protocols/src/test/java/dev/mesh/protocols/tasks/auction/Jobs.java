@@ -7,6 +7,7 @@ import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
@@ -27,6 +28,7 @@ import java.util.function.Consumer;
 /** The tasks of a simulated day and their handler, which notes what has really happened. */
 final class Jobs {
   static final String KIND = "order";
+  private static final int MAX_LOSSES = 10;
   private static final TaskSpec SPEC =
       new TaskSpec(
           new Requirement(KIND, Set.of(), Requirement.Way.AUCTION).toBytes(),
@@ -45,6 +47,8 @@ final class Jobs {
     long endedAt;
     boolean isBad;
     boolean hasSlept;
+    boolean hangs;
+    int losses;
     boolean isPaid;
     final List<Integer> failedAt = new ArrayList<>();
   }
@@ -64,10 +68,14 @@ final class Jobs {
   }
 
   void submit() {
+    submit(draws.chance(day.badPercent()));
+  }
+
+  void submit(boolean isBad) {
     String id = "t" + all.size();
     Job job = new Job();
     job.submittedAt = ledgers.events.now();
-    job.isBad = draws.chance(day.badPercent());
+    job.isBad = isBad;
     all.put(id, job);
     ledgers.call(
         ledgers.ledgerOf(id),
@@ -90,23 +98,41 @@ final class Jobs {
     assertEquals(0, job.endedAt, "a task runs after its end");
     starts.add(new Start(worker, now));
     Day.Trouble trouble = day.troubleOf(worker, now);
+    job.hangs = trouble == Day.Trouble.HANGING;
+    if (job.hangs) {
+      return;
+    } else if (trouble == Day.Trouble.CRASHING) {
+      job.endedAt = ++job.losses == MAX_LOSSES ? now : 0;
+      return;
+    }
     long millis =
         draws.between(day.runMillis() / 2, day.runMillis() * 3 / 2)
             * (trouble == Day.Trouble.SLOW ? 5 : 1);
     Result result;
+    TryNote note = TryNote.GOOD;
     if (day.hasSteps() && !job.hasSlept) {
       job.hasSlept = true;
       result = await(task, "sleep:1", "", List.of(store("reserve", "")));
     } else if (job.isBad || fails(trouble, now)) {
       millis = 2;
       job.failedAt.add(worker);
-      result = failure(task, job, job.isBad ? "bad order" : "no route to the bank");
+      String error = job.isBad ? "bad order" : "no route to the bank";
+      result = failure(task, job, error);
+      note = TryNote.failed(error, day.hasSteps() && job.failedAt.size() == Day.RETRIES);
     } else {
       job.isPaid = true;
       result = result(task, Outcome.SUCCESS, Bytes.EMPTY, List.of());
     }
-    job.endedAt = job.isPaid || job.failedAt.size() > Day.RETRIES ? now + millis : 0;
-    ledgers.events.after(millis, () -> report.accept(result));
+    int retries = day.handler() == Day.Handler.AT_MOST_ONCE ? 0 : Day.RETRIES;
+    job.endedAt = job.isPaid || job.failedAt.size() > retries ? now + millis : 0;
+    Result sent = day.tellsTries() ? with(note, result) : result;
+    ledgers.events.after(millis, () -> report.accept(sent));
+  }
+
+  private static Result with(TryNote note, Result result) {
+    List<StepCommand> commands = new ArrayList<>(result.commands());
+    commands.add(note.toCommand());
+    return new Result(result.id(), result.token(), 0, result.outcome(), result.output(), commands);
   }
 
   private boolean fails(Day.Trouble trouble, long now) {
@@ -114,14 +140,16 @@ final class Jobs {
       case BROKEN, OUTAGE -> true;
       case FLAPPING -> now % 6_000 < 3_000;
       case BROWNOUT -> draws.chance(33);
-      case SLOW, HOT, NONE -> false;
+      case SLOW, HOT, NONE, HANGING, CRASHING -> false;
     };
   }
 
   /** A workflow retries its step, and then catches the failure and completes. */
   private Result failure(AwardedTask task, Job job, String error) {
     if (!day.hasSteps()) {
-      return result(task, Outcome.FAILURE, Bytes.utf8(error), List.of());
+      Outcome outcome =
+          day.handler() == Day.Handler.PLAIN ? Outcome.FAILURE : Outcome.PERMANENT_FAILURE;
+      return result(task, outcome, Bytes.utf8(error), List.of());
     }
     return job.failedAt.size() <= Day.RETRIES
         ? await(task, "retry:charge:" + job.failedAt.size(), error, List.of())

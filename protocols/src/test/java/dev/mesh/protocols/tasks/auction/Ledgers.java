@@ -12,12 +12,14 @@ import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationSettings;
 import dev.mesh.protocols.simulation.EventQueue;
 import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.spec.LedgerId;
@@ -28,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
@@ -118,6 +121,32 @@ final class Ledgers {
             flush(ledger);
           }
         });
+  }
+
+  void endSession(String session) {
+    for (int ledger = 0; ledger < count(); ledger++) {
+      desks.get(ledger).sessionsEnded(Set.of(session));
+      flush(ledger);
+    }
+  }
+
+  /** Starts the workers of a day. */
+  void start(Day day, Jobs jobs) {
+    for (int worker = 0; worker < day.sorts().size(); worker++) {
+      if (day.sorts().get(worker) == Day.Sort.PEER) {
+        new PeerWorker(worker, day, this, jobs).tick();
+      } else {
+        new ProgramWorker(worker, day, this, jobs).ask();
+      }
+    }
+  }
+
+  /** Passes on what each leader shows of each worker. */
+  void look(Consumer<WorkerView> check) {
+    for (int ledger = 0; ledger < count(); ledger++) {
+      call(
+          ledger, WorkerCall.GetWorkers::new, it -> ((Answer.Workers) it).workers().forEach(check));
+    }
   }
 
   void tick() {

@@ -17,6 +17,8 @@ import java.util.stream.IntStream;
 final class ProgramWorker {
   private static final long WAIT_MILLIS = 3_000;
 
+  private static final long LEASE_MILLIS = 30_000;
+
   private final int number;
   private final Day day;
   private final Ledgers ledgers;
@@ -24,6 +26,7 @@ final class ProgramWorker {
   private final Day.Sort sort;
   private int running;
   private int searches;
+  private int crashes;
   private boolean isAsking;
 
   ProgramWorker(int number, Day day, Ledgers ledgers, Jobs jobs) {
@@ -37,20 +40,57 @@ final class ProgramWorker {
   void ask() {
     if (!isAsking && running < day.slots()) {
       isAsking = true;
-      tryFrom(searches++ % ledgers.count(), ledgers.count());
+      if (sort == Day.Sort.PICKING) {
+        pick();
+      } else {
+        tryFrom(searches++ % ledgers.count(), ledgers.count());
+      }
+    }
+  }
+
+  private void pick() {
+    // The leader knows an agent from its first claim on, so all of them look often at the start.
+    long pause = ledgers.events.now() < 1_000 ? 1 : day.runMillis() / 20;
+    ledgers.call(
+        0,
+        call ->
+            new WorkerCall.ListReady(
+                call, Set.of(Jobs.KIND), Optional.of(Set.of()), idOf(call).session(), 50),
+        answer ->
+            ((Answer.Ready) answer)
+                .ready().stream()
+                    .findFirst()
+                    .ifPresentOrElse(
+                        it -> claim(0, Optional.of(it.id()), 1, 0, this::runAndAsk),
+                        () -> ledgers.events.after(pause, this::pick)));
+  }
+
+  private void runAndAsk(List<AwardedTask> tasks) {
+    tasks.forEach(this::run);
+    isAsking = false;
+    ask();
+  }
+
+  /** Forgets the runs, and goes on under a new session. The old session ends with its lease. */
+  private void crash(int life) {
+    if (life == crashes) {
+      String session = idOf(0).session().orElseThrow();
+      ledgers.events.after(LEASE_MILLIS, () -> ledgers.endSession(session));
+      crashes++;
+      running = 0;
+      ask();
     }
   }
 
   private void tryFrom(int ledger, int untried) {
     claim(
         ledger,
+        Optional.empty(),
         day.slots() - running,
         ledgers.count() == 1 ? WAIT_MILLIS : 0,
         tasks -> {
           if (!tasks.isEmpty() || ledgers.count() == 1) {
-            tasks.forEach(this::run);
-            isAsking = false;
-            ask();
+            runAndAsk(tasks);
           } else if (untried > 1) {
             tryFrom((ledger + 1) % ledgers.count(), untried - 1);
           } else {
@@ -64,7 +104,10 @@ final class ProgramWorker {
     IntStream.range(0, ledgers.count())
         .forEach(
             ledger ->
-                watches.put(ledger, claim(ledger, 0, WAIT_MILLIS, none -> woken(ledger, watches))));
+                watches.put(
+                    ledger,
+                    claim(
+                        ledger, Optional.empty(), 0, WAIT_MILLIS, none -> woken(ledger, watches))));
   }
 
   private void woken(int ledger, Map<Integer, WorkerId> watches) {
@@ -78,12 +121,17 @@ final class ProgramWorker {
     }
   }
 
-  private WorkerId claim(int ledger, int max, long waitMillis, Consumer<List<AwardedTask>> then) {
+  private WorkerId claim(
+      int ledger,
+      Optional<String> task,
+      int max,
+      long waitMillis,
+      Consumer<List<AwardedTask>> then) {
     WorkerCall.Wanted wanted =
-        new WorkerCall.Wanted(Set.of(Jobs.KIND), Set.of("number" + number), Optional.empty(), max);
+        new WorkerCall.Wanted(Set.of(Jobs.KIND), Set.of("number" + number), task, max);
     WorkerCall.Load load =
         new WorkerCall.Load(
-            day.slots(), day.cpuPercent(number, ledgers.events.now()), "0000000" + number);
+            day.slots(), day.cpuPercent(number, ledgers.events.now()), crashes + "-" + number);
     return idOf(
         ledgers.call(
             ledger,
@@ -91,7 +139,9 @@ final class ProgramWorker {
               WorkerCall.Claim claim =
                   new WorkerCall.Claim(
                       call, idOf(call), wanted, waitMillis, sort == Day.Sort.BARE, false);
-              return sort != Day.Sort.LIBRARY ? claim : new WorkerCall.Bid(claim, load);
+              return sort == Day.Sort.LIBRARY || sort == Day.Sort.PICKING
+                  ? new WorkerCall.Bid(claim, load)
+                  : claim;
             },
             answer -> then.accept(((Answer.Claimed) answer).tasks())));
   }
@@ -101,7 +151,7 @@ final class ProgramWorker {
         switch (sort) {
           case BARE -> "call" + call;
           case ROTATING -> "second" + ledgers.events.now() / 1_000;
-          case LIBRARY, PEER -> "kept";
+          case LIBRARY, PEER, PICKING -> "kept" + crashes;
         };
     return new WorkerId(
         new PeerId(sort == Day.Sort.LIBRARY ? "team" : "script" + number),
@@ -111,6 +161,10 @@ final class ProgramWorker {
 
   private void run(AwardedTask task) {
     running++;
+    if (day.troubleOf(number, ledgers.events.now()) == Day.Trouble.CRASHING) {
+      int life = crashes;
+      ledgers.events.after(day.runMillis() / 20, () -> crash(life));
+    }
     jobs.run(
         number,
         task,

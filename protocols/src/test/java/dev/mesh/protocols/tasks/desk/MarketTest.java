@@ -19,6 +19,7 @@ import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
@@ -327,7 +328,7 @@ class MarketTest {
 
   /** Lets a worker ask twice a second, and returns the seconds until a task has completed. */
   private int secondsUntilDone(String name, String last) {
-    for (int turn = 0; turn < 200; turn++) {
+    for (int turn = 0; turn < 400; turn++) {
       for (List<AwardedTask> got = claim(name, 0); !got.isEmpty(); got = claim(name, 0)) {
         programs.report(
             got.get(0), got.get(0).id().startsWith("bad") ? Outcome.FAILURE : Outcome.SUCCESS);
@@ -351,11 +352,11 @@ class MarketTest {
   }
 
   @Test
-  void badTasksPassQuicklyAndRaiseNoAlertWhileTheOtherIsBusy() {
+  void badTasksPassAsProbesAndRaiseNoAlertWhileTheOtherIsBusy() {
     start("busy", "long", spec());
     IntStream.range(0, 15).forEach(it -> desk.submit("bad" + it, spec().retries(3).build(), ""));
     desk.submit("good");
-    assertEquals(10, secondsUntilDone("sound", "good"));
+    assertTrue(secondsUntilDone("sound", "good") < 200);
   }
 
   @Test
@@ -442,12 +443,103 @@ class MarketTest {
   }
 
   @Test
-  void nothingWaitsForAWorkerThatIsStuckInLongTasks() {
+  void aBusyWorkerStandsInForAnHour() {
     start("busy", "long", spec());
-    desk.pass(10_000);
+    desk.pass(3_599_000);
+    failFive("broken", Outcome.FAILURE);
+    assertTrue(workers().toString().contains("RESTING"));
+    desk.pass(1_000);
     IntStream.range(0, 40).forEach(it -> desk.submit("bad" + it));
     desk.submit("good");
-    assertEquals(0, secondsUntilDone("sound", "good"));
+    assertEquals(0, secondsUntilDone("broken", "good"));
+  }
+
+  @Test
+  void aBusyWorkerStandsInUntilTheTimeOutOfItsTask() {
+    start("busy", "long", spec().timeout(36_000_000));
+    desk.pass(35_000_000);
+    failFive("broken", Outcome.FAILURE);
+    assertTrue(workers().toString().contains("RESTING"));
+  }
+
+  /** Lets a task with two retries fail twice at one worker, beside a worker that is busy. */
+  private void failTwice() {
+    start("busy", "long", spec());
+    programs.report(start("broken", "t", spec().retries(2)), Outcome.FAILURE);
+    desk.pass(1_000);
+    claim("broken", 9_000);
+    desk.pass(2_000);
+    programs.report(desk.claimed().get(0), Outcome.FAILURE);
+    desk.pass(1_000);
+    assertEquals(List.of(), claim("broken", 0));
+    desk.pass(60_000);
+    assertEquals(List.of(), claim("broken", 0));
+  }
+
+  @Test
+  void aLastTryWaitsForABusyWorkerUntilThatWorkerHangs() {
+    failTwice();
+    desk.pass(3_540_000);
+    assertEquals("t", claim("broken", 0).get(0).id());
+  }
+
+  @Test
+  void aLastTryReturnsToAWorkerThatHasMadeUpForItsFailure() {
+    failTwice();
+    for (int i = 0; i < 4; i++) {
+      programs.report(start("broken", "other" + i, spec()), Outcome.SUCCESS);
+    }
+    assertEquals("t", claim("broken", 0).get(0).id());
+  }
+
+  @Test
+  void aWorkersOwnWordCountsInsteadOfItsEntries() {
+    desk.level = Build.LATEST_LEVEL;
+    StepCommand caught = new StepCommand.Store("failed:pay", Bytes.EMPTY);
+    programs.report(start("old", "a", spec()), Outcome.SUCCESS, caught);
+    programs.report(start("new", "b", spec()), Outcome.SUCCESS, caught, TryNote.NONE.toCommand());
+    AwardedTask run = start("new", "c", spec());
+    programs.report(run, Outcome.STEP, caught);
+    programs.report(run, Outcome.PERMANENT_FAILURE, TryNote.failed("no route", false).toCommand());
+    assertEquals(
+        List.of(
+            new WorkerView.Kind(
+                "work", 0, 1, 1, WorkerView.Health.WORKING, "step 'pay' has failed"),
+            new WorkerView.Kind("work", 0, 1, 1, WorkerView.Health.WORKING, "no route")),
+        workers().workers().stream().map(it -> it.kinds().get(0)).toList());
+    assertEquals(List.of(), programs.entries("c", "note:try"));
+  }
+
+  private boolean hasCrashLoop() {
+    return workers().toString().contains("CRASHING");
+  }
+
+  @Test
+  void workersThatAreKilledOneAfterTheOtherAreNoCrashLoop() {
+    desk.level = Build.LATEST_LEVEL;
+    IntStream.range(0, 5).forEach(it -> start("w" + it, "t" + it, spec()));
+    for (int i = 0; i < 5; i++) {
+      desk.pass(10_000);
+      desk.desk.sessionsEnded(Set.of("of w" + i));
+    }
+    assertFalse(hasCrashLoop());
+  }
+
+  @Test
+  void aCrashLoopShowsFromItsThirdLossUntilTenMinutesAfterItsLast() {
+    desk.level = Build.LATEST_LEVEL;
+    desk.submit("t");
+    for (int i = 0; i < 3; i++) {
+      assertFalse(hasCrashLoop());
+      assertEquals(1, claim("w" + i, 0).size());
+      desk.pass(10_000);
+      desk.desk.sessionsEnded(Set.of("of w" + i));
+      desk.turn();
+      desk.pass(100);
+    }
+    assertTrue(hasCrashLoop());
+    desk.pass(600_000);
+    assertFalse(hasCrashLoop());
   }
 
   @Test

@@ -84,8 +84,12 @@ final class WorkerForms {
         .map(WorkerView.Kind::health)
         .filter(it -> it != WorkerView.Health.WORKING)
         .max(Comparator.naturalOrder())
-        .map(Wire::text)
+        .map(WorkerForms::stateOf)
         .orElse(view.running() > 0 ? "working" : "idle");
+  }
+
+  private static String stateOf(WorkerView.Health health) {
+    return Wire.text(health == WorkerView.Health.CRASHING ? WorkerView.Health.FAILING : health);
   }
 
   private static WorkerList.Kind kind(WorkerView.Kind it) {
@@ -94,7 +98,7 @@ final class WorkerForms {
         it.running(),
         it.tries(),
         it.failures(),
-        Wire.text(it.health()),
+        stateOf(it.health()),
         unlessEmpty(it.lastError()));
   }
 

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** What {@code task_claim} tells an agent about itself. A hint whose facts are late is left out. */
+/**
+ * What {@code task_claim} and {@code task_ready} tell an agent about itself. A hint whose facts are
+ * late is left out.
+ */
 final class ClaimHints {
   private ClaimHints() {}
 
@@ -42,10 +45,15 @@ final class ClaimHints {
                         .set("yours", Wire.write(held)));
   }
 
+  /** Returns the name under which the leaders know the agent as a worker. */
+  static WorkerName nameOf(ToolCall call, String session) {
+    return WorkerName.of(new PeerId(call.name()), Optional.of(session), true);
+  }
+
   /** Returns why the mesh withholds tasks of these kinds from the agent, if it does. */
   static CompletionStage<Optional<String>> whyWithheld(ToolCall call, Set<String> kinds) {
     return call.session()
-        .thenApply(session -> WorkerName.of(new PeerId(call.name()), Optional.of(session), true))
+        .thenApply(session -> nameOf(call, session))
         .thenCombine(
             call.mesh.workersIfQuick(),
             (self, known) -> known.flatMap(it -> whyWithheld(self, kinds, it)));
@@ -64,7 +72,7 @@ final class ClaimHints {
         .findFirst()
         .map(
             it ->
-                "the mesh rests you, because you fail far more tasks of kind '%s' than others do; call again with 'wait', and you get single tasks until several succeed. Your latest error: %s"
+                "the mesh rests you, because you fail far more tasks of kind '%s' than others do; ask again, or claim with 'wait', and you get single tasks until several succeed. Your latest error: %s"
                     .formatted(it.kind(), it.lastError()));
   }
 }

@@ -7,6 +7,7 @@ import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.ClaimJson;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.tasks.messages.WorkerCall.Load;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.json.runs.ResultJson;
@@ -64,9 +65,20 @@ final class WorkTools {
                 json.put("moreYours", true);
               }
               return tasks.ready().isEmpty()
-                  ? withOtherKinds(call, json)
+                  ? withReason(call, json)
                   : CompletableFuture.completedStage(json);
             });
+  }
+
+  private static CompletionStage<ObjectNode> withReason(ToolCall call, ObjectNode json) {
+    return !call.agent.mayHoldLease()
+        ? withOtherKinds(call, json)
+        : ClaimHints.whyWithheld(call, kinds(call))
+            .thenCompose(
+                why ->
+                    why.isPresent()
+                        ? CompletableFuture.completedStage(json.put("note", why.get()))
+                        : withOtherKinds(call, json));
   }
 
   /**
@@ -91,7 +103,7 @@ final class WorkTools {
                   ? json
                   : json.put(
                       "note",
-                      "tasks of the kinds %s are ready for others; to see them, give their 'kinds' and the 'capabilities' that they need"
+                      "tasks of the kinds %s are ready for others; to see them, give their 'kinds' and the 'capabilities' that they need. A task that you have failed goes to others first"
                           .formatted(kinds));
             });
   }
@@ -159,6 +171,8 @@ final class WorkTools {
 
   private static CompletionStage<List<StepClaims.Run>> request(
       ToolCall call, String session, Optional<String> id) {
+    // The session of an agent lasts, so its tries count for that agent from the first one on.
+    Load load = new Load(0, Heat.UNKNOWN_PERCENT, ClaimHints.nameOf(call, session).instance());
     return call.reach()
         .claim(
             call.caller(),
@@ -171,7 +185,7 @@ final class WorkTools {
                 call.waitTime(),
                 call.agent.lease(),
                 Optional.of(session)),
-            claim -> claims(call).claimRuns(claim, Load.UNKNOWN, Optional.of(call.agent.gone())));
+            claim -> claims(call).claimRuns(claim, load, Optional.of(call.agent.gone())));
   }
 
   private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {
