@@ -107,12 +107,12 @@ record Day(
             : List.of(Sort.PEER, Sort.LIBRARY, Sort.BARE, Sort.ROTATING);
     return new Day(
         trouble,
-        trouble == Trouble.BROKEN && draws.chance(40) ? 2 : 1,
+        trouble == Trouble.BROKEN && seed % 3 == 1 ? 2 : 1,
         List.of(all.get((int) (seed % all.size())), draws.pick(all), draws.pick(all)),
         draws.chance(30) ? 2 : 1,
         draws.pick(List.of(20L, 200L, 2_000L)),
-        draws.pick(List.of(Handler.PLAIN, Handler.STEPS)),
-        draws.chance(50),
+        draws.chance(50) ? Handler.STEPS : Handler.PLAIN,
+        seed % 5 < 3,
         draws.pick(List.of(0, 0, 3)),
         draws.chance(25),
         true);
