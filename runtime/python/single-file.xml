@@ -17,8 +17,8 @@
       <filelist dir="mesh/_replay/history" files="_rules.py _late.py _unsent.py _history.py _notes.py _stacks.py
           _run_values.py"/>
       <filelist dir="mesh/_replay/flow" files="_names.py _scopes.py _pending.py _signals.py _variables.py _deadlines.py
-          _executors.py _tries.py _graces.py _lost.py _steps.py _caught.py _cancellation.py _turns.py _mailbox.py
-          _host.py _settling.py _flow.py _failed_attempts.py _decisions.py _undo_advice.py"/>
+          _executors.py _tries.py _graces.py _lost.py _try_note.py _steps.py _caught.py _cancellation.py _turns.py
+          _mailbox.py _host.py _settling.py _flow.py _failed_attempts.py _decisions.py _undo_advice.py"/>
       <filelist dir="mesh/_replay/calls" files="_undos.py _step_calls.py _joins.py _timers.py _versions.py
           _child_handles.py _votes.py _listening.py _logging.py
           _children.py _replies.py _chunks.py _checkpoints.py _key_state.py _endings.py _continuation.py _base_task.py

@@ -19,7 +19,7 @@ from history_interpreter import PADDING, Declined, Interpreter, Json, statements
 SUITE = Path(__file__).parents[2] / "conformance/histories"
 STYLES = ("plain", "async", "gather")  # the last has async work, and asyncio.gather() for all()
 EXACT = mesh.Kind("program", str, str, retries=2, backoff=(60, 60), exact=True)
-UNTRACED = ("note:types", "note:policy", "note:failure", "note:stack", "note:fix", "note:decided")
+UNTRACED = ("note:types", "note:policy", "note:failure", "note:stack", "note:fix", "note:decided", "note:try")
 logging.getLogger("mesh").setLevel(logging.ERROR)
 
 

@@ -15,7 +15,7 @@ import type { ChildHandle, ExactRequest, Pending, RunningStep, SagaContext, Sche
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);
-const UNTRACED = ["note:types", "note:policy", "note:failure", "note:stack", "note:fix", "note:decided"];
+const UNTRACED = ["note:types", "note:policy", "note:failure", "note:stack", "note:fix", "note:decided", "note:try"];
 
 interface Op {
   op: string;

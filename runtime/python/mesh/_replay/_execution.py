@@ -111,6 +111,7 @@ class _Execution:
         requests = unsent.rest(end)
         if end is decided:
             requests += self._endings.last_requests()
+        requests = self._endings.with_try_note(requests, end)
         if "waitFor" in end and home and home.cache.wants(self.history.read) and home.stays_known(run):
             requests.append(_cache_history(home, self.history))
         return {**end, "steps": requests}

@@ -60,7 +60,8 @@ class _Parking:
             raise left
         self.has_reported = run.is_parked = True
         try:
-            if await self._report(stay, {**end, "steps": history.unsent.take_rest(end)}):
+            requests = self._endings.with_try_note(history.unsent.take_rest(end), end)
+            if await self._report(stay, {**end, "steps": requests}):
                 await stay.bell.wait(self.LONGEST_STAY)
         except BaseException:  # the event loop shuts down
             self._is_disturbed = True

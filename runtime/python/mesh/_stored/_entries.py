@@ -71,6 +71,7 @@ class _EntryKind(enum.Enum):
     UNDO = "note:undo"
     WORKING = "note:working"
     LAST_ATTEMPT = "note:last"
+    TRY = "note:try"
     DECIDED = "note:decided"
     SETTLED = "note:settled"
     UNCANCELLABLE = "note:uncancellable"

@@ -69,11 +69,12 @@ class _Feature(enum.Enum):
     WIDE_WAITS = enum.auto()  # waits for the first 100 events, with a warning
     FIX_MARKS = enum.auto()  # warns that a task cannot wait for a fix, and lets it fail without its undos
     CLIENT_OBJECTS = enum.auto()  # refuses an answer that its model cannot validate, and copies errors as 0.6 did
+    TRY_REPORTS = enum.auto()  # leaves it to the leader to infer how a run went
 
 
 _OF_LEVEL_5 = frozenset(_Feature)
 _OF_LEVEL_4 = _OF_LEVEL_5 - {_Feature.STANDING_WORK, _Feature.LISTENER_SCOPES, _Feature.SETTLED_CHILDREN,
-                             _Feature.WIDE_WAITS, _Feature.FIX_MARKS, _Feature.CLIENT_OBJECTS}
+                             _Feature.WIDE_WAITS, _Feature.FIX_MARKS, _Feature.CLIENT_OBJECTS, _Feature.TRY_REPORTS}
 _OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS,
                              _Feature.EMPTY_RESULTS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,

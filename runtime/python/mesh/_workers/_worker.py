@@ -332,7 +332,7 @@ class Worker:
             await run.report_end(end)
         except MeshError as error:
             of_end = (_EntryKind.NEXT_KEY_STATE, _EntryKind.CACHED, _EntryKind.BATCH, _EntryKind.BATCHED,
-                      _EntryKind.SETTLED)
+                      _EntryKind.SETTLED, _EntryKind.TRY)
             valid = [it for it in _before_children(end["steps"]) if _kind_of(it["name"]) not in of_end]
             refusal = run.refusal(str(error))
             is_repeated = all(map(end.get, refusal.keys() - {"error"})) and valid == end["steps"]

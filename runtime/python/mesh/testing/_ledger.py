@@ -182,7 +182,7 @@ class _Ledger:
             kind = _kind_of(name)
             if _EntryKind.START.entry(name) in task.history or kind in (
                     _EntryKind.WORKING, _EntryKind.LAST_ATTEMPT, _EntryKind.UNCANCELLABLE, _EntryKind.SETTLED,
-                    _EntryKind.DECIDED):
+                    _EntryKind.DECIDED, _EntryKind.TRY):
                 continue
             if "task" in request:
                 self._start_child(task, request)

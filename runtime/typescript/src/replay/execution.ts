@@ -184,7 +184,7 @@ class HandlerRun implements Keepable, HandlerCode {
     const rest = await history.requests.close(host.end);
     if (host.parting) await host.run.store(host.parting).catch(ignore); // after a failure, the next run does the same
     this.leaveHandler();
-    return host.loss ? undefined : reportOf(host.end, this.keeping.withCache(host.end, rest));
+    return host.loss ? undefined : reportOf(host.end, this.keeping.withLastNotes(host.end, rest));
   }
 
   /** Treats the steps as after an error of the handler. */

@@ -77,8 +77,9 @@ export class Keeping {
     this.stopWatching = undefined;
   }
 
-  /** Returns the last requests of a run, with `note:cached` if the worker keeps the history. */
-  withCache(end: End | undefined, steps: StepRequest[], isKept = false): StepRequest[] {
+  /** Returns the last requests of a claim, with `note:try`, and with `note:cached` if the worker keeps the history. */
+  withLastNotes(end: End | undefined, rest: StepRequest[], isKept = false): StepRequest[] {
+    const steps = end ? this.flow.steps.tryNote.addTo(rest, end) : rest;
     const { history: { raw }, host: { isEvicted, run: { claimed } } } = this.flow;
     const isCached = end?.waitFor && !isEvicted && waitingOf(this.flow.host)?.histories.put(claimed.id, claimed.token, raw, isKept);
     return isCached ? [...steps, { name: CACHED.entry, value: writeCachedReport({ length: raw.length, isKept }) }] : steps;
@@ -102,7 +103,7 @@ export class Keeping {
     history.requests.clear();
     observer.rest();
     this.rest();
-    if (!(await this.park(waiting, end, { ...end, steps: this.withCache(end, rest, true) }))) throw LEFT;
+    if (!(await this.park(waiting, end, { ...end, steps: this.withLastNotes(end, rest, true) }))) throw LEFT;
     await history.readOn();
     this.announcePolicy();
   }

@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import {
   ASIDE, CANCEL, CANCELLED, CAUSE, CHECKPOINTS, CHUNK, DECIDED, ENDED, type EntryKind, FAILED, FIX, isAnyOf, KEY_STATE, LAST_ATTEMPT, LAST_FAILURE, LATE,
-  NEXT_KEY_STATE, partOf, REFUSED, REJECTED, REPLY, RETRIED, RETRY, SETTLED, START, STATE, STATE_COUNTS, STEP, TAG, TERMINATED, TIMER, UNCANCELLABLE, UNDO,
-  UNKNOWN, UNTAG, UNWIND, WINNER, WORKING,
+  NEXT_KEY_STATE, partOf, REFUSED, REJECTED, REPLY, RETRIED, RETRY, SETTLED, START, STATE, STATE_COUNTS, STEP, TAG, TERMINATED, TIMER, TRY, UNCANCELLABLE,
+  UNDO, UNKNOWN, UNTAG, UNWIND, WINNER, WORKING,
 } from "../replay/host/entries.js";
 import { readChildStart, readLastFailure, writeChildStart, writeFixMark } from "../replay/host/entry-values.js";
 import type { End, StepRequest } from "../replay/host/run.js";
@@ -211,7 +211,7 @@ export class Ledger {
   carryOut(task: TaskRecord, requests: readonly StepRequest[]): void {
     for (const request of requests) {
       const [name, value] = [request.name, dataOf(request, "value")];
-      if (task.history.has(START.of(name)) || isAnyOf(name, WORKING, UNCANCELLABLE, DECIDED)) continue;
+      if (task.history.has(START.of(name)) || isAnyOf(name, WORKING, UNCANCELLABLE, DECIDED, TRY)) continue;
       if (request.task) this.#startChild(task, request);
       else if (CHUNK.has(name)) task.stream.emit(task.token, partOf(name, 3), value);
       else if (TAG.has(name)) task.tag(partOf(name, 2), textOf(value));

@@ -6,7 +6,7 @@ import { pause } from "../http/peers.js";
 import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
 import { execute } from "../replay/execution.js";
-import { BATCH, BATCH_KEY, BATCH_RESULT, CACHED, isAnyOf, SETTLED } from "../replay/host/entries.js";
+import { BATCH, BATCH_KEY, BATCH_RESULT, CACHED, isAnyOf, SETTLED, TRY } from "../replay/host/entries.js";
 import { readCachedReport } from "../replay/host/entry-values.js";
 import { Orders } from "../replay/host/orders.js";
 import type { OtherTasks } from "../replay/host/other-tasks.js";
@@ -221,7 +221,7 @@ export class RemoteRun implements Run, Head {
   /** Evicts a run whose end the mesh may lack. Returns the requests that count without that end. */
   #withoutEnd({ steps }: Report): StepRequest[] {
     this.execution.evict?.();
-    return steps.filter((it) => !isAnyOf(it.name, CACHED, SETTLED, BATCH, BATCH_KEY, BATCH_RESULT));
+    return steps.filter((it) => !isAnyOf(it.name, CACHED, SETTLED, TRY, BATCH, BATCH_KEY, BATCH_RESULT));
   }
 
   /** Releases the locks that the handler has left, because a run may end without its `finally`. */

@@ -70,6 +70,10 @@ class _Endings(abc.ABC):
         """Returns the requests that hold only together with the end that the run has decided."""
         return []
 
+    def with_try_note(self, requests: list[Json], end: Json) -> list[Json]:
+        """Tells the mesh with the report of an end or a wait how the run went."""
+        return self.flow.steps.try_note.add_to(requests, end, self.failure.is_of_call)
+
     async def after_loss(self) -> None:
         """Takes the place of the report in a run that has lost its task."""
         return None

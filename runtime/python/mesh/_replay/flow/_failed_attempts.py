@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Callable, Iterator
 
 from ..._core._errors import (
@@ -103,6 +104,13 @@ class _AttemptFailure:
     def is_refused(self, error: BaseException) -> bool:
         """Returns whether an exception is permanent only by the library's word, and the task waits for a fix."""
         return False
+
+    def is_of_call(self, chain: list[BaseException]) -> bool:
+        """Returns whether one of some exceptions is the failure of a step or another task, or a wait's time-out."""
+        flow = self.flow
+        timeouts = (TimeoutError, asyncio.TimeoutError) if flow.timed_out or flow.fired_timers else ()
+        failures = set(map(id, flow.failures.got().values()))
+        return bool(self._steps_behind(chain)) or any(id(it) in failures or isinstance(it, timeouts) for it in chain)
 
     def add_notes(self, policy: str) -> None:
         """Adds the kind's retries and the exception to a failure."""

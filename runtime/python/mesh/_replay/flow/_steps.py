@@ -29,6 +29,7 @@ from ._graces import _Graces
 from ._lost import _LostTries
 from ._pending import Pending, _Effect
 from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
+from ._try_note import _TryNote
 
 
 class _Steps:
@@ -43,6 +44,7 @@ class _Steps:
         self.all: list[_Step] = []
         self.effects: list[_Effect[Any]] = []  # the steps, and in an exact kind the owned children, in their order
         self.lost = _LostTries(history)
+        self.try_note = _TryNote(run, rules)
         self.blocking: _Step | None = None  # works on the handler's thread, in a wait that a cancel ends
         self.running: dict[_Step, None] = {}
         self.goes_ahead = False  # whether the only running step is repeatable, and needs no commit before its work
@@ -443,9 +445,11 @@ class _Steps:
         if isinstance(outcome, _GivenUp) and step.is_at_most_once and self.run.mode.is_exact:
             outcome = Cancelled(f"step '{step.name}' was stopped before it began")
         history, used = self.history, step.retried - step.forgiven
+        is_cancelled = step.is_cancelled and not step.is_at_most_once
+        self.try_note.note_end(step, outcome, is_cancelled or is_interrupted)
         if isinstance(outcome, bytes):
             history.entries.setdefault(step.name, _Entry(next(history.positions), outcome))
-        elif step.is_cancelled and not step.is_at_most_once:
+        elif is_cancelled:
             self._fail(step, step.stopped())
         elif is_interrupted or isinstance(outcome, asyncio.CancelledError if is_abandoned else _GivenUp):
             self._restore(step)

@@ -1,6 +1,6 @@
 import { messageOf } from "../../values/errors.js";
-import { describe, isOutcomeUnknown, PermanentFailure, RetryAfter } from "../../workflow/errors.js";
-import { isJob } from "../../workflow/kinds.js";
+import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, RetryAfter } from "../../workflow/errors.js";
+import { isJob, isPermanent } from "../../workflow/kinds.js";
 import { policyOf } from "../../workflow/policies.js";
 import type { Flow } from "../flow/flow.js";
 import { failureNote } from "../history/failures.js";
@@ -177,6 +177,7 @@ export class RunReport {
       isOwnEnd && !end.wrongVersion && !end.continueAsNew && host.takesNotes && lapse?.lapsed === history.lastCall && history.requests.withdraw(history.lastCall);
     if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.mailbox.taken.keys());
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.shown) : "");
+    if (isError && !end.wrongVersion) this.noteErrorForAuction(end, isOwnEnd);
     if (end.permanent && history.isReplayed) keyState.save();
     if (isError && this.settled === undefined) steps.leaveOverdue();
     history.addTags();
@@ -190,6 +191,19 @@ export class RunReport {
     if (isDefect || end.wrongVersion) return;
     if (isError) this.noteDecision();
     if (this.settled !== undefined && isOwnEnd) history.requests.add(storing(SETTLED.entry, isError ? "" : this.settled));
+  }
+
+  /** Asks the error and not the end, because an ending makes the last attempt's failure permanent. */
+  private noteErrorForAuction({ error = "", permanent }: End, isThrown: boolean): void {
+    const { isStuck, kind, steps: { tryNote }, timeouts, undoing } = this.flow;
+    if (!isThrown) return permanent ? undefined : tryNote.noteFailure(error);
+    const failure = new HandlerFailure(this.flow, undoing?.failure ? undoing.failure.error : this.thrown);
+    const isOfCall = failure.sources.length > 0 || failure.chain.some((it) => it instanceof Cancelled || timeouts.has(it as Error));
+    if (!isPermanent(failure.error, kind)) {
+      if (!isOfCall) tryNote.noteFailure(describe(failure.error));
+    } else if (!this.flow.failedSources.has(failure.error) && (!isStuck || undoing?.failure)) {
+      tryNote.forgetFailures();
+    }
   }
 
   /** Adds the kind's retries, and the error of a task that may be a child. From level 4 on, a child may have any id. */

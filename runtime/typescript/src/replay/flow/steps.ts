@@ -16,6 +16,7 @@ import type { Chunks } from "./chunks.js";
 import { LostTries } from "./lost-tries.js";
 import type { CallObserver } from "./plugins.js";
 import { type Outcome, Tries, type TryListener } from "./tries.js";
+import { TryNote } from "./try-note.js";
 
 const MAX_PARALLEL = 32;
 
@@ -25,6 +26,7 @@ export class Steps implements TryListener {
   readonly all = new Set<Step>();
   readonly tries: Tries;
   readonly lost: LostTries;
+  readonly tryNote: TryNote;
   /** Whether a stopping worker has kept a due step from starting. */
   isHeldBack = false;
   readonly running = new Set<Step>();
@@ -49,6 +51,7 @@ export class Steps implements TryListener {
   ) {
     this.tries = new Tries(host, history, values, chunks, observer, this);
     this.lost = new LostTries(history);
+    this.tryNote = new TryNote(host, (step, error) => this.isPermanent(step, error));
   }
 
   add(step: Step): void {
@@ -343,7 +346,9 @@ export class Steps implements TryListener {
     this.begun.delete(step);
     const { isInterrupted } = step;
     step.isInterrupted = false;
-    if (step.isStopped && !step.plan.isAtMostOnce && "error" in outcome) return this.failAsStopped(step);
+    const isStopped = step.isStopped && !step.plan.isAtMostOnce;
+    this.tryNote.noteEnd(step, outcome, isStopped || isInterrupted);
+    if (isStopped && "error" in outcome) return this.failAsStopped(step);
     if (isInterrupted && "error" in outcome) return;
     if ("result" in outcome) {
       if (!history.has(step.name)) history.append(step.name, outcome.result);

@@ -102,6 +102,7 @@ export const LATE = define("note:late:");
 export const UNDO = define("note:undo");
 export const WORKING = define("note:working");
 export const LAST_ATTEMPT = define("note:last");
+export const TRY = define("note:try");
 export const DECIDED = define("note:decided");
 export const SETTLED = define("note:settled");
 export const UNCANCELLABLE = define("note:uncancellable");
