@@ -53,7 +53,7 @@ const OF_ALL_KINDS: Cases = {
   "a class that is not retried": [[step(DOWN, { doNotRetry: [Down] })], ["none"]],
   "a failure that the handler calls permanent": [[caught(step(DOWN), (_, cause) => Promise.reject(new PermanentFailure("declined", { cause })))], ["none"]],
   "a wrong version": [[step(new WrongVersion("too old"))], ["none"]],
-  "a stored failure": [[sleep, caught(step(DOWN), (task, error) => task.sleep(1).then(throwing(error as Error)))], ["", FAILED, "none"]],
+  "a stored failure": [[caught(step(DOWN), (task, error) => task.sleep(1).then(throwing(error as Error)))], [FAILED, "none"]],
   "a child's failure": [[(task) => task.child("c", kind<string, string>("fail"), "broken")], ["", "none"]],
   "a signal's time-out": [[(task) => task.signal("go", { timeout: 1 })], ["", "none"]],
   "a long error": [[step(new Down(`\ud800${"😀".repeat(300)}`))], [`failed Down: ?${"😀".repeat(193)}`]],

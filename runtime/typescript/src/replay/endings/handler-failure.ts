@@ -3,7 +3,7 @@ import { Cancelled, StepStopped, withCauses, WrongVersion } from "../../workflow
 import { isJob, isPermanent, namesRetries } from "../../workflow/kinds.js";
 import type { Flow } from "../flow/flow.js";
 import { ChildTask, isStep, type Source, Step } from "../history/sources.js";
-import { ASIDE, CANCEL, CHILD, FAILED, isByHandler, REFUSED, SLEEP, START, STEP, TIMER, UNWIND } from "../host/entries.js";
+import { ASIDE, CANCEL, CHILD, EXACT, FAILED, isByHandler, REFUSED, SLEEP, START, STEP, TIMER, UNWIND } from "../host/entries.js";
 
 /** Returns whether failed attempts use up retries. A run that waits for a fix counts only retries that the user has named. */
 export function countsAttempts({ host, kind }: Flow): boolean {
@@ -72,7 +72,7 @@ export class HandlerFailure {
     const positionOf = (name: string): number => history.position(FAILED.of(name));
     const [step] = this.stored.sort((a, b) => positionOf(a) - positionOf(b));
     if (step === undefined || !host.takesNotes || [...marks.keys()].some((it) => !ASIDE.has(it))) return undefined;
-    const since = [...history.entries.keys()].filter((it) => history.position(it) >= positionOf(step) && isByHandler(it) && !START.wraps(it, SLEEP, TIMER));
+    const since = [...history.entries.keys()].filter((it) => history.position(it) >= positionOf(step) && isByHandler(it) && it !== EXACT && !START.wraps(it, SLEEP, TIMER));
     return since.every((it) => FAILED.wraps(it, STEP)) ? { step, since } : undefined;
   }
 
