@@ -71,7 +71,7 @@ public sealed class Cleanups implements Endings permits OlderTasks {
     }
     try {
       parts.gate().run(parts.flow()::complete);
-      return parts.report().ofResult(Bytes.EMPTY);
+      return parts.report().ofThrownCancel();
     } catch (Throwable other) {
       return parts.report().ofFailure(other);
     }

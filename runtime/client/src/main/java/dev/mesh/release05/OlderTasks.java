@@ -52,7 +52,9 @@ public final class OlderTasks extends Cleanups {
       parts.gate().run(parts.flow()::awaitShielded);
       parts.guarded(() -> runUndos(false));
       parts.border().checkReplayed(() -> "fails");
-      return report.ofUnwound(thrown, report.errorOf(thrown));
+      String error = report.errorOf(thrown);
+      report.tally(thrown, error);
+      return report.ofUnwound(thrown, error);
     }
     return super.afterFailure(thrown);
   }

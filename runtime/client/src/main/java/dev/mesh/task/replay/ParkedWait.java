@@ -46,6 +46,7 @@ final class ParkedWait {
       parts.task = next.get();
       parts.end.checkGoesOn();
       parts.unsent.reopen(output.requests());
+      parts.steps.tally.reset();
       parts.history.resume(parts.task.history());
       if (parts.rules.isExact() && parts.history.has(EntryKind.CANCEL)) {
         parts.notices.cancel();

@@ -104,7 +104,7 @@ import java.util.function.Supplier;
  *   <li>interceptors: {@link InterceptedRun};
  *   <li>how an exact task ends: {@link ExactEndings}, with {@link Settling}, {@code LostTries} and
  *       {@link Undos}; a cancel or a stopping worker during a run: {@link Notices};
- *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
+ *   <li>how the run ends: {@link RunReport}, with {@link FailureLog} and {@code TryTally}.
  * </ul>
  */
 final class RunParts {

@@ -35,7 +35,7 @@ class RepeatableStepsTest extends ThreadedRunFixture {
     RunOutput end = inOrder(List.of(read("a"), read("b"), read("c")));
 
     assertEquals(List.of(), reports);
-    assertEquals(List.of("mesh.exact", "a", "b", "c"), entriesOf(end.requests()));
+    assertEquals(List.of("mesh.exact", "a", "b", "c", "note:try"), entriesOf(end.requests()));
   }
 
   @Test

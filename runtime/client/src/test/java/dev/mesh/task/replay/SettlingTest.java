@@ -96,7 +96,9 @@ class SettlingTest extends ThreadedRunFixture {
     answers.release();
     RunOutput end = start((it, steps) -> steps.step(slow("pay").atMostOnce())).get();
 
-    assertEquals(List.of("unseen:pay:2", "cancelled:", "note:settled"), entriesOf(end.requests()));
+    assertEquals(
+        List.of("unseen:pay:2", "cancelled:", "note:try", "note:settled"),
+        entriesOf(end.requests()));
     assertEquals(List.of(), effects);
   }
 

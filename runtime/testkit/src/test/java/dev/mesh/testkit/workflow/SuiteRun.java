@@ -66,7 +66,7 @@ record SuiteRun(
   private static final Kind<String, String> EXACT =
       Interpreter.TYPED.retries(2).backoff(Duration.ofMinutes(1), Duration.ofMinutes(1)).exact();
   private static final Set<String> UNTRACED =
-      Set.of("note:types", "note:policy", "note:failure", "note:stack");
+      Set.of("note:types", "note:policy", "note:failure", "note:stack", "note:try");
 
   SuiteRun {
     fails = fails == null ? Map.of() : fails;

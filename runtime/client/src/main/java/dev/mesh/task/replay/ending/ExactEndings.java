@@ -107,6 +107,7 @@ public final class ExactEndings implements Endings {
     }
     String error = parts.report().errorOf(thrown);
     parts.report().keepStack(thrown);
+    parts.report().tally(thrown, error);
     settleAndUndo(Reason.ofFailure(error));
     return storedReason().isPresent()
         ? parts.report().ofUnwound(thrown, error)

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
@@ -73,6 +74,7 @@ public final class RunReport {
   private final Decisions decisions;
   public volatile Optional<Throwable> reportedFailure = Optional.empty();
   private Verdict verdict = Verdict.NONE;
+  private boolean isCancelled;
 
   public RunReport(
       Supplier<RunInput> task,
@@ -150,6 +152,12 @@ public final class RunReport {
   /** Returns the report of an exact task that has settled after its cancel. */
   RunOutput ofCancel() {
     verdict = Verdict.SETTLED;
+    return ofThrownCancel();
+  }
+
+  /** Returns the report of a handler that has ended with its cancel. */
+  public RunOutput ofThrownCancel() {
+    isCancelled = true;
     return ofResult(Bytes.EMPTY);
   }
 
@@ -258,6 +266,18 @@ public final class RunReport {
     noteStack(Outcome.FAILURE, Optional.of(failure));
   }
 
+  /**
+   * Counts an exception against the worker, if the code of the handler or an undo has caused it.
+   */
+  public void tally(Throwable failure, String error) {
+    if (end.decision().isEmpty()
+        && failures.sourcesOf(failure).isEmpty()
+        && !(isPermanent(failure) || isCalledFinal(failure) || isWrongVersion(failure))
+        && !(verdict == Verdict.STUCK && failure instanceof OutcomeUnknown)) {
+      steps.tally.addFailure(error);
+    }
+  }
+
   /** Requests the state of the key, unless an earlier run has come further than this one. */
   void addKeyState() throws InterruptedException {
     if (history.isReplayed() && history.waitAhead.distantEntry().isEmpty()) {
@@ -341,6 +361,7 @@ public final class RunReport {
     boolean isFinal = isPermanent(failure);
     boolean isWrongVersion = isWrongVersion(failure);
     String error = errorOf(failure);
+    tally(failure, error);
     if (!isWrongVersion && verdict == Verdict.NONE && isDefect(failure)) {
       error += replayedCall(failure).map(decisions::adviceOn).orElse("");
     } else {
@@ -510,6 +531,9 @@ public final class RunReport {
       requests.add(0, unsent.begun());
     }
     requests.addAll(requests.indexOf(UnsentRequests.EXACT) + 1, unsent.shielded.marksFor(requests));
+    if (Behaviour.TRY_REPORTS.isAt(host.level())) {
+      tryNote(outcome).ifPresent(it -> requests.add(new StepRequest.Plain(it.toCommand())));
+    }
     if (isEnd
         && history.hasExactMark()
         && end.decision().isEmpty()
@@ -521,6 +545,14 @@ public final class RunReport {
                   : StepCommand.Store.SETTLED));
     }
     return requests;
+  }
+
+  /** A failed call of the worker itself, such as an upload, counts against that worker, too. */
+  private Optional<TryNote> tryNote(Outcome outcome) {
+    end.decision()
+        .filter(it -> it.outcome() == Outcome.FAILURE && it.thread().isEmpty())
+        .ifPresent(it -> steps.tally.addFailure(it.output().asUtf8()));
+    return steps.tally.noteFor(outcome, isCancelled);
   }
 
   /**

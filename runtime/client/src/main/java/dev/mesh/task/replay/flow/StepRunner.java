@@ -81,6 +81,7 @@ public final class StepRunner {
   public final ChunkSources sources = new ChunkSources();
   public final StepTries tries;
   public final LostTries lost;
+  public final TryTally tally = new TryTally();
   private final Supplier<HandlerRules> rules;
   private final List<StepWork> all = new ArrayList<>();
   private final Deque<StepWork> queued = new ArrayDeque<>();
@@ -517,12 +518,12 @@ public final class StepRunner {
     StepWork step = end.step();
     running.remove(step);
     step.state = State.IDLE;
+    boolean isStopped = step.isStopped && !step.isAtMostOnce;
+    tally.addTry(step, end.result().isPresent(), end.failure().filter(any -> !isStopped));
     if (end.result().isPresent()) {
       history.addResult(step.name, end.result().get());
       return;
-    } else if (step.isStopped
-        && !step.isAtMostOnce
-        && end.failure().filter(UnusableResult.class::isInstance).isEmpty()) {
+    } else if (isStopped && end.failure().filter(UnusableResult.class::isInstance).isEmpty()) {
       unseen.addStop(step);
       return;
     } else if (end.failure().isEmpty()) {

@@ -115,10 +115,14 @@ public final class StepWork extends StartedCall implements Awaitable {
     return isNotRetried.test(StoredFailures.unwrap(thrown));
   }
 
+  public int retriesLeft() {
+    return retries - (retried - forgiven);
+  }
+
   /** Returns whether another try follows one that has failed in this way. */
   public boolean isRetriedAfter(Throwable thrown) {
     Throwable cause = StoredFailures.unwrap(thrown);
-    return retried - forgiven < retries
+    return retriesLeft() > 0
         && !isPermanent(cause)
         && !(cause instanceof WrongVersion || cause instanceof Error);
   }

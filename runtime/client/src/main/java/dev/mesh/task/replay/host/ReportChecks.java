@@ -48,6 +48,7 @@ public final class ReportChecks {
                   EntryKind.NOTE,
                   EntryKind.FAILURE,
                   EntryKind.STACK,
+                  EntryKind.TRY,
                   EntryKind.CALLS,
                   EntryKind.CHECKPOINTS,
                   EntryKind.NEXT_KEY_STATE)
