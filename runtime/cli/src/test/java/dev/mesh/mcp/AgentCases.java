@@ -100,12 +100,14 @@ abstract class AgentCases extends McpFixture {
 
   @Test
   void anAgentThatPicksItsTasksRestsAndIsOfferedOnlyProbes() {
-    bob.call("task_claim", "id: '%s'".formatted(submit()));
+    awaitClaim(bob, submit());
     String ready = "kinds: [%s]".formatted(kind);
     await()
         .until(
             () -> {
-              JsonNode task = ann.call("task_claim", "id: '%s'".formatted(submit())).path("task");
+              String id = submit();
+              awaitClaim(ann, id);
+              JsonNode task = ann.call("task_claim", "id: " + id).path("task");
               ann.call(
                   "task_complete",
                   "id: %s, token: %s, error: no compiler"

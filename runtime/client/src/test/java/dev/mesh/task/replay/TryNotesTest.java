@@ -131,6 +131,10 @@ class TryNotesTest {
             "a time-out",
             it -> attempt(() -> it.step(hanging().atMostOnce().timeout(Duration.ofMillis(1)))),
             "SUCCESS failed 'send': step 'send' has not ended within its time-out of 1 ms; find out whether it has had its effect"),
+        row(
+            "a failure that the handler calls permanent",
+            then(it -> attempt(() -> it.step(BROKEN)), it -> raise(soldOut())),
+            "PERMANENT_FAILURE none"),
         row("a permanent step", it -> it.step(failing(soldOut())), "PERMANENT_FAILURE none"),
         row(
             "a permanent class of the step",

@@ -267,10 +267,13 @@ public final class RunReport {
   }
 
   /**
-   * Counts an exception against the worker, if the code of the handler or an undo has caused it.
+   * Counts an exception against the worker, if the code of the handler or an undo has caused it. A
+   * permanent one also stands for the failures that the handler has caught.
    */
   public void tally(Throwable failure, String error) {
-    if (end.decision().isEmpty()
+    if (verdict != Verdict.STUCK && (isPermanent(failure) || rules.get().isPermanent(failure))) {
+      steps.tally.forgetFailures();
+    } else if (end.decision().isEmpty()
         && failures.sourcesOf(failure).isEmpty()
         && !(isPermanent(failure) || isCalledFinal(failure) || isWrongVersion(failure))
         && !(verdict == Verdict.STUCK && failure instanceof OutcomeUnknown)) {

@@ -59,6 +59,11 @@ public final class TryTally {
     firstError = firstError.or(() -> Optional.of(error));
   }
 
+  public void forgetFailures() {
+    beforeLastTry.clear();
+    firstError = Optional.empty();
+  }
+
   /**
    * Returns the note for a report; empty if no step has worked, and the outcome says the same.
    *
@@ -81,8 +86,7 @@ public final class TryTally {
 
   /** Begins again for the next award of a kept run. */
   public void reset() {
-    beforeLastTry.clear();
-    firstError = Optional.empty();
+    forgetFailures();
     hasWorked = false;
     hasSucceeded = false;
   }
