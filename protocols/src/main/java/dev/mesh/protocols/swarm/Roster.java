@@ -65,7 +65,7 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
     more.putIfAbsent(agent, session);
     if (more.size() > maxAgents) {
       throw new SwarmException(
-          "the swarm is full with %s; raise maxAgents with swarm_init, or wait until an agent's lease ends"
+          "the swarm is full with %s; raise maxAgents with swarm_init, or wait until an agent leaves or its lease ends"
               .formatted(Plural.of(maxAgents, "agent")));
     }
     return new Roster(maxAgents, more);

@@ -11,6 +11,9 @@ public final class SwarmKeys {
   /** The key of the {@link Reservations}. */
   public static final String RESERVATIONS = "reservations";
 
+  /** The namespace that lists the agents that have just left, of all swarms. */
+  public static final String DEPARTURES = "mesh.departures";
+
   private SwarmKeys() {}
 
   public static String namespace(String swarm) {

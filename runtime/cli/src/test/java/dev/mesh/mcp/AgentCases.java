@@ -14,43 +14,17 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
-import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What the mesh tells about agents that die, restart or are drained. */
 abstract class AgentCases extends McpFixture {
-  private static final String CALL =
-      """
-      {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"task_ready"}}
-      """;
-
-  private final String kind = "k" + swarm;
-
-  private void sendAsCommand(String agent, String message) {
-    client.callMcp(
-        "swarm=" + swarm + "&agent=" + agent, Map.of(AgentHeartbeat.HEADER, "true"), message);
-  }
-
   private JsonNode check(String agent) {
     return bob.call("daa_fault_tolerance", "agentId: " + agent);
   }
 
   private String statusOf(String agent) {
     return check(agent).path("status").asText();
-  }
-
-  private List<String> members() {
-    return bob.call("swarm_status", "").path("presence").findValuesAsText("name");
-  }
-
-  private String submit() {
-    return bob.call("task_submit", "payload: p, retries: 0, kind: " + kind).path("id").asText();
-  }
-
-  private JsonNode claim(TestAgent agent) {
-    return agent.call("task_claim", "kinds: [%s]".formatted(kind));
   }
 
   @Test

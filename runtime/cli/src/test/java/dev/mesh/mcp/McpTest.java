@@ -61,6 +61,9 @@ class McpTest extends McpFixture {
   @Nested
   class Agents extends AgentCases {}
 
+  @Nested
+  class Leaving extends LeavingCases {}
+
   @Test
   void theSdksClientForOlderRevisionsGetsAResult() {
     try (McpSyncClient sdk =
@@ -69,7 +72,7 @@ class McpTest extends McpFixture {
             .initializationTimeout(SOON)
             .build()) {
       sdk.initialize();
-      assertEquals(10, sdk.listTools().tools().size());
+      assertEquals(11, sdk.listTools().tools().size());
       McpSchema.CallToolResult unlisted =
           sdk.callTool(
               McpSchema.CallToolRequest.builder("swarm_status").arguments(Map.of()).build());

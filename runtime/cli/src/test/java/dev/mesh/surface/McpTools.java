@@ -97,6 +97,9 @@ final class McpTools {
           "{'action':'%s','operation':'o','outcome':'x'}".formatted(action));
     }
     call("a", "neural_patterns", "{'action':'analyze'}");
+    call("b", "task_submit", "{'id':'left','kind':'for-agents'}");
+    call("b", "task_claim", "{'id':'left'}");
+    call("b", "swarm_leave", "{}");
   }
 
   private JsonNode call(String agent, String tool, String arguments) {

@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import dev.mesh.agents.KnownWorkers;
 import dev.mesh.alerts.Sight;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
@@ -9,12 +10,15 @@ import dev.mesh.http.json.ActivityJson;
 import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.route.Route;
 import dev.mesh.http.route.ScopeRule;
+import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.protocols.tasks.activity.KindWorker;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
 import dev.mesh.task.json.Answers;
 import dev.mesh.wire.Wire;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -65,8 +69,22 @@ final class KindRoutes {
         .counts()
         .thenApply(sight::narrow)
         .thenApply(counts -> new ActivityJson(counts, prefix, mesh.peers()))
-        .thenCompose(json -> reads.activity(json.shownKinds()).thenCombine(paused, json::write))
+        .thenCompose(
+            json ->
+                reads
+                    .activity(json.shownKinds())
+                    .thenCompose(this::withoutAbsentAgents)
+                    .thenCombine(paused, json::write))
         .thenApply(JsonResponses::ok);
+  }
+
+  private CompletionStage<List<KindActivity>> withoutAbsentAgents(List<KindActivity> kinds) {
+    return kinds.stream().flatMap(it -> it.workers().stream()).noneMatch(KindWorker::isOutside)
+        ? CompletableFuture.completedStage(kinds)
+        : mesh.knownWorkersIfQuick()
+            .thenApply(
+                known ->
+                    kinds.stream().map(known.orElse(KnownWorkers.NONE)::withoutAbsent).toList());
   }
 
   private Tasks tasks() {

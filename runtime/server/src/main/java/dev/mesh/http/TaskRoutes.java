@@ -280,7 +280,7 @@ final class TaskRoutes {
   }
 
   private CompletionStage<Response> readOne(Call call) {
-    return TaskJson.read(tasks(), id(call), call.waitUpTo(settings.maxWait()))
+    return TaskJson.read(mesh, id(call), call.waitUpTo(settings.maxWait()))
         .thenCompose(
             json ->
                 inliner

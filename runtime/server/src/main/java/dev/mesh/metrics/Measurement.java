@@ -25,7 +25,8 @@ public record Measurement(Map<Metric, Double> values, Optional<List<Demand>> dem
   public Measurement with(Answer.Workers known) {
     List<WorkerView> outside =
         known.workers().stream()
-            .filter(it -> it.id().isOutside() && (it.running() > 0 || it.silentMillis() == 0))
+            .filter(it -> it.id().isOutside() && it.isPresent())
+            .filter(it -> it.running() > 0 || it.silentMillis() == 0)
             .toList();
     double running = outside.stream().mapToDouble(WorkerView::running).sum();
     double slots =

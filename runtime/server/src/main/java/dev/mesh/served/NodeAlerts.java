@@ -1,5 +1,6 @@
 package dev.mesh.served;
 
+import dev.mesh.agents.KnownWorkers;
 import dev.mesh.alerts.AlertRules;
 import dev.mesh.alerts.FailureReport;
 import dev.mesh.alerts.FailureSample;
@@ -68,14 +69,12 @@ final class NodeAlerts {
           Alert.LATE_SCHEDULE,
           Alert.FAILURES);
 
-  private static final Answer.Workers NO_WORKERS = Answer.Workers.merge(List.of());
-
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
   private final ServedPeer mesh;
   private final Sight sight;
   private final CachedRead<KindFacts> kinds = new CachedRead<>(MAX_AGE, System::nanoTime);
-  private final CachedRead<Optional<Answer.Workers>> workers =
+  private final CachedRead<Optional<KnownWorkers>> workers =
       new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Reply.Late> schedules = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<FailureSample> failures = new CachedRead<>(MAX_AGE, System::nanoTime);
@@ -125,10 +124,10 @@ final class NodeAlerts {
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
     List<TaskCounts.Kind> suspects =
         AlertRules.suspects(sight.narrow(counts)).stream().limit(MAX_KINDS).toList();
-    CompletionStage<Answer.Workers> known =
+    CompletionStage<KnownWorkers> known =
         workers
-            .get(namesOf(suspects), () -> ServedPeer.readWorkers(tasks))
-            .thenApply(it -> it.orElse(NO_WORKERS));
+            .get(namesOf(suspects), () -> mesh.readWorkers(tasks))
+            .thenApply(it -> it.orElse(KnownWorkers.NONE));
 
     CompletionStage<Alerts> failing = known.thenApply(this::ofWorkers);
     return ifQuick(ofKinds(tasks, suspects, known), Alert.UNHANDLED, Alert.BACKLOG)
@@ -205,10 +204,10 @@ final class NodeAlerts {
         .completeOnTimeout(Alerts.unknown(types), TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private Alerts ofWorkers(Answer.Workers known) {
+  private Alerts ofWorkers(KnownWorkers known) {
     Set<String> peers = PeerInfo.presentAmong(mesh.peers());
     return AlertRules.ofWorkers(
-        known.workers().stream()
+        known.all().workers().stream()
             .filter(it -> it.id().isOutside() || peers.contains(it.id().name()))
             .map(sight::narrow)
             .toList());
@@ -219,7 +218,7 @@ final class NodeAlerts {
   }
 
   private CompletionStage<Alerts> ofKinds(
-      Tasks tasks, List<TaskCounts.Kind> suspects, CompletionStage<Answer.Workers> known) {
+      Tasks tasks, List<TaskCounts.Kind> suspects, CompletionStage<KnownWorkers> known) {
     if (suspects.isEmpty()) {
       return CompletableFuture.completedStage(Alerts.NONE);
     }
@@ -229,10 +228,10 @@ final class NodeAlerts {
         .get(names, () -> readKinds(tasks, names))
         .thenCombine(
             known,
-            (facts, all) ->
+            (facts, listed) ->
                 AlertRules.ofKinds(
-                    suspects.stream().map(it -> waiting(it, facts, peers, all)).toList(),
-                    all.demands()));
+                    suspects.stream().map(it -> waiting(it, facts, peers, listed)).toList(),
+                    listed.all().demands()));
   }
 
   private static CompletionStage<KindFacts> readKinds(Tasks tasks, List<String> names) {
@@ -248,13 +247,13 @@ final class NodeAlerts {
 
   /** An idle ledger keeps the bids of peers that have gone, so only {@code peers} count. */
   private static WaitingKind waiting(
-      TaskCounts.Kind kind, KindFacts facts, Set<String> peers, Answer.Workers known) {
+      TaskCounts.Kind kind, KindFacts facts, Set<String> peers, KnownWorkers known) {
     boolean hasDrained =
-        known.workers().stream()
+        known.all().workers().stream()
             .filter(WorkerView::isDrained)
             .flatMap(it -> it.kinds().stream())
             .anyMatch(it -> it.kind().equals(kind.name()));
-    KindActivity activity = facts.activity().get(kind.name());
+    KindActivity activity = known.withoutAbsent(facts.activity().get(kind.name()));
     return new WaitingKind(
         kind,
         facts.paused().contains(kind.name()),

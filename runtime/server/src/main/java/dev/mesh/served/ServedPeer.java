@@ -2,6 +2,9 @@ package dev.mesh.served;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.Mesh;
+import dev.mesh.agents.Absences;
+import dev.mesh.agents.AgentHost;
+import dev.mesh.agents.KnownWorkers;
 import dev.mesh.alerts.AlertRules;
 import dev.mesh.alerts.FailureReport;
 import dev.mesh.alerts.Sight;
@@ -63,7 +66,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * system, a call that needs the mesh throws {@link Problem#starting}. Thread-safe; no call blocks.
  * Tests override calls.
  */
-public class ServedPeer {
+public class ServedPeer implements AgentHost {
   /** How long a diagnosis is cached. Each diagnosis queries every peer and replica. */
   private static final Duration MAX_AGE = Duration.ofMillis(250);
 
@@ -80,7 +83,7 @@ public class ServedPeer {
   private final CachedRead<Diagnosis> diagnoses = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Optional<KeySpace>> keySpaces =
       new CachedRead<>(MAX_AGE, System::nanoTime);
-  private final CachedRead<Optional<Answer.Workers>> recentWorkers =
+  private final CachedRead<Optional<KnownWorkers>> recentWorkers =
       new CachedRead<>(WORKERS_MAX_AGE, System::nanoTime);
   private final CachedRead<Optional<TaskCounts>> counts =
       new CachedRead<>(MAX_AGE, System::nanoTime);
@@ -196,6 +199,7 @@ public class ServedPeer {
   }
 
   /** Returns mesh time; this machine's own time while there is no actor system. */
+  @Override
   public Instant now() {
     return mesh().map(it -> MeshClock.get(it.system()).instant()).orElseGet(Instant::now);
   }
@@ -223,6 +227,11 @@ public class ServedPeer {
 
   /** Returns the recent workers and demands; empty below level 4, or without a quick answer. */
   public CompletionStage<Optional<Answer.Workers>> workersIfQuick() {
+    return knownWorkersIfQuick().thenApply(known -> known.map(KnownWorkers::all));
+  }
+
+  /** Works like {@link #workersIfQuick}, and also tells which workers are absent agents. */
+  public CompletionStage<Optional<KnownWorkers>> knownWorkersIfQuick() {
     return Operator.ifQuick(
             tasksIfStarted()
                 .filter(any -> isReady())
@@ -230,9 +239,9 @@ public class ServedPeer {
         .thenApply(it -> it.flatMap(known -> known));
   }
 
-  static CompletionStage<Optional<Answer.Workers>> readWorkers(Tasks tasks) {
+  CompletionStage<Optional<KnownWorkers>> readWorkers(Tasks tasks) {
     return tasks instanceof MeshTasks it && it.workers().isAvailable()
-        ? it.workers().list().thenApply(Optional::of)
+        ? new Absences(this).workers(it.workers()).thenApply(Optional::of)
         : CompletableFuture.completedStage(Optional.empty());
   }
 
@@ -275,6 +284,7 @@ public class ServedPeer {
   }
 
   /** Returns the feature level of the mesh. */
+  @Override
   public int featureLevel() {
     return values().level();
   }
@@ -315,6 +325,7 @@ public class ServedPeer {
   }
 
   /** Returns the lists of task groups and claimed tasks. */
+  @Override
   public WorkLists workLists() {
     return ((MeshTasks) tasks()).lists();
   }
@@ -323,6 +334,7 @@ public class ServedPeer {
     return new Schedules(ScheduleClient.get(started(mesh().filter(this::hasTasks)).system()));
   }
 
+  @Override
   public Locks locks() {
     return Peer.get(started(mesh().filter(this::hasTasks)).system()).locks();
   }
@@ -340,6 +352,7 @@ public class ServedPeer {
    *
    * @throws dev.mesh.memory.MemoryException if the name is empty or too long
    */
+  @Override
   public Memory memory(String namespace) {
     return started(peer()).memory().namespace(namespace);
   }
@@ -351,6 +364,7 @@ public class ServedPeer {
    * @param except leaves out the namespaces with this prefix
    * @param after the list begins after this name; empty to begin with the first
    */
+  @Override
   public CompletionStage<List<String>> namespaces(
       String prefix, Optional<String> except, String after, int limit, Consistency consistency) {
     MemoryQuery.Namespaces query = new MemoryQuery.Namespaces(prefix, except, after, limit);

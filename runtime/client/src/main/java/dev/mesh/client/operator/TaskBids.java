@@ -11,7 +11,7 @@ public record TaskBids(List<Bid> bids, int bidders) {
   /**
    * One worker's bid.
    *
-   * @param fate won, cached, free, busy, resting, failed-here or hot
+   * @param fate won, cached, free, busy, absent, resting, failed-here or hot
    * @param score the sum of the four weighted parts that follow
    */
   public record Bid(

@@ -36,7 +36,7 @@ public record WorkerList(
   /**
    * A worker's part in one kind.
    *
-   * @param health working, resting or failing
+   * @param health working, resting or failing; absent for an agent that is gone or has left
    */
   public record Kind(
       String kind,

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -14,6 +16,7 @@ import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Writes tasks with {@link Wire}, and adds the few fields that no component holds. */
@@ -25,10 +28,23 @@ public final class TaskJson {
    * Reads a task from the mesh, and writes it. Only a read without a wait has the payload and the
    * times: a caller that waits for the end wants the result, and may ask many times.
    */
-  public static CompletionStage<ObjectNode> read(Tasks tasks, String id, Optional<Duration> wait) {
-    return wait.filter(it -> !it.isZero()).isPresent()
-        ? tasks.await(id, wait.get()).thenApply(TaskJson::write)
-        : tasks.describe(id, Duration.ZERO).thenApply(TaskJson::writeWithPayload);
+  public static CompletionStage<ObjectNode> read(
+      ServedPeer mesh, String id, Optional<Duration> wait) {
+    Tasks tasks = mesh.tasks();
+    CompletionStage<ObjectNode> task =
+        wait.filter(it -> !it.isZero()).isPresent()
+            ? tasks.await(id, wait.get()).thenApply(TaskJson::write)
+            : tasks.describe(id, Duration.ZERO).thenApply(TaskJson::writeWithPayload);
+    return task.thenCompose(json -> withTrueReason(mesh, json));
+  }
+
+  /** A ledger takes the agents that are gone or have left for busy workers. */
+  private static CompletionStage<ObjectNode> withTrueReason(ServedPeer mesh, ObjectNode task) {
+    return task.path("whyCode").asText().equals(Wire.text(WaitCode.BUSY_WORKERS))
+        ? mesh.knownWorkersIfQuick()
+            .thenApply(known -> known.flatMap(it -> it.whyWaiting(task.path("kind").asText())))
+            .thenApply(why -> why.map(it -> task.put("why", it)).orElse(task))
+        : CompletableFuture.completedStage(task);
   }
 
   private static ObjectNode writeWithPayload(TaskDetails task) {

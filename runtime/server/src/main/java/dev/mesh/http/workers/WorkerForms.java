@@ -1,5 +1,6 @@
 package dev.mesh.http.workers;
 
+import dev.mesh.agents.KnownWorkers;
 import dev.mesh.client.operator.KindDemand;
 import dev.mesh.client.operator.TaskBids;
 import dev.mesh.client.operator.WorkerList;
@@ -7,6 +8,7 @@ import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.Score;
 import dev.mesh.protocols.tasks.activity.BidView;
 import dev.mesh.protocols.tasks.activity.Demand;
+import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.wire.Wire;
@@ -23,13 +25,16 @@ import java.util.stream.Stream;
 
 /** Turns the ledgers' answers into the records that {@link WorkerRoutes} sends. */
 final class WorkerForms {
+  private static final String ABSENT = "absent";
+
   private WorkerForms() {}
 
   /**
    * Takes the drained peers from the directory: to a ledger, every peer without slots looks
    * drained.
    */
-  static WorkerList list(Answer.Workers all, List<String> drainedPeers) {
+  static WorkerList list(KnownWorkers known, List<String> drainedPeers) {
+    Answer.Workers all = known.all();
     return new WorkerList(
         all.workers().stream()
             .map(
@@ -38,7 +43,8 @@ final class WorkerForms {
                         it,
                         it.id().isOutside()
                             ? it.isDrained()
-                            : drainedPeers.contains(it.id().name())))
+                            : drainedPeers.contains(it.id().name()),
+                        known.absentAgents().contains(it.id())))
             .toList(),
         Stream.concat(drains(all, drainedPeers, false), drains(all, all.drains(), true)).toList(),
         demand(all, any -> true).kinds().stream().filter(it -> it.slotsNeeded() > 0).toList(),
@@ -56,7 +62,8 @@ final class WorkerForms {
     return names.stream().map(it -> new WorkerList.Drain(it, isOutside, !listed.contains(it)));
   }
 
-  private static WorkerList.Worker worker(WorkerView view, boolean isDrained) {
+  private static WorkerList.Worker worker(
+      WorkerView view, boolean isDrained, boolean isAbsentAgent) {
     return new WorkerList.Worker(
         view.id().text(),
         view.id().name(),
@@ -72,13 +79,13 @@ final class WorkerForms {
         Duration.ofMillis(view.silentMillis()),
         view.kinds().stream()
             .sorted(Comparator.comparingLong(it -> -it.tries() - it.running()))
-            .map(WorkerForms::kind)
+            .map(it -> kind(it, isAbsentAgent))
             .toList());
   }
 
   private static String stateOf(WorkerView view) {
     if (!view.isPresent()) {
-      return "absent";
+      return ABSENT;
     }
     return view.kinds().stream()
         .map(WorkerView.Kind::health)
@@ -92,13 +99,13 @@ final class WorkerForms {
     return Wire.text(health == WorkerView.Health.CRASHING ? WorkerView.Health.FAILING : health);
   }
 
-  private static WorkerList.Kind kind(WorkerView.Kind it) {
+  private static WorkerList.Kind kind(WorkerView.Kind it, boolean isAbsentAgent) {
     return new WorkerList.Kind(
         it.kind(),
         it.running(),
         it.tries(),
         it.failures(),
-        stateOf(it.health()),
+        isAbsentAgent ? ABSENT : stateOf(it.health()),
         unlessEmpty(it.lastError()));
   }
 
@@ -143,16 +150,18 @@ final class WorkerForms {
         unlessEmpty(it.why()));
   }
 
-  static TaskBids bids(Answer.Bids answer) {
-    return new TaskBids(answer.bids().stream().map(WorkerForms::bid).toList(), answer.bidders());
+  static TaskBids bids(Answer.Bids answer, Set<WorkerName> absentAgents) {
+    return new TaskBids(
+        answer.bids().stream().map(it -> bid(it, absentAgents)).toList(), answer.bidders());
   }
 
-  private static TaskBids.Bid bid(BidView view) {
+  private static TaskBids.Bid bid(BidView view, Set<WorkerName> absentAgents) {
+    boolean isAbsent = view.fate() == BidView.Fate.BUSY && absentAgents.contains(view.worker());
     Score score = view.score();
     return new TaskBids.Bid(
         view.worker().text(),
         view.worker().isOutside(),
-        Wire.text(view.fate()),
+        isAbsent ? ABSENT : Wire.text(view.fate()),
         rounded(score.total()),
         rounded(score.capability()),
         rounded(score.load()),

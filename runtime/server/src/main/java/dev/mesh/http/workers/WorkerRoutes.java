@@ -1,5 +1,7 @@
 package dev.mesh.http.workers;
 
+import dev.mesh.agents.Absences;
+import dev.mesh.agents.KnownWorkers;
 import dev.mesh.client.operator.Done;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
@@ -11,12 +13,15 @@ import dev.mesh.http.route.ScopeRule;
 import dev.mesh.http.scope.Reach;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.activity.WorkerName;
+import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.calls.MeshTasks;
 import dev.mesh.task.calls.WorkerAdmin;
 import dev.mesh.wire.Wire;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -35,21 +40,20 @@ public record WorkerRoutes(ServedPeer mesh) {
   }
 
   private CompletionStage<Response> list() {
-    return workers()
-        .list()
+    return known()
         .thenCombine(
             mesh.operate(it -> CompletableFuture.completedStage(it.drainedPeers())),
-            (all, drainedPeers) -> ok(WorkerForms.list(all, drainedPeers)));
+            (known, drainedPeers) -> ok(WorkerForms.list(known, drainedPeers)));
   }
 
   private CompletionStage<Response> demand(Call call) {
-    return workers().list().thenApply(all -> ok(WorkerForms.demand(all, call::owns)));
+    return known().thenApply(it -> ok(WorkerForms.demand(it.all(), call::owns)));
   }
 
   private CompletionStage<Response> demandOfKind(Call call) {
     String kind = Task.checkKind(call.path("kind"));
     call.caller().scope().ifPresent(it -> it.checkClaim(kind));
-    return workers().list().thenApply(all -> ok(WorkerForms.demandOf(all, kind)));
+    return known().thenApply(it -> ok(WorkerForms.demandOf(it.all(), kind)));
   }
 
   /** Reads the task first, so that an unknown id is refused. */
@@ -59,7 +63,13 @@ public record WorkerRoutes(ServedPeer mesh) {
     return mesh.tasks()
         .get(id)
         .thenCompose(task -> workers.bids(id))
-        .thenApply(it -> ok(WorkerForms.bids(it)));
+        .thenCompose(bids -> absentAmong(bids).thenApply(it -> ok(WorkerForms.bids(bids, it))));
+  }
+
+  private CompletionStage<Set<WorkerName>> absentAmong(Answer.Bids answer) {
+    return answer.bids().stream().noneMatch(it -> it.worker().isOutside())
+        ? CompletableFuture.completedStage(Set.of())
+        : mesh.knownWorkersIfQuick().thenApply(it -> it.orElse(KnownWorkers.NONE).absentAgents());
   }
 
   private CompletionStage<Response> drain(Call call, boolean isDrained) {
@@ -85,6 +95,10 @@ public record WorkerRoutes(ServedPeer mesh) {
     return workers()
         .setDrained(request.worker(), request.isDrained())
         .thenApply(done -> request.done(true));
+  }
+
+  private CompletionStage<KnownWorkers> known() {
+    return new Absences(mesh).workers(workers());
   }
 
   private WorkerAdmin workers() {

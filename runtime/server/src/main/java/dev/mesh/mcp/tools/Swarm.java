@@ -1,8 +1,8 @@
 package dev.mesh.mcp.tools;
 
-import dev.mesh.failures.Failures;
+import dev.mesh.agents.Absences;
+import dev.mesh.agents.Presence;
 import dev.mesh.http.api.Problem;
-import dev.mesh.lock.LockException;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Change;
 import dev.mesh.memory.Consistency;
@@ -19,10 +19,10 @@ import dev.mesh.served.ServedPeer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -38,6 +38,7 @@ final class Swarm {
   private final Memory memory;
   private final Locks sessions;
   private final Presence presence;
+  private final Absences absences;
   private final TypedMemory<Roster> roster;
   private final TypedMemory<Reservations> reservations;
 
@@ -47,6 +48,7 @@ final class Swarm {
     this.memory = mesh.memory(SwarmKeys.namespace(id));
     this.sessions = mesh.locks();
     this.presence = new Presence(mesh, memory);
+    this.absences = new Absences(mesh);
     this.roster = TypedMemory.internal(memory, Roster.class);
     this.reservations = TypedMemory.internal(memory, Reservations.class);
   }
@@ -61,13 +63,17 @@ final class Swarm {
 
   /** Notes a heartbeat, if the agent has joined. */
   CompletionStage<?> noteHeartbeat(Agent agent) {
-    return storedRoster()
-        .thenApply(stored -> agent.name().flatMap(stored::sessionOf))
+    return sessionOf(agent.name().orElseThrow())
         .thenCompose(
             lease ->
                 lease.isEmpty()
                     ? CompletableFuture.completedStage(null)
-                    : presence.noteHeartbeat(agent, lease.get()));
+                    : presence.noteHeartbeat(agent.name().orElseThrow(), lease.get()));
+  }
+
+  /** Returns an agent's latest session, which may have ended. An agent that has left has none. */
+  CompletionStage<Optional<String>> sessionOf(String agent) {
+    return storedRoster().thenApply(stored -> stored.sessionOf(agent));
   }
 
   /** Returns the agents whose sessions are alive. */
@@ -105,22 +111,8 @@ final class Swarm {
             stored ->
                 stored
                     .sessionOf(agent)
-                    .map(session -> renewOr(sessions, session, () -> join(agent, lease)))
+                    .map(session -> Presence.renewOr(sessions, session, () -> join(agent, lease)))
                     .orElseGet(() -> join(agent, lease)));
-  }
-
-  /** Renews a session and returns its id, or that of a replacement if the session has ended. */
-  static CompletionStage<String> renewOr(
-      Locks sessions, String session, Supplier<CompletionStage<String>> replacement) {
-    return sessions
-        .renew(session)
-        .thenApply(renewed -> session)
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof LockException it
-                        && it.code() == LockException.Code.NO_SESSION
-                    ? replacement.get()
-                    : CompletableFuture.failedStage(failure));
   }
 
   /** Admits an agent, after dropping the reservations that it had under an earlier lease. */
@@ -148,9 +140,22 @@ final class Swarm {
    * the agent has reserved.
    */
   CompletionStage<?> expel(String agent, String session) {
-    return sessions
-        .close(session)
+    return close(agent, session)
         .thenCompose(closed -> updateReservations(it -> it.release(agent, List.of())));
+  }
+
+  /**
+   * Ends an agent's session, and removes all that the swarm has of the agent but its mailbox. The
+   * roster changes last, so a repeated call finishes one that has failed.
+   */
+  CompletionStage<?> leave(String agent, String session) {
+    return expel(agent, session)
+        .thenCompose(rest -> updateAssignedTasks(agent, any -> AssignedTasks.NONE))
+        .thenCompose(none -> updateRoster(it -> it.without(Set.of(session))));
+  }
+
+  private CompletionStage<?> close(String agent, String session) {
+    return sessions.close(session).thenCompose(closed -> absences.noteDeparture(agent, session));
   }
 
   /** Ends the sessions of all agents, and deletes all state. Returns the former agents. */
@@ -158,7 +163,7 @@ final class Swarm {
     return agents()
         .thenCompose(
             agents ->
-                Stages.each(agents.sessions().values(), sessions::close)
+                Stages.each(agents.sessions().entrySet(), it -> close(it.getKey(), it.getValue()))
                     .thenCompose(closed -> memory.listAll("", Consistency.LINEARIZABLE))
                     .thenCompose(
                         entries -> Stages.each(entries, entry -> memory.delete(entry.key())))

@@ -2,6 +2,7 @@ package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.agents.Presence;
 import dev.mesh.client.operator.Status;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;

@@ -95,7 +95,7 @@ final class TaskTools {
     } else if (call.arguments.hasNonNull("offset")) {
       throw Problem.invalid("'offset' has no 'value'; give that of payloadLarge or resultLarge");
     }
-    return TaskJson.read(call.tasks(), id, Optional.of(call.waitTime()));
+    return TaskJson.read(call.mesh, id, Optional.of(call.waitTime()));
   }
 
   static CompletionStage<ObjectNode> cancel(ToolCall call) {

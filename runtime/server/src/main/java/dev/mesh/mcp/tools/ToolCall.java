@@ -88,7 +88,11 @@ final class ToolCall {
   CompletionStage<?> renewLease() {
     return agent.mayHoldLease()
         ? session()
-            .thenCompose(id -> new Swarm(agent.swarm(), mesh).presence().noteCall(agent, id))
+            .thenCompose(
+                id ->
+                    new Swarm(agent.swarm(), mesh)
+                        .presence()
+                        .noteCall(name(), id, agent.sendsHeartbeats()))
             .toCompletableFuture()
             .handle((id, failure) -> null)
             .completeOnTimeout(null, RENEWAL_MILLIS, TimeUnit.MILLISECONDS)

@@ -47,6 +47,9 @@ public final class Tools {
   private record Tool(
       String name, Role role, Function<ToolCall, CompletionStage<ObjectNode>> method) {}
 
+  /** The only tool whose call neither begins nor renews a lease. */
+  private static final Tool LEAVE = new Tool("swarm_leave", Role.WORK, LeaveTool::call);
+
   /** The tools that every agent sees. */
   private static final List<Tool> DEFAULT_TOOLS =
       List.of(
@@ -59,7 +62,8 @@ public final class Tools {
           new Tool("task_cancel", Role.WORK, TaskTools::cancel),
           new Tool("send_message", Role.WORK, MessageTools::send),
           new Tool("read_messages", Role.WORK, MessageTools::read),
-          new Tool("reserve_paths", Role.WORK, PathTool::reserve));
+          new Tool("reserve_paths", Role.WORK, PathTool::reserve),
+          LEAVE);
 
   /** The tools that {@code ?tools=all} adds to the list. Every agent can call them. */
   private static final List<Tool> EXTRA_TOOLS =
@@ -139,7 +143,11 @@ public final class Tools {
         .forEach(it -> audit.about(it.asText()));
     return CompletableFuture.completedFuture(tool)
         .thenAccept(it -> check(it, call))
-        .thenCompose(allowed -> call.renewLease())
+        .thenCompose(
+            allowed ->
+                tool.equals(LEAVE)
+                    ? CompletableFuture.completedStage(null)
+                    : call.renewLease().thenRun(() -> {}))
         .thenComposeAsync(renewed -> tool.method().apply(call), threads)
         .thenApply(it -> name.startsWith("task_") ? LargeParts.describe(mesh, it) : it)
         .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
@@ -186,9 +194,12 @@ public final class Tools {
         : CompletableFuture.completedStage(null);
   }
 
-  /** Renews an agent's lease without calling a tool. */
-  public CompletionStage<?> renewLease(Agent agent) {
-    return new ToolCall(mesh, admission, agent, agent.audit(), JsonResponses.object()).renewLease();
+  /** Renews an agent's lease without calling a tool. An agent that has left stays away. */
+  public void renewLease(Agent agent) {
+    if (agent.mayHoldLease()) {
+      ToolCall call = new ToolCall(mesh, admission, agent, agent.audit(), JsonResponses.object());
+      call.swarm().sessionOf(call.name()).thenAccept(it -> it.ifPresent(any -> call.renewLease()));
+    }
   }
 
   /**

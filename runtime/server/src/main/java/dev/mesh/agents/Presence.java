@@ -1,14 +1,16 @@
-package dev.mesh.mcp.tools;
+package dev.mesh.agents;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.failures.Failures;
 import dev.mesh.json.JsonValues;
+import dev.mesh.lock.LockException;
+import dev.mesh.lock.Locks;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.swarm.SwarmKeys;
-import dev.mesh.served.ServedPeer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -26,23 +29,23 @@ import java.util.stream.Collectors;
  * nothing. An agent is gone when its pulse has ended. An agent that sends no heartbeats has no
  * pulse, so it is never gone. Below level 4 nothing is noted, because older peers drop heartbeats.
  */
-final class Presence {
+public final class Presence {
   private static final Duration PULSE_TIMEOUT = Duration.ofSeconds(7);
 
   /** The calls within this time share one write. */
   private static final long PRECISION_MILLIS = 2_000;
 
   /** The stored facts of one lease. The entry ends with the lease. */
-  record Sighting(long calledMillis, Optional<String> pulse) {}
+  public record Sighting(long calledMillis, Optional<String> pulse) {}
 
   /** The sightings of a swarm by their keys. Each method takes the session of an agent's lease. */
-  record Sightings(Map<String, Sighting> byKey, Set<String> endedPulses) {
-    boolean isGone(String lease) {
+  public record Sightings(Map<String, Sighting> byKey, Set<String> endedPulses) {
+    public boolean isGone(String lease) {
       return find(lease).flatMap(Sighting::pulse).filter(endedPulses::contains).isPresent();
     }
 
     /** Writes an agent's {@code status} and {@code lastSeen}. */
-    ObjectNode put(String lease, ObjectNode json) {
+    public ObjectNode put(String lease, ObjectNode json) {
       json.put("status", isGone(lease) ? "gone" : "up");
       find(lease)
           .ifPresent(
@@ -55,17 +58,17 @@ final class Presence {
     }
   }
 
-  private final ServedPeer mesh;
+  private final AgentHost mesh;
   private final Memory memory;
 
-  Presence(ServedPeer mesh, Memory memory) {
+  public Presence(AgentHost mesh, Memory memory) {
     this.mesh = mesh;
     this.memory = memory;
   }
 
   /** Notes a call. A call that promises no heartbeats drops the pulse of an earlier connection. */
-  CompletionStage<?> noteCall(Agent agent, String lease) {
-    if (!Behaviour.WORKER_VIEWS.isAt(mesh.values().level())) {
+  public CompletionStage<?> noteCall(String agent, String lease, boolean sendsHeartbeats) {
+    if (!Behaviour.WORKER_VIEWS.isAt(mesh.featureLevel())) {
       return CompletableFuture.completedStage(null);
     }
     long now = mesh.now().toEpochMilli();
@@ -76,14 +79,14 @@ final class Presence {
                   old.map(Sighting::calledMillis)
                       .filter(it -> now - it < PRECISION_MILLIS)
                       .orElse(now);
-              return agent.sendsHeartbeats()
+              return sendsHeartbeats
                   ? storeWithPulse(agent, lease, old, called)
                   : store(lease, old, new Sighting(called, Optional.empty()));
             });
   }
 
   /** Renews the pulse, but not the lease. */
-  CompletionStage<Void> noteHeartbeat(Agent agent, String lease) {
+  public CompletionStage<Void> noteHeartbeat(String agent, String lease) {
     return find(lease)
         .thenCompose(
             old ->
@@ -93,15 +96,29 @@ final class Presence {
   }
 
   private CompletionStage<Void> storeWithPulse(
-      Agent agent, String lease, Optional<Sighting> old, long calledMillis) {
+      String agent, String lease, Optional<Sighting> old, long calledMillis) {
     return old.flatMap(Sighting::pulse)
-        .map(pulse -> Swarm.renewOr(mesh.locks(), pulse, () -> openPulse(agent)))
+        .map(pulse -> renewOr(mesh.locks(), pulse, () -> openPulse(agent)))
         .orElseGet(() -> openPulse(agent))
         .thenCompose(pulse -> store(lease, old, new Sighting(calledMillis, Optional.of(pulse))));
   }
 
-  private CompletionStage<String> openPulse(Agent agent) {
-    return mesh.locks().open("heartbeats of agent " + agent.name().orElseThrow(), PULSE_TIMEOUT);
+  /** Renews a session and returns its id, or that of a replacement if the session has ended. */
+  public static CompletionStage<String> renewOr(
+      Locks sessions, String session, Supplier<CompletionStage<String>> replacement) {
+    return sessions
+        .renew(session)
+        .thenApply(renewed -> session)
+        .exceptionallyCompose(
+            failure ->
+                Failures.unwrap(failure) instanceof LockException it
+                        && it.code() == LockException.Code.NO_SESSION
+                    ? replacement.get()
+                    : CompletableFuture.failedStage(failure));
+  }
+
+  private CompletionStage<String> openPulse(String agent) {
+    return mesh.locks().open("heartbeats of agent " + agent, PULSE_TIMEOUT);
   }
 
   /** Needs no compare-and-set: each of two racing writers has a pulse that is alive, or none. */
@@ -122,7 +139,7 @@ final class Presence {
         .thenApply(found -> found.map(it -> JsonValues.read(it.value(), Sighting.class)));
   }
 
-  CompletionStage<Sightings> read() {
+  public CompletionStage<Sightings> read() {
     return memory
         .listAll(SwarmKeys.sighting(""), Consistency.LINEARIZABLE)
         .thenCompose(this::checkPulses);
