@@ -22,7 +22,7 @@ final class FaultTool {
       "the agent's lease has ended: its tasks are awarded again, and its paths are free";
 
   private static final String GONE =
-      "the agent's 'mesh mcp' has ended, or reaches no peer; the agent keeps its tasks and paths until its lease ends, unless failover_recovery frees them";
+      "the agent's 'mesh mcp' has ended, or reaches no peer; the agent keeps its seat, tasks and paths until its lease ends, unless failover_recovery frees them";
 
   private FaultTool() {}
 
