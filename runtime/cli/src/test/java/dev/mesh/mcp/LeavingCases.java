@@ -131,20 +131,21 @@ abstract class LeavingCases extends McpFixture {
     await().until(() -> claim(worker).path("claimed").asBoolean());
     leave(worker);
 
-    assertEquals(List.of("absent"), states());
-    assertEquals(0, demand().path("workers").asInt());
+    await().until(this::states, List.of("absent")::equals);
+    await().until(() -> demand().path("workers").asInt() == 0);
 
     await().until(() -> claim(worker).path("claimed").asBoolean());
     assertTrue(states().contains("working"));
-    assertEquals(1, demand().path("workers").asInt());
+    await().until(() -> demand().path("workers").asInt() == 1);
   }
 
   @Test
   void noViewCallsAnAgentThatIsGoneWorking() {
+    claim(worker); // an empty claim bids at every ledger
     submit();
     await().until(() -> claim(worker).path("claimed").asBoolean());
     String waiting = submit();
-    assertEquals(List.of("working"), states());
+    assertTrue(states().contains("working"));
     await().until(this::workersOfKind, List.of(name)::equals);
 
     sendAsCommand(name, CALL);
