@@ -195,11 +195,14 @@ public final class Tools {
   }
 
   /** Renews an agent's lease without calling a tool. An agent that has left stays away. */
-  public void renewLease(Agent agent) {
-    if (agent.mayHoldLease()) {
-      ToolCall call = new ToolCall(mesh, admission, agent, agent.audit(), JsonResponses.object());
-      call.swarm().sessionOf(call.name()).thenAccept(it -> it.ifPresent(any -> call.renewLease()));
+  public CompletionStage<?> renewLease(Agent agent) {
+    if (!agent.mayHoldLease()) {
+      return CompletableFuture.completedStage(null);
     }
+    ToolCall call = new ToolCall(mesh, admission, agent, agent.audit(), JsonResponses.object());
+    return call.swarm()
+        .sessionOf(call.name())
+        .thenAccept(it -> it.ifPresent(any -> call.renewLease()));
   }
 
   /**
