@@ -3,7 +3,6 @@ package dev.mesh.agents;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
-import dev.mesh.task.calls.WorkLists;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -16,8 +15,6 @@ public interface AgentHost {
   int featureLevel();
 
   Locks locks();
-
-  WorkLists workLists();
 
   Memory memory(String namespace);
 

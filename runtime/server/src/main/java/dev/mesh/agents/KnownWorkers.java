@@ -9,7 +9,6 @@ import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.messages.Answer;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -19,7 +18,7 @@ import java.util.stream.Collectors;
  * The workers that the ledgers know, corrected for the agents that are gone or have left.
  *
  * @param all the ledgers' answer, in which these agents are not present and serve no demand
- * @param absentAgents the ids under which {@code all} lists these agents
+ * @param absentAgents the ids of these agents
  */
 public record KnownWorkers(Answer.Workers all, Set<WorkerName> absentAgents) {
   public static final KnownWorkers NONE =
@@ -28,25 +27,8 @@ public record KnownWorkers(Answer.Workers all, Set<WorkerName> absentAgents) {
   private static final String ONLY_ABSENT =
       "the agents that can run it are gone or have left; see 'mesh workers'";
 
-  /**
-   * An agent that is gone or has left.
-   *
-   * @param held the tasks that the agent still holds
-   * @param silentMillis the least time for which the agent has not asked for a task
-   */
-  record Absent(WorkerName id, int held, long silentMillis) {}
-
-  static KnownWorkers of(Answer.Workers told, List<Absent> agents) {
-    Map<String, List<Absent>> byName =
-        agents.stream().collect(Collectors.groupingBy(it -> it.id().name()));
-    Map<WorkerName, Integer> running =
-        told.workers().stream().collect(Collectors.toMap(WorkerView::id, WorkerView::running));
-    Set<WorkerName> absent =
-        told.workers().stream()
-            .filter(it -> it.id().isOutside() && byName.containsKey(it.id().name()))
-            .filter(it -> standsFor(it, byName.get(it.id().name()), running))
-            .map(WorkerView::id)
-            .collect(Collectors.toSet());
+  static KnownWorkers of(Answer.Workers told, List<WorkerName> agents) {
+    Set<WorkerName> absent = Set.copyOf(agents);
     KnownWorkers known = new KnownWorkers(told, absent);
     return absent.isEmpty()
         ? known
@@ -58,21 +40,6 @@ public record KnownWorkers(Answer.Workers all, Set<WorkerName> absentAgents) {
                 told.drains(),
                 told.isCut()),
             absent);
-  }
-
-  /**
-   * Returns whether a view shows only these agents of its name. A ledger lists a new session under
-   * the bare name, which live workers may share. So the agents must explain all that it shows.
-   */
-  private static boolean standsFor(
-      WorkerView view, List<Absent> agents, Map<WorkerName, Integer> running) {
-    if (!view.id().instance().isEmpty()) {
-      return agents.stream().anyMatch(it -> it.id().equals(view.id()));
-    } else if (view.running() == 0) {
-      return agents.stream().anyMatch(it -> view.silentMillis() >= Math.max(1, it.silentMillis()));
-    }
-    int held = agents.stream().mapToInt(it -> it.held() - running.getOrDefault(it.id(), 0)).sum();
-    return view.silentMillis() > 0 && view.running() <= held;
   }
 
   private WorkerView correct(WorkerView it) {

@@ -325,7 +325,6 @@ public class ServedPeer implements AgentHost {
   }
 
   /** Returns the lists of task groups and claimed tasks. */
-  @Override
   public WorkLists workLists() {
     return ((MeshTasks) tasks()).lists();
   }

@@ -2,7 +2,6 @@ package dev.mesh.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mesh.agents.KnownWorkers.Absent;
 import dev.mesh.metrics.Measurement;
 import dev.mesh.metrics.Metric;
 import dev.mesh.protocols.tasks.activity.Demand;
@@ -11,11 +10,9 @@ import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.messages.Answer;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class KnownWorkersTest {
-  private static final WorkerName BARE = new WorkerName("ann", "", true);
   private static final WorkerName DEAD = new WorkerName("ann", "0000dead", true);
   private static final WorkerName LIVE = new WorkerName("ann", "0000beef", true);
 
@@ -25,26 +22,10 @@ class KnownWorkersTest {
         id, List.of(offers), 1, running, 0, 1, silentMillis, true, false, List.of(kind));
   }
 
-  /** Corrects these views for an agent that holds one task, and has been silent for 5 s. */
+  /** Corrects these views for an agent that is gone. */
   private static KnownWorkers known(List<Demand> demands, WorkerView... views) {
     return KnownWorkers.of(
-        new Answer.Workers(0, List.of(views), demands, List.of(), false),
-        List.of(new Absent(DEAD, 1, 5_000)));
-  }
-
-  private static Set<WorkerName> absent(WorkerView... views) {
-    return known(List.of(), views).absentAgents();
-  }
-
-  @Test
-  void aBareNameIsAbsentOnlyIfTheAgentExplainsAllThatItShows() {
-    assertEquals(Set.of(BARE), absent(view(BARE, 1, 10)));
-    assertEquals(Set.of(BARE), absent(view(BARE, 0, 5_000)));
-    assertEquals(Set.of(), absent(view(BARE, 2, 9_000)), "a namesake holds a task");
-    assertEquals(Set.of(), absent(view(BARE, 1, 0)), "a namesake waits for a task");
-    assertEquals(Set.of(), absent(view(BARE, 0, 4_000)), "a namesake has asked since");
-    assertEquals(Set.of(DEAD), absent(view(BARE, 1, 9_000), view(DEAD, 1, 9_000)));
-    assertEquals(Set.of(), absent(view(new WorkerName("ann", "", false), 1, 9_000)), "a peer");
+        new Answer.Workers(0, List.of(views), demands, List.of(), false), List.of(DEAD));
   }
 
   @Test
