@@ -250,6 +250,8 @@ public enum Behaviour {
   START_AGAIN(LEVEL_5),
   /** A handler can drop the undo of a call. Before, that is refused. */
   STANDING_WORK(LEVEL_5),
+  /** The overlay rests while nothing changes. Before, neighbours talk in each round. */
+  RESTING_OVERLAY(LEVEL_5),
   /** A task can wait for a fix. Before, it fails or is stuck after its retries. */
   WAITS_FOR_FIX(LEVEL_5),
   /** A Java step keeps the details of rows and of clients' errors. Before, these are lost. */

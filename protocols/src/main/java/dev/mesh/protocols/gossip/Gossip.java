@@ -16,11 +16,12 @@ import java.util.Set;
  * (Demers et al. 1987). It does so in two ways, in rounds of equal length:
  *
  * <ul>
- *   <li><b>Rumours</b> (§1.4) are fast. A peer sends what is new to a few random peers. It repeats
- *       each rumour a number of times that grows with log(peers) (SWIM, Das et al. 2002, §4.1).
- *   <li><b>Anti-entropy</b> (§1.3) is complete. Two peers compare their states by hash trees and
- *       exchange what differs, which delivers any updates that the rumours missed. A peer that has
- *       not heard anything new for a while compares less often.
+ *   <li><b>Rumours</b> (§1.4) are fast. A peer tells what is new once to each of its neighbours in
+ *       the overlay. It repeats each rumour to random peers, for a number of rounds that grows with
+ *       log(peers) (SWIM, Das et al. 2002, §4.1).
+ *   <li><b>Anti-entropy</b> (§1.3) is complete. A peer and a random partner compare their states by
+ *       hash trees and exchange what differs, which delivers any updates that the rumours missed. A
+ *       peer that has not heard anything new for a while compares less often.
  * </ul>
  *
  * <p>The newest version of an item wins at every peer, so two halves of a partition merge when it
@@ -73,6 +74,13 @@ public final class Gossip {
     record Unreachable(Set<PeerId> peers) implements Input {
       public Unreachable {
         peers = Set.copyOf(peers);
+      }
+    }
+
+    /** This peer's current neighbours in the overlay. */
+    record Neighbours(List<PeerId> peers) implements Input {
+      public Neighbours {
+        peers = List.copyOf(peers);
       }
     }
 
@@ -180,6 +188,8 @@ public final class Gossip {
       if (partners.updateUnreachable(it.peers())) {
         newsRound = round; // peers that were unreachable may have missed updates
       }
+    } else if (input instanceof Input.Neighbours it) {
+      partners.updateNeighbours(it.peers());
     } else if (input instanceof Input.Distrusted it) {
       partners.updateDistrusted(it.peers());
     } else if (input instanceof Input.Received it) {
@@ -217,7 +227,7 @@ public final class Gossip {
     return partners.size(state.facts());
   }
 
-  /** Returns up to {@code count} random peers that can be reached. */
+  /** Returns up to {@code count} random peers that can be reached, from all zones alike. */
   public List<PeerId> samplePeers(int count) {
     return partners.sample(state.facts(), count, random);
   }
@@ -241,7 +251,7 @@ public final class Gossip {
             : Optional.empty();
     state.entries().collectGarbage(nowMillis, allReachableSince);
     publishIfDue();
-    List<PeerId> receivers = new ArrayList<>(samplePeers(settings.fanout()));
+    List<PeerId> receivers = partners.choose(state.facts(), settings.fanout(), random);
     if (round % roundsBetweenComparisons() == 0) {
       receivers.stream().limit(1).forEach(this::startComparison);
     }
@@ -266,11 +276,9 @@ public final class Gossip {
   }
 
   private void sendRumours(List<PeerId> receivers) {
-    if (!receivers.isEmpty()) {
-      List<GossipItem> items =
-          rumours.next(state::newest, settings.maxMessageBytes(), receivers.size());
-      receivers.forEach(to -> sendUpdates(to, items, true));
-    }
+    rumours
+        .next(state::newest, settings.maxMessageBytes(), receivers, partners::isNeighbour)
+        .forEach((to, items) -> sendUpdates(to, items, true));
   }
 
   private void publishIfDue() {

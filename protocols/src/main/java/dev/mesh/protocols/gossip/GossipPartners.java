@@ -2,7 +2,9 @@ package dev.mesh.protocols.gossip;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +15,10 @@ import java.util.TreeSet;
 /**
  * Chooses the peers to gossip with. All registered peers are partners, whether their facts are
  * known or not. Unreachable peers are tried one at a time.
+ *
+ * <p>The partners of a round are one random peer and, in turn, the neighbours in the overlay. The
+ * neighbours carry news to all zones. The random peer bridges what the overlay does not connect, as
+ * after a long partition. It is mostly in this peer's zone, where traffic is cheap.
  */
 final class GossipPartners {
   /** A distrusted peer is skipped with the probability {@code SKIPPED / SKIPPED_OF}. */
@@ -20,7 +26,16 @@ final class GossipPartners {
 
   private static final int SKIPPED_OF = 4;
 
+  /**
+   * The most draws for a random partner in this peer's zone. The last draw counts wherever it lies,
+   * so every peer can be chosen: with three equal zones, one partner in five is in another zone.
+   */
+  private static final int DRAWS_FOR_OWN_ZONE = 4;
+
   private final PeerId self;
+
+  /** The neighbours, beginning with the one whose turn is next. */
+  private final Deque<PeerId> neighbours = new ArrayDeque<>();
 
   /** The known peers whose facts have not arrived yet. */
   private final Set<PeerId> withoutFacts = new TreeSet<>();
@@ -56,6 +71,15 @@ final class GossipPartners {
     unreachable.clear();
     unreachable.addAll(peers);
     return true;
+  }
+
+  void updateNeighbours(List<PeerId> peers) {
+    neighbours.retainAll(peers);
+    peers.stream().filter(peer -> !isNeighbour(peer)).forEach(neighbours::add);
+  }
+
+  boolean isNeighbour(PeerId peer) {
+    return neighbours.contains(peer);
   }
 
   void updateDistrusted(Set<PeerId> peers) {
@@ -98,6 +122,47 @@ final class GossipPartners {
   }
 
   /**
+   * Returns up to {@code count} reachable partners for a round. The first is random, and so are
+   * those for which no neighbour is left.
+   */
+  List<PeerId> choose(HashTree<PeerFacts> facts, int count, RandomSource random) {
+    List<PeerId> chosen = new ArrayList<>(count);
+    drawNearby(facts, chosen, random).ifPresent(chosen::add);
+    for (int left = neighbours.size(); left > 0 && chosen.size() < count; left--) {
+      PeerId next = neighbours.remove();
+      neighbours.add(next);
+      if (isReachable(next) && !chosen.contains(next) && !isSkipped(next, random)) {
+        chosen.add(next);
+      }
+    }
+    for (int left = count - chosen.size(); left > 0; left--) {
+      drawNearby(facts, chosen, random).ifPresent(chosen::add);
+    }
+    return chosen;
+  }
+
+  /** Draws a reachable peer that is not {@code taken}, preferably in this peer's zone. */
+  private Optional<PeerId> drawNearby(
+      HashTree<PeerFacts> facts, List<PeerId> taken, RandomSource random) {
+    Optional<String> ownZone = facts.get(self.value()).map(PeerFacts::zone);
+    for (int draw = 1; ; draw++) {
+      Optional<PeerId> drawn =
+          sample(facts, taken.size() + 1, random).stream()
+              .filter(peer -> !taken.contains(peer))
+              .findFirst();
+      // A peer whose zone is not known yet counts as near, so that newcomers are not avoided.
+      Optional<String> zone = drawn.flatMap(peer -> facts.get(peer.value())).map(PeerFacts::zone);
+      if (zone.isEmpty() || zone.equals(ownZone) || draw == DRAWS_FOR_OWN_ZONE) {
+        return drawn;
+      }
+    }
+  }
+
+  private boolean isSkipped(PeerId peer, RandomSource random) {
+    return distrusted.contains(peer) && random.below(SKIPPED_OF) < SKIPPED;
+  }
+
+  /**
    * Returns up to {@code count} random reachable peers. A distrusted peer is skipped three times
    * out of four if there are enough others. It is never left out completely, because its bad
    * reputation may be undeserved.
@@ -116,8 +181,7 @@ final class GossipPartners {
       PeerId peer =
           index < facts.size() ? facts.at(index).peer() : others.get(index - facts.size());
       if (!peer.equals(self) && isReachable(peer)) {
-        boolean isSkipped = distrusted.contains(peer) && random.below(SKIPPED_OF) < SKIPPED;
-        (isSkipped ? skipped : chosen).add(peer);
+        (isSkipped(peer, random) ? skipped : chosen).add(peer);
       }
     }
     skipped.stream().limit(count - chosen.size()).forEach(chosen::add);

@@ -5,8 +5,9 @@ package dev.mesh.protocols.gossip;
  * {@link #DEFAULT}: peers with different limits would never agree on one state. Tests and
  * simulations use other values.
  *
- * @param fanout the number of peers that hear this peer's rumours in a round, 1 to 16
- * @param rumourFactor a peer sends each rumour {@code rumourFactor * log2(peers + 1)} times in all;
+ * @param fanout the number of a peer's partners in a round, 1 to 16: one random peer, and
+ *     neighbours
+ * @param rumourFactor a peer offers each rumour to {@code rumourFactor * log2(peers + 1)} partners;
  *     0 to 16, where 0 leaves the spreading to anti-entropy
  * @param antiEntropyRounds a peer compares its state with another peer once in this many rounds, 1
  *     to 100

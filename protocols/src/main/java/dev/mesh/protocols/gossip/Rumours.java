@@ -1,26 +1,32 @@
 package dev.mesh.protocols.gossip;
 
+import dev.mesh.protocols.PeerId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 
 /**
- * The items that a peer currently spreads as rumours, and how often it still has to send each
- * (SWIM, Das et al. 2002, §4.1). Rumours that were sent least often go first. There are at most
- * {@value #MAX} rumours; beyond that, the one that was sent most often is dropped and left to
- * anti-entropy.
+ * The items that a peer currently spreads as rumours, and to how many partners it still has to
+ * offer each (SWIM, Das et al. 2002, §4.1). A neighbour is a partner again and again, but is sent
+ * each rumour only once; if that message is lost, its other neighbours make up for it.
+ *
+ * <p>Rumours that were offered least often go first. There are at most {@value #MAX} rumours;
+ * beyond that, the one that was offered most often is dropped and left to anti-entropy.
  */
 final class Rumours {
   static final int MAX = 1024;
 
-  private static final Comparator<Map.Entry<Topic, Integer>> LEAST_SENT_FIRST =
-      Map.Entry.<Topic, Integer>comparingByValue()
-          .reversed()
-          .thenComparing(Map.Entry.comparingByKey());
+  private static final Comparator<Rumour> LEAST_OFFERED_FIRST =
+      Comparator.<Rumour>comparingInt(it -> -it.remainingOffers).thenComparing(it -> it.topic);
 
   /** The name of an item. Its newest version is looked up when the rumour is sent. */
   record Topic(GossipTree tree, String name) implements Comparable<Topic> {
@@ -31,52 +37,61 @@ final class Rumours {
     }
   }
 
-  private final Map<Topic, Integer> remainingSends = new HashMap<>();
+  private static final class Rumour {
+    final Topic topic;
+    final Set<PeerId> toldNeighbours = new HashSet<>();
+    int remainingOffers;
 
-  /** Starts a rumour, or starts it again. It is sent {@code times} times. */
-  void start(Topic topic, int times) {
-    if (times > 0) {
-      if (remainingSends.size() == MAX && !remainingSends.containsKey(topic)) {
-        remainingSends.entrySet().stream()
-            .max(LEAST_SENT_FIRST)
-            .map(Map.Entry::getKey)
-            .ifPresent(remainingSends::remove);
+    Rumour(Topic topic, int offers) {
+      this.topic = topic;
+      this.remainingOffers = offers;
+    }
+  }
+
+  private final Map<Topic, Rumour> all = new HashMap<>();
+
+  /** Starts a rumour, or starts it again. It is offered to {@code offers} partners. */
+  void start(Topic topic, int offers) {
+    if (offers > 0) {
+      if (all.size() == MAX && !all.containsKey(topic)) {
+        all.remove(Collections.max(all.values(), LEAST_OFFERED_FIRST).topic);
       }
-      remainingSends.put(topic, times);
+      all.put(topic, new Rumour(topic, offers));
     }
   }
 
   /**
-   * Returns the items for the next message, which goes to {@code receivers} peers, and counts them
-   * as sent.
+   * Returns the items for each partner of a round, and counts them as offered. A partner that gets
+   * nothing is left out.
    *
    * @param newest finds the newest version of an item
-   * @param maxBytes the size limit of the message; the first item is returned even if it exceeds
-   *     the limit
+   * @param maxBytes the size limit of a message; the first item is returned even if it exceeds the
+   *     limit
    */
-  List<GossipItem> next(
+  Map<PeerId, List<GossipItem>> next(
       BiFunction<GossipTree, String, Optional<? extends GossipItem>> newest,
       int maxBytes,
-      int receivers) {
-    List<GossipItem> items = new ArrayList<>();
+      List<PeerId> partners,
+      Predicate<PeerId> isNeighbour) {
+    Map<PeerId, List<GossipItem>> items = new LinkedHashMap<>();
     int bytes = 0;
-    for (Topic topic : leastSentFirst()) {
-      Optional<? extends GossipItem> item = newest.apply(topic.tree(), topic.name());
+    for (Rumour rumour : all.values().stream().sorted(LEAST_OFFERED_FIRST).toList()) {
+      Optional<? extends GossipItem> item = newest.apply(rumour.topic.tree(), rumour.topic.name());
       int itemBytes = item.map(GossipItem::weight).orElse(0);
-      if (!items.isEmpty() && bytes + itemBytes > maxBytes) {
+      if (bytes > 0 && bytes + itemBytes > maxBytes) {
         break;
       }
-      item.ifPresent(items::add);
       bytes += itemBytes;
-      remainingSends.computeIfPresent(
-          topic, (same, left) -> left > receivers ? left - receivers : null);
+      for (PeerId to : partners) {
+        if (item.isPresent() && (!isNeighbour.test(to) || rumour.toldNeighbours.add(to))) {
+          items.computeIfAbsent(to, any -> new ArrayList<>()).add(item.get());
+        }
+      }
+      rumour.remainingOffers -= partners.size();
+      if (rumour.remainingOffers <= 0) {
+        all.remove(rumour.topic);
+      }
     }
     return items;
-  }
-
-  private List<Topic> leastSentFirst() {
-    List<Map.Entry<Topic, Integer>> sorted = new ArrayList<>(remainingSends.entrySet());
-    sorted.sort(LEAST_SENT_FIRST);
-    return sorted.stream().map(Map.Entry::getKey).toList();
   }
 }

@@ -21,7 +21,12 @@ final class ActiveView {
     Candidate candidate;
     final long position;
 
-    /** The number of rounds since the neighbour's last message. */
+    long roundsSinceMessage;
+
+    /** The number of rounds since the neighbour last asked for answers. */
+    long roundsSinceLink;
+
+    /** The number of rounds in which this peer has waited in vain for the neighbour's answer. */
     int silentRounds;
 
     /** How many neighbours this neighbour has. */
@@ -145,7 +150,7 @@ final class ActiveView {
     return distrust + zone + it.degree;
   }
 
-  /** Returns all neighbours with the time since their last message. */
+  /** Returns all neighbours, with the rounds for which each has been silent. */
   List<Sighting> sightings() {
     return all.values().stream().map(it -> new Sighting(it.candidate, it.silentRounds)).toList();
   }

@@ -63,10 +63,16 @@ final class NeighbourSearch {
     }
   }
 
-  /** Adds the candidates that should be asked from this round on. */
-  void startRound(Set<PeerId> distrusted) {
+  /**
+   * Adds the candidates that should be asked from this round on. The search in other zones waits
+   * for this peer's turn, because it never ends if those zones are too small to have room for all.
+   */
+  void startRound(Set<PeerId> distrusted, boolean isTurn) {
     askOnRing();
     askForMore(distrusted);
+    if (isTurn) {
+      askInOtherZone();
+    }
   }
 
   /** Asks the nearest candidate on each side of the ring if it is nearer than the neighbours. */
@@ -102,6 +108,9 @@ final class NeighbourSearch {
           .or(() -> candidates.sample(this::isNotPending))
           .ifPresent(it -> ask(it, Purpose.MORE));
     }
+  }
+
+  private void askInOtherZone() {
     if (neighbours.needsOtherZones() && count(Purpose.OTHER_ZONE) == 0) {
       candidates
           .sample(it -> isNotPending(it) && !neighbours.isInOwnZone(it))

@@ -4,6 +4,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.overlay.ActiveView.Neighbour;
 import dev.mesh.protocols.overlay.OverlayMessage.Link;
+import dev.mesh.protocols.overlay.OverlayMessage.Rest;
 import dev.mesh.protocols.overlay.OverlayMessage.Shuffle;
 import dev.mesh.protocols.overlay.OverlayMessage.Sighting;
 import dev.mesh.protocols.overlay.OverlayMessage.Unlink;
@@ -15,7 +16,7 @@ import java.util.Set;
 
 /**
  * Chooses the few neighbours of a peer so that the whole mesh stays connected, whatever its size.
- * It combines two protocols:
+ * Gossip travels along these links. The overlay combines two protocols:
  *
  * <ul>
  *   <li>Two neighbours are the peer's successor and predecessor on a ring of hashed ids, found as
@@ -26,7 +27,8 @@ import java.util.Set;
  * </ul>
  *
  * <p>Neighbours are mutual: each side sends a {@link Link} in each round. This message also shows
- * that the sender is alive, and repairs links that became one-sided when a message was lost.
+ * that the sender is alive, and repairs links that became one-sided when a message was lost. While
+ * nothing changes, a peer rests: it sends seldom, and leaves crashes to the failure detector.
  *
  * <p>Where to find the rules:
  *
@@ -34,6 +36,7 @@ import java.util.Set;
  *   <li>which candidates to ask: {@link NeighbourSearch}
  *   <li>whether to accept a peer, and which neighbour makes room for it: {@link Admission}
  *   <li>which candidates to remember: {@link PassiveView}
+ *   <li>when to rest, and what to send at rest: {@link Pace}
  * </ul>
  *
  * <p>Used by one thread at a time. Its memory and the messages of a round are bounded.
@@ -56,10 +59,14 @@ public final class Overlay {
     record PeersKnown(Collection<Candidate> peers) implements Input {}
 
     /**
-     * Looks for missing neighbours at once. The peers in {@code up} are known to be running, even
-     * if they did not answer before.
+     * Wakes this peer, and looks for missing neighbours at once. The caller gives this input
+     * whenever a peer joins, stops, is suspected or recovers. The peers in {@code up} are known to
+     * be running, even if they did not answer before.
      */
     record Search(Collection<Candidate> up) implements Input {}
+
+    /** Says whether all peers can read {@link Rest}. Until they can, this peer stays awake. */
+    record MayRest(boolean isAllowed) implements Input {}
 
     /** The peer has failed or left, in this incarnation. */
     record PeerGone(PeerId peer, long incarnation) implements Input {}
@@ -91,9 +98,10 @@ public final class Overlay {
   private final PassiveView candidates;
   private final NeighbourSearch search;
   private final Admission admission;
+  private final Pace pace;
   private final List<Effect> effects = new ArrayList<>();
   private Set<PeerId> distrusted = Set.of();
-  private long round;
+  private long shuffles;
 
   public Overlay(Candidate self, OverlaySettings settings, RandomSource random) {
     this.self = self;
@@ -103,6 +111,7 @@ public final class Overlay {
     this.candidates = new PassiveView(self, settings, random);
     this.search = new NeighbourSearch(self, settings, neighbours, candidates);
     this.admission = new Admission(settings, neighbours, candidates, random);
+    this.pace = new Pace(self.peer(), settings);
   }
 
   public List<Effect> handle(Input input) {
@@ -114,9 +123,9 @@ public final class Overlay {
     } else if (input instanceof Input.PeersKnown it) {
       addCandidates(it.peers());
     } else if (input instanceof Input.Search it) {
-      it.up().forEach(peer -> candidates.markResponsive(peer.peer()));
-      addCandidates(it.up());
-      sendLinks();
+      onSearch(List.copyOf(it.up()));
+    } else if (input instanceof Input.MayRest it) {
+      pace.allowRest(it.isAllowed());
     } else if (input instanceof Input.PeerGone it) {
       giveUp(it.peer(), it.incarnation());
     } else if (input instanceof Input.Distrusted it) {
@@ -159,11 +168,28 @@ public final class Overlay {
   }
 
   private void onRound() {
-    round++;
-    candidates.startRound();
+    pace.startRound();
+    candidates.startRound(pace.hasTurn());
     giveUpSilentPeers();
     sendLinks();
-    startShuffle();
+    if (pace.hasTurn()) {
+      startShuffle();
+    }
+  }
+
+  /**
+   * Adds the peers even to a full view, or the halves of a healed partition would stay apart. Their
+   * order is random, so that not all peers keep the same ones.
+   */
+  private void onSearch(List<Candidate> up) {
+    pace.wake();
+    for (Candidate peer : random.sample(up, up.size())) {
+      candidates.markResponsive(peer.peer());
+      if (!isKnown(peer.peer())) {
+        candidates.add(peer, 0);
+      }
+    }
+    sendLinks();
   }
 
   private void addCandidates(Collection<Candidate> peers) {
@@ -175,15 +201,23 @@ public final class Overlay {
    * needed.
    */
   private void sendLinks() {
-    search.startRound(distrusted);
+    search.startRound(distrusted, pace.hasTurn());
     Link link = new Link(self, neighbours.size());
-    neighbours.all().forEach(it -> send(it.candidate, link));
+    for (Neighbour it : neighbours.all()) {
+      if (pace.awaitsAnswerOf(it)) {
+        send(it.candidate, link);
+      } else if (pace.hasTurn() || pace.owesAnswerTo(it)) {
+        send(it.candidate, new Rest(self, neighbours.size()));
+      }
+    }
     search.pending().forEach(it -> send(it.candidate, link));
   }
 
   private void giveUpSilentPeers() {
     for (Neighbour it : List.copyOf(neighbours.all())) {
-      it.silentRounds++;
+      it.roundsSinceMessage++;
+      it.roundsSinceLink++;
+      it.silentRounds += pace.awaitsAnswerOf(it) ? 1 : 0;
       if (it.silentRounds > settings.silentRounds()) {
         giveUp(it.candidate.peer(), it.candidate.incarnation());
       }
@@ -204,9 +238,17 @@ public final class Overlay {
     }
     search.remove(peer, incarnation);
     candidates.markUnresponsive(peer, incarnation);
-    if (neighbours.remove(peer)) {
+    removeNeighbour(peer);
+  }
+
+  /** Removes a neighbour, and returns whether the peer was one. */
+  private boolean removeNeighbour(PeerId peer) {
+    boolean wasNeighbour = neighbours.remove(peer);
+    if (wasNeighbour) {
+      pace.wake();
       effects.add(new Effect.Disconnected(peer));
     }
+    return wasNeighbour;
   }
 
   /**
@@ -215,6 +257,7 @@ public final class Overlay {
    * neighbour helps both peers to find their places on the ring.
    */
   private void startShuffle() {
+    shuffles++;
     Optional<Candidate> far = candidates.sample(it -> true);
     List<Candidate> onRing =
         neighbours.all().stream()
@@ -222,7 +265,7 @@ public final class Overlay {
             .map(it -> it.candidate)
             .toList();
     List<Candidate> partner =
-        onRing.isEmpty() || (round % 2 == 0 && far.isPresent())
+        onRing.isEmpty() || (shuffles % 2 == 0 && far.isPresent())
             ? far.stream().toList()
             : random.sample(onRing, 1);
     partner.forEach(to -> send(to, new Shuffle(self, true, sightingsFor(to))));
@@ -242,12 +285,15 @@ public final class Overlay {
     candidates.markResponsive(from.peer());
     if (neighbour != null) {
       neighbour.candidate = from;
+      neighbour.roundsSinceMessage = 0;
       neighbour.silentRounds = 0;
     } else {
       candidates.add(from, 0);
     }
     if (message instanceof Link it) {
-      onLink(it);
+      onLink(it, true);
+    } else if (message instanceof Rest it) {
+      onLink(it.asLink(), false);
     } else if (message instanceof Unlink it) {
       onUnlink(it);
     } else if (message instanceof Shuffle it) {
@@ -257,11 +303,14 @@ public final class Overlay {
     }
   }
 
-  private void onLink(Link link) {
+  private void onLink(Link link, boolean wantsAnswers) {
     Candidate from = link.from();
     Neighbour neighbour = neighbours.get(from.peer());
     if (neighbour != null) {
       neighbour.degree = link.degree();
+      if (wantsAnswers) {
+        neighbour.roundsSinceLink = 0;
+      }
       return;
     }
     Optional<PendingNeighbour> pending = search.remove(from.peer());
@@ -273,6 +322,7 @@ public final class Overlay {
     }
     candidates.remove(from.peer());
     neighbours.add(from, link.degree());
+    pace.wake();
     effects.add(new Effect.Connected(from.peer()));
     if (pending.isEmpty()) {
       send(from, new Link(self, neighbours.size()));
@@ -280,8 +330,7 @@ public final class Overlay {
   }
 
   private void disconnect(Candidate neighbour) {
-    neighbours.remove(neighbour.peer());
-    effects.add(new Effect.Disconnected(neighbour.peer()));
+    removeNeighbour(neighbour.peer());
     candidates.add(neighbour, 0);
     decline(neighbour);
   }
@@ -294,8 +343,7 @@ public final class Overlay {
   private void onUnlink(Unlink unlink) {
     Candidate from = unlink.from();
     search.remove(from.peer());
-    if (neighbours.remove(from.peer())) {
-      effects.add(new Effect.Disconnected(from.peer()));
+    if (removeNeighbour(from.peer())) {
       candidates.add(from, 0);
     }
     addCandidates(unlink.instead());

@@ -13,9 +13,9 @@ public sealed interface OverlayMessage {
   Optional<String> fault();
 
   /**
-   * The sender keeps the receiver as a neighbour, or wants it as one. A peer sends this message to
-   * all its neighbours in each round. A receiver that agrees sends a {@code Link} too; any other
-   * receiver answers with {@link Unlink}.
+   * The sender keeps the receiver as a neighbour, or wants it as one. A peer that is awake sends
+   * this message to all its neighbours in each round. A receiver that agrees sends a {@code Link}
+   * or {@link Rest} in its next rounds; any other receiver answers with {@link Unlink}.
    *
    * @param degree the number of the sender's neighbours
    */
@@ -25,6 +25,21 @@ public sealed interface OverlayMessage {
       return degree < 0 || degree > OverlaySettings.MAX_NEIGHBOURS
           ? Optional.of("%d neighbours are impossible".formatted(degree))
           : Optional.empty();
+    }
+  }
+
+  /**
+   * A {@link Link} of a resting peer, which needs no answer if the receiver agrees. Peers before
+   * release 0.7 cannot read it.
+   */
+  record Rest(Candidate from, int degree) implements OverlayMessage {
+    Link asLink() {
+      return new Link(from, degree);
+    }
+
+    @Override
+    public Optional<String> fault() {
+      return asLink().fault();
     }
   }
 
@@ -64,7 +79,7 @@ public sealed interface OverlayMessage {
   /**
    * A peer, and how long ago some peer received a message from it.
    *
-   * @param age in rounds
+   * @param age in turns, which are rounds unless the peers rest
    */
   record Sighting(Candidate candidate, int age) {
     private static Optional<String> fault(List<Sighting> sightings) {

@@ -10,10 +10,10 @@ package dev.mesh.protocols.overlay;
  * @param maxNeighbours the maximum number of neighbours of a peer
  * @param maxCandidates the number of other peers that a peer remembers
  * @param sightingsPerMessage the number of peers that one message passes on
- * @param silentRounds how many rounds a neighbour may be silent before it is dropped
+ * @param silentRounds how many rounds a neighbour may leave unanswered before it is dropped
  * @param answerRounds how many rounds a peer waits for an answer after asking a candidate to become
  *     a neighbour
- * @param maxAge how many rounds a candidate is remembered after it was last seen by any peer
+ * @param maxAge how many turns (see {@link Pace}) a candidate is remembered after any peer saw it
  */
 public record OverlaySettings(
     int minNeighbours,

@@ -59,9 +59,15 @@ final class PassiveView {
     this.random = random;
   }
 
-  /** Begins the next round, and forgets the candidates that no peer has seen for too long. */
-  void startRound() {
+  /**
+   * Begins the next round, and forgets the candidates that no peer has seen for too long.
+   * Candidates age only in this peer's turns, because only shuffles refresh them.
+   */
+  void startRound(boolean isTurn) {
     round++;
+    if (!isTurn) {
+      entries.values().forEach(entry -> entry.lastSeenRound++);
+    }
     entries.values().removeIf(entry -> round - entry.lastSeenRound > settings.maxAge());
     unresponsive.values().removeIf(it -> it.untilRound() < round);
   }

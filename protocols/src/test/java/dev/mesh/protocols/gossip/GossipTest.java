@@ -11,6 +11,7 @@ import dev.mesh.protocols.gossip.Gossip.Input;
 import dev.mesh.protocols.gossip.GossipMessage.Bucket;
 import dev.mesh.protocols.gossip.GossipMessage.Digest;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -279,6 +280,74 @@ class GossipTest {
       }
     }
     assertEquals(9, sent, "2 x log2(15 + 1) times, in whole rounds of 3");
+  }
+
+  @Test
+  void tellsEachReachableNeighbourOnceAndRepeatsToRandomPeers() {
+    Gossip core = inThreeZones(300);
+    List<PeerId> neighbours = List.of(1, 2, 4, 5, 7).stream().map(GossipNetwork::id).toList();
+    core.handle(new Input.Neighbours(neighbours));
+    core.handle(
+        new Input.Registered(
+            Set.copyOf(ids(core).stream().filter(it -> !it.equals(GossipNetwork.id(7))).toList())));
+    List<PeerId> told = receivers(core, 2, GossipMessage.Updates.class);
+    assertTrue(told.containsAll(neighbours.subList(0, 4)), told::toString);
+    told.addAll(receivers(core, 20, GossipMessage.Updates.class));
+    assertEquals(
+        List.of(1, 1, 1, 1, 0),
+        neighbours.stream().map(it -> Collections.frequency(told, it)).toList());
+    assertEquals(4 + 6, told.size(), "a random peer in each of 2 x log2(300) / 3 rounds");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {6, 300})
+  void comparesMostlyWithinItsZoneButAlsoWithOtherZones(int peers) {
+    int across = 0;
+    Gossip core = inThreeZones(peers);
+    for (int i = 0; i < 1000; i++) {
+      core.handle(new Input.Publish(GossipNetwork.facts(0, i, "zone-0"))); // keeps it from quiet
+      PeerId to = receivers(core, 1, GossipMessage.Summary.class).get(0);
+      across += core.peers().get(to.value()).orElseThrow().zone().equals("zone-0") ? 0 : 1;
+    }
+    assertEquals(peers == 6 ? 410 : 200, across, 50, "four draws in a row, of 4/5 or 2/3 each");
+  }
+
+  @Test
+  void choosesADistrustedNeighbourLessOften() {
+    Gossip core = inThreeZones(300);
+    core.handle(new Input.Neighbours(List.of(GossipNetwork.id(1), GossipNetwork.id(2))));
+    core.handle(new Input.Distrusted(Set.of(GossipNetwork.id(1))));
+    List<PeerId> told = new ArrayList<>();
+    for (int i = 0; i < 400; i++) {
+      core.handle(new Input.Publish(GossipNetwork.facts(0, i)));
+      told.addAll(receivers(core, 1, GossipMessage.Updates.class));
+    }
+    assertEquals(100, Collections.frequency(told, GossipNetwork.id(1)), 30);
+    assertEquals(400, Collections.frequency(told, GossipNetwork.id(2)));
+  }
+
+  /** Returns a peer that knows all others, and whose only rumour is its own facts. */
+  private static Gossip inThreeZones(int peers) {
+    HashTree<PeerFacts> all = HashTree.empty();
+    for (int i = 1; i < peers; i++) {
+      all = all.with(GossipNetwork.facts(i, 0, "zone-" + i % 3));
+    }
+    Gossip core =
+        new Gossip(GossipNetwork.id(0), 1, DEFAULT, new Random(1)::nextInt, all, HashTree.empty());
+    core.handle(new Input.Publish(GossipNetwork.facts(0, 0)));
+    return core;
+  }
+
+  private static List<PeerId> receivers(Gossip core, int rounds, Class<?> kind) {
+    List<PeerId> receivers = new ArrayList<>();
+    for (int round = 0; round < rounds; round++) {
+      for (Effect effect : core.handle(new Input.Round(round))) {
+        if (effect instanceof Effect.Send it && kind.isInstance(it.message())) {
+          receivers.add(it.to());
+        }
+      }
+    }
+    return receivers;
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.overlay.Overlay.Effect;
 import dev.mesh.protocols.overlay.Overlay.Input;
 import dev.mesh.protocols.overlay.OverlayMessage.Link;
+import dev.mesh.protocols.overlay.OverlayMessage.Rest;
 import dev.mesh.protocols.overlay.OverlayMessage.Shuffle;
 import dev.mesh.protocols.overlay.OverlayMessage.Sighting;
 import dev.mesh.protocols.overlay.OverlayMessage.Unlink;
@@ -86,6 +87,7 @@ class OverlayTest {
     for (OverlayMessage message :
         List.of(
             new Link(from, -1),
+            new Rest(from, -1),
             new Link(from, OverlaySettings.MAX_NEIGHBOURS + 1),
             new Unlink(from, List.of(told, new Sighting(candidate("c", 1), Integer.MAX_VALUE))),
             new Unlink(from, List.of(new Sighting(candidate("c", 1), -1))),
@@ -172,6 +174,91 @@ class OverlayTest {
     assertTrue(
         told.sightings().stream().noneMatch(it -> it.candidate().peer().value().equals("p3")));
     overlay.checkInvariants();
+  }
+
+  @Test
+  void confirmsLinksInEachRoundUntilAllPeersCanReadARest() {
+    for (int i = 0; i < 3 * Pace.CALM_ROUNDS; i++) {
+      receive(new Link(candidate("a", 1), 1));
+      assertEquals(Set.of(new PeerId("a")), links(round()));
+    }
+  }
+
+  @Test
+  void takesOneTurnInManyRoundsAtRest() {
+    restBesideA();
+    List<Class<?>> sent = new ArrayList<>();
+    for (int i = 0; i < Pace.ROUNDS_PER_TURN; i++) {
+      round().forEach(it -> sent.add(((Effect.Send) it).message().getClass()));
+    }
+    assertEquals(List.of(Rest.class, Shuffle.class), sent);
+  }
+
+  @Test
+  void answersANeighbourThatIsAwakeInEachRoundEvenIfLinksAreLost() {
+    restBesideA();
+    Effect answer = new Effect.Send(candidate("a", 1), new Rest(candidate("self", 1), 1));
+    receive(new Link(candidate("a", 1), 1));
+    for (int i = 0; i < SETTINGS.silentRounds(); i++) {
+      assertTrue(round().contains(answer), "round " + i);
+    }
+  }
+
+  @Test
+  void asksAnOverdueNeighbourBeforeDroppingIt() {
+    restBesideA();
+    for (int i = 0; i < Pace.ROUNDS_PER_TURN + Pace.GRACE_ROUNDS; i++) {
+      assertEquals(Set.of(), links(round()));
+    }
+    assertDropsSilentA();
+  }
+
+  @Test
+  void dropsASilentNeighbourAsSoonAsEverAfterASearch() {
+    restBesideA();
+    overlay.handle(new Input.Search(List.of()));
+    assertDropsSilentA();
+  }
+
+  @Test
+  void wakesWhenANeighbourComesOrGoes() {
+    restBesideA();
+    receive(new Link(candidate("b", 1), 1));
+    assertTrue(links(round()).contains(new PeerId("a")));
+    receive(new Unlink(candidate("b", 1), List.of()));
+    overlay.handle(new Input.PeerGone(new PeerId("b"), 1));
+    restBesideA();
+    overlay.handle(new Input.PeerGone(new PeerId("a"), 1));
+    tell(candidate("c", 1));
+    for (int i = 0; i < 2; i++) {
+      assertTrue(
+          round().stream().anyMatch(it -> ((Effect.Send) it).message() instanceof Shuffle),
+          "round " + i);
+    }
+  }
+
+  @Test
+  void aSearchFindsRoomInAFullView() {
+    IntStream.range(0, 60).forEach(i -> tell(candidate("p" + i, 1)));
+    List<Candidate> up = IntStream.range(0, 60).mapToObj(i -> candidate("q" + i, 1)).toList();
+    overlay.handle(new Input.Search(up));
+    assertTrue(overlay.candidates().stream().anyMatch(it -> it.value().startsWith("q")));
+    overlay.checkInvariants();
+  }
+
+  private void restBesideA() {
+    overlay.handle(new Input.MayRest(true));
+    for (int i = 0; i <= Pace.CALM_ROUNDS; i++) {
+      round();
+      receive(new Rest(candidate("a", 1), 1));
+    }
+  }
+
+  private void assertDropsSilentA() {
+    for (int i = 0; i < SETTINGS.silentRounds(); i++) {
+      assertEquals(Set.of(new PeerId("a")), links(round()));
+    }
+    assertTrue(round().contains(disconnected("a")));
   }
 
   @Test

@@ -22,22 +22,33 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Simulates peers that know each other and gossip. All rounds start together, and answers arrive in
  * the same round. Messages are lost at random. The peers start with one shared, immutable state, so
- * that 10,000 of them need only a few hundred MiB.
+ * that 10,000 of them need only a few hundred MiB. They lie in {@value #ZONES} zones, and have no
+ * neighbours until they {@link #follow} an overlay.
  *
  * <p>Used by one thread at a time.
  */
 public final class GossipSimulation {
+  /** The number of zones, which get equally many peers. */
+  public static final int ZONES = 3;
+
   private static final String VALUE = "value";
   private static final long ROUND_MILLIS = 2000;
+  private static final int PORT = 7600;
   private static final int VALUES_BELOW = 1000;
 
-  /** The average traffic that a peer sends in a round. */
-  public record Traffic(double messages, double bytes) {}
+  /**
+   * The average traffic that a peer sends in a round.
+   *
+   * @param bytesBetweenZones the part of {@code bytes} that goes to other zones
+   */
+  public record Traffic(double messages, double bytes, double bytesBetweenZones) {}
 
   private record Sent(int to, Object message) {}
 
@@ -49,8 +60,10 @@ public final class GossipSimulation {
   private final List<Double> values = new ArrayList<>();
   private final Map<PeerId, Integer> indexes = new HashMap<>();
   private final Queue<Sent> underWay = new ArrayDeque<>();
+  private BiPredicate<Integer, Integer> canReach = (from, to) -> true;
   private long now;
   private long bytes;
+  private long bytesBetweenZones;
   private long messages;
   private long learned;
   private int updates;
@@ -77,13 +90,25 @@ public final class GossipSimulation {
     this.bytesOf = bytesOf;
     HashTree<PeerFacts> all = HashTree.empty();
     for (int i = 0; i < count; i++) {
-      all = all.with(facts(i, 0, "zone-" + i % 3));
+      all = all.with(facts(i, 0, PORT));
     }
     for (int i = 0; i < count; i++) {
       indexes.put(id(i), i);
       peers.add(new Gossip(id(i), 1, settings, random, all, HashTree.empty()));
       aggregations.add(new Aggregation(id(i), random));
       values.add((double) random.below(VALUES_BELOW));
+    }
+  }
+
+  /**
+   * Gives the peers the neighbours that they now have in an overlay of the same size. From now on,
+   * the crashes and cuts of that overlay also stop gossip.
+   */
+  public void follow(OverlaySimulation overlay) {
+    canReach = overlay::canReach;
+    for (int i = 0; i < peers.size(); i++) {
+      List<PeerId> neighbours = overlay.neighboursOf(i).stream().map(GossipSimulation::id).toList();
+      peers.get(i).handle(new Gossip.Input.Neighbours(neighbours));
     }
   }
 
@@ -110,12 +135,13 @@ public final class GossipSimulation {
 
   private void resetTraffic() {
     bytes = 0;
+    bytesBetweenZones = 0;
     messages = 0;
   }
 
   private Traffic traffic(int rounds) {
     double peerRounds = (double) Math.max(1, rounds) * peers.size();
-    return new Traffic(messages / peerRounds, bytes / peerRounds);
+    return new Traffic(messages / peerRounds, bytes / peerRounds, bytesBetweenZones / peerRounds);
   }
 
   /**
@@ -137,29 +163,42 @@ public final class GossipSimulation {
     return measureSpreadFrom(random.below(peers.size()), limit);
   }
 
-  /** Measures how an update of the peer with this index spreads. */
+  /** Measures how an update of the peer with this index spreads to the peers that it can reach. */
   public Spread measureSpreadFrom(int origin, int limit) {
     updates++;
-    Gossip.Input news = new Gossip.Input.Publish(facts(origin, 1, "zone-of-update-" + updates));
-    carryOut(peers.get(origin).handle(news));
+    Gossip.Input news = new Gossip.Input.Publish(facts(origin, 1, PORT + updates));
+    carryOut(origin, peers.get(origin).handle(news));
     resetTraffic();
     learned = 1;
     List<Integer> holders = new ArrayList<>();
-    while (learned < peers.size() && holders.size() < limit) {
+    long reachable = IntStream.range(0, size()).filter(to -> canReach.test(origin, to)).count();
+    while (learned < reachable && holders.size() < limit) {
       gossipRound();
       holders.add((int) learned);
     }
-    boolean all = learned == peers.size();
+    boolean all = learned == reachable;
     return new Spread(
         holders,
         all ? OptionalInt.of(holders.size()) : OptionalInt.empty(),
         traffic(holders.size()));
   }
 
+  /** Runs until all live peers have the same facts; empty if that takes more than {@code limit}. */
+  public OptionalInt roundsUntilAgreed(int limit) {
+    for (int rounds = 0; rounds <= limit; rounds++) {
+      IntStream living = IntStream.range(0, size()).filter(i -> canReach.test(i, i));
+      if (living.mapToLong(i -> peers.get(i).peers().hash()).distinct().count() == 1) {
+        return OptionalInt.of(rounds);
+      }
+      gossipRound();
+    }
+    return OptionalInt.empty();
+  }
+
   private void gossipRound() {
     now += ROUND_MILLIS;
     for (int i = 0; i < peers.size(); i++) {
-      carryOut(peers.get(i).handle(new Gossip.Input.Round(now)));
+      carryOut(i, peers.get(i).handle(new Gossip.Input.Round(now)));
     }
     deliver();
   }
@@ -227,7 +266,7 @@ public final class GossipSimulation {
       Optional<PeerId> partner = peers.get(i).samplePeers(1).stream().findFirst();
       Aggregation.Sample sample =
           new Aggregation.Sample(Map.of(VALUE, values.get(i)), i == 0, peers.size() - 1);
-      sendAll(aggregations.get(i).handle(new Aggregation.Input.Round(partner, sample)));
+      sendAll(i, aggregations.get(i).handle(new Aggregation.Input.Round(partner, sample)));
     }
     deliver();
   }
@@ -235,33 +274,35 @@ public final class GossipSimulation {
   private void deliver() {
     for (Sent next = underWay.poll(); next != null; next = underWay.poll()) {
       if (next.message() instanceof GossipMessage it) {
-        carryOut(peers.get(next.to()).handle(new Gossip.Input.Received(now, it)));
+        carryOut(next.to(), peers.get(next.to()).handle(new Gossip.Input.Received(now, it)));
       } else {
         AggregationMessage it = (AggregationMessage) next.message();
-        sendAll(aggregations.get(next.to()).handle(new Aggregation.Input.Received(it)));
+        sendAll(next.to(), aggregations.get(next.to()).handle(new Aggregation.Input.Received(it)));
       }
     }
   }
 
-  private void carryOut(List<Gossip.Effect> effects) {
+  private void carryOut(int from, List<Gossip.Effect> effects) {
     for (Gossip.Effect effect : effects) {
       if (effect instanceof Gossip.Effect.Send it) {
-        send(it.to(), it.message());
+        send(from, indexes.get(it.to()), it.message());
       } else if (effect instanceof Gossip.Effect.FactsUpdated) {
         learned++;
       }
     }
   }
 
-  private void sendAll(List<Aggregation.Send> sends) {
-    sends.forEach(it -> send(it.to(), it.message()));
+  private void sendAll(int from, List<Aggregation.Send> sends) {
+    sends.forEach(it -> send(from, indexes.get(it.to()), it.message()));
   }
 
-  private void send(PeerId to, Object message) {
+  private void send(int from, int to, Object message) {
+    int size = bytesOf.applyAsInt(message);
     messages++;
-    bytes += bytesOf.applyAsInt(message);
-    if (random.unit() >= loss) {
-      underWay.add(new Sent(indexes.get(to), message));
+    bytes += size;
+    bytesBetweenZones += from % ZONES == to % ZONES ? 0 : size;
+    if (random.unit() >= loss && canReach.test(from, to)) {
+      underWay.add(new Sent(to, message));
     }
   }
 
@@ -269,12 +310,12 @@ public final class GossipSimulation {
     return new PeerId("peer-%08x".formatted(index));
   }
 
-  private static PeerFacts facts(int index, long life, String zone) {
+  private static PeerFacts facts(int index, long life, int port) {
     return new PeerFacts(
         id(index),
         new Version(life, 0),
-        "10.0." + index / 256 + "." + index % 256 + ":7600",
-        zone,
+        "10.0." + index / 256 + "." + index % 256 + ":" + port,
+        "zone-" + index % ZONES,
         Set.of("cpu"),
         new Load(1, 2, 8, OptionalDouble.of(0.25), 3),
         List.of(id(index + 1), id(index + 2), id(index + 3), id(index + 4)),

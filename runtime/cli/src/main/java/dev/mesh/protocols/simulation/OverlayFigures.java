@@ -53,20 +53,27 @@ public record OverlayFigures(
   private static final int PATIENCE_ROUNDS = 60;
 
   /** The simulated mesh. */
-  public record Setup(int peers, int zones, int lossPercent, OverlaySettings settings) {}
+  public record Setup(int peers, int zones, int lossPercent, OverlaySettings settings) {
+    /**
+     * Returns a mesh whose peers have joined and found their neighbours.
+     *
+     * @param bytesOf the size of a message on the wire
+     */
+    public OverlaySimulation settle(RandomSource random, ToIntFunction<OverlayMessage> bytesOf) {
+      OverlaySimulation mesh = new OverlaySimulation(random, zones, settings, bytesOf);
+      mesh.setLossPercent(lossPercent);
+      grow(mesh, peers);
+      mesh.rounds(SETTLING_ROUNDS);
+      return mesh;
+    }
+  }
 
   /**
    * Runs the scenario and returns the measurements.
    *
-   * @param bytesOf the size of a message on the wire
+   * @param mesh from {@link Setup#settle}
    */
-  public static OverlayFigures measure(
-      Setup setup, RandomSource random, ToIntFunction<OverlayMessage> bytesOf) {
-    OverlaySimulation mesh =
-        new OverlaySimulation(random, setup.zones(), setup.settings(), bytesOf);
-    mesh.setLossPercent(setup.lossPercent());
-    grow(mesh, setup.peers());
-    mesh.rounds(SETTLING_ROUNDS);
+  public static OverlayFigures measure(Setup setup, OverlaySimulation mesh) {
     mesh.measureTraffic();
     mesh.rounds(QUIET_ROUNDS);
     OverlaySimulation.Measured measured = mesh.measure();

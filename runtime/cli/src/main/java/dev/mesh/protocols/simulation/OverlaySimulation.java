@@ -17,17 +17,25 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * Simulates the overlay of a mesh. In each round, all live peers take their turns in random order.
- * Some messages are lost, and one in ten arrives a round late.
+ * Some messages are lost, and one in ten arrives a round late. The failure detector reports a join,
+ * a crash or a cut in the second round after it, which is later than {@link DetectionSimulation}
+ * measures.
  */
 public final class OverlaySimulation {
   private static final int LATE_PERCENT = 10;
   private static final int SEEDS = 3;
   private static final int SEEDS_ASKED_EVERY = 10;
   private static final int SETTLED_AFTER = 10;
+  private static final int DETECTION_ROUNDS = 2;
+
+  /** How many running peers a search is given. A real peer is given all that are registered. */
+  private static final int PEERS_PER_SEARCH = 3;
 
   private record Sent(int from, int to, OverlayMessage message) {}
 
@@ -75,6 +83,8 @@ public final class OverlaySimulation {
   private final List<Overlay> peers = new ArrayList<>();
   private final List<Candidate> candidates = new ArrayList<>();
   private final List<Boolean> alive = new ArrayList<>();
+  private final Map<PeerId, Integer> crashedIn = new HashMap<>();
+  private final BitSet roundsWithHealthNews = new BitSet();
   private final List<Integer> joinedIn = new ArrayList<>();
   private final Map<PeerId, Integer> indexes = new HashMap<>();
   private final Deque<Sent> underWay = new ArrayDeque<>();
@@ -83,7 +93,7 @@ public final class OverlaySimulation {
   private final ToIntFunction<OverlayMessage> bytesOf;
   private boolean measuresTraffic;
   private int lossPercent;
-  private boolean cut;
+  private IntPredicate isCutOff = index -> false;
   private int round;
   private long messages;
   private long bytes;
@@ -112,9 +122,25 @@ public final class OverlaySimulation {
     lossPercent = percent;
   }
 
-  /** Cuts or restores all links between the even-numbered and the odd-numbered peers. */
-  public void cut(boolean now) {
-    cut = now;
+  /** Cuts all links between the peers whose indexes match and the others. */
+  public void cut(IntPredicate side) {
+    isCutOff = side;
+    roundsWithHealthNews.set(round + DETECTION_ROUNDS);
+  }
+
+  /** Restores all links. */
+  public void heal() {
+    cut(index -> false);
+  }
+
+  /** Returns whether both peers are alive, and no cut lies between them. */
+  boolean canReach(int from, int to) {
+    return alive.get(from) && alive.get(to) && isCutOff.test(from) == isCutOff.test(to);
+  }
+
+  /** Returns the indexes of a peer's neighbours. */
+  List<Integer> neighboursOf(int index) {
+    return peers.get(index).neighbours().stream().map(indexes::get).toList();
   }
 
   /** Adds peers that know only the first few peers, the seeds. */
@@ -124,11 +150,13 @@ public final class OverlaySimulation {
       PeerId id = new PeerId("peer-" + index);
       candidates.add(new Candidate(id, 1, "10.0.0.1:" + (10_000 + index), "zone-" + index % zones));
       peers.add(new Overlay(candidates.get(index), settings, random));
+      peers.get(index).handle(new Input.MayRest(true));
       alive.add(true);
       joinedIn.add(round);
       indexes.put(id, index);
       askSeeds(index);
     }
+    roundsWithHealthNews.set(round + DETECTION_ROUNDS);
   }
 
   private void askSeeds(int index) {
@@ -139,9 +167,11 @@ public final class OverlaySimulation {
   /** Crashes random live peers without notice. One seed peer always stays alive. */
   public void kill(int count) {
     List<Integer> living = living();
-    random
-        .sample(living.subList(1, living.size()), count)
-        .forEach(index -> alive.set(index, false));
+    for (int index : random.sample(living.subList(1, living.size()), count)) {
+      alive.set(index, false);
+      crashedIn.put(candidates.get(index).peer(), round);
+    }
+    roundsWithHealthNews.set(round + DETECTION_ROUNDS);
   }
 
   /** Returns the number of live peers. */
@@ -176,6 +206,10 @@ public final class OverlaySimulation {
       if (round % SEEDS_ASKED_EVERY == index % SEEDS_ASKED_EVERY) {
         askSeeds(index);
       }
+      reportCrashes(index);
+      if (roundsWithHealthNews.get(round)) {
+        search(index, living);
+      }
       turns += measuresTraffic ? 1 : 0;
       carryOut(index, peers.get(index).handle(new Input.Round()));
     }
@@ -189,6 +223,28 @@ public final class OverlaySimulation {
     living.forEach(index -> peers.get(index).checkInvariants());
   }
 
+  /** Tells a peer which of the peers that it knows have failed. */
+  private void reportCrashes(int index) {
+    Overlay peer = peers.get(index);
+    for (List<PeerId> known : List.of(peer.neighbours(), peer.candidates())) {
+      for (PeerId other : known) {
+        if (crashedIn.getOrDefault(other, round) + DETECTION_ROUNDS <= round) {
+          carryOut(index, peer.handle(new Input.PeerGone(other, 1)));
+        }
+      }
+    }
+  }
+
+  private void search(int index, List<Integer> living) {
+    List<Candidate> up =
+        Stream.generate(() -> living.get(random.below(living.size())))
+            .filter(other -> canReach(index, other))
+            .limit(PEERS_PER_SEARCH)
+            .map(candidates::get)
+            .toList();
+    carryOut(index, peers.get(index).handle(new Input.Search(up)));
+  }
+
   private void carryOut(int from, List<Effect> effects) {
     for (Effect effect : effects) {
       if (effect instanceof Effect.Send it) {
@@ -197,8 +253,7 @@ public final class OverlaySimulation {
           bytes += bytesOf.applyAsInt(it.message());
         }
         Sent sent = new Sent(from, indexes.get(it.to().peer()), it.message());
-        boolean passes = !cut || sent.from() % 2 == sent.to() % 2;
-        if (passes && random.below(100) >= lossPercent) {
+        if (canReach(from, sent.to()) && random.below(100) >= lossPercent) {
           if (random.below(100) < LATE_PERCENT) {
             late.add(sent);
           } else {
@@ -266,10 +321,7 @@ public final class OverlaySimulation {
     int withoutOtherZone = 0;
     for (int index : living) {
       List<Integer> kept =
-          peers.get(index).neighbours().stream()
-              .map(indexes::get)
-              .filter(other -> isMutual(index, other))
-              .toList();
+          neighboursOf(index).stream().filter(other -> isMutual(index, other)).toList();
       edges.add(kept.stream().map(vertices::get).toList());
       long own = kept.stream().filter(other -> other % zones == index % zones).count();
       withoutOtherZone += zones > 1 && own == kept.size() ? 1 : 0;

@@ -9,6 +9,7 @@ import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.gossip.aggregation.AggregationMessage;
 import dev.mesh.protocols.simulation.GossipSimulation.Aggregated;
 import dev.mesh.protocols.simulation.GossipSimulation.Spread;
+import dev.mesh.protocols.simulation.GossipSimulation.Traffic;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,10 @@ class GossipSimulationTest {
   void theTrafficOfAPeerDoesNotGrowWithTheMesh() {
     GossipSimulation small = mesh(1, 100, 0);
     GossipSimulation large = mesh(1, 4000, 0);
-    assertEquals(small.measureIdle(3), large.measureIdle(3));
+    Traffic smallIdle = small.measureIdle(3);
+    Traffic largeIdle = large.measureIdle(3);
+    assertEquals(smallIdle.messages(), largeIdle.messages());
+    assertEquals(smallIdle.bytes(), largeIdle.bytes());
     double smallBytes = 0;
     double largeBytes = 0;
     for (int i = 0; i < 5; i++) {

@@ -87,10 +87,10 @@ class OverlaySimulationTest {
     OverlaySimulation mesh = simulation(seed, 2);
     mesh.join(80);
     mesh.rounds(40);
-    mesh.cut(true);
+    mesh.cut(index -> index % 2 == 0);
     mesh.rounds(2 * SETTINGS.maxAge());
     assertEquals(2, mesh.measure().components());
-    mesh.cut(false);
+    mesh.heal();
     assertTrue(mesh.roundsUntilRepaired(100) < 100, () -> "never healed: " + mesh.measure());
     return mesh.trace();
   }
@@ -106,8 +106,8 @@ class OverlaySimulationTest {
   }
 
   private static OverlayFigures figures() {
-    return OverlayFigures.measure(
-        new OverlayFigures.Setup(200, 3, 5, SETTINGS), new SeededRandom(1), message -> 100);
+    OverlayFigures.Setup setup = new OverlayFigures.Setup(200, 3, 5, SETTINGS);
+    return OverlayFigures.measure(setup, setup.settle(new SeededRandom(1), message -> 100));
   }
 
   private static OverlaySimulation simulation(long seed, int zones) {

@@ -6,6 +6,7 @@ import dev.mesh.peer.state.PeerUpdate;
 import dev.mesh.peer.state.PeerUpdate.DirectoryChanged;
 import dev.mesh.peer.state.PeerUpdate.FactsChanged;
 import dev.mesh.peer.state.PeerUpdate.HealthChanged;
+import dev.mesh.peer.state.PeerUpdate.NeighboursChanged;
 import dev.mesh.peer.state.PeerUpdate.ReputationsChanged;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -37,9 +38,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Hosts {@link Gossip} and {@link Aggregation}: publishes this peer's facts in each round, and
- * passes entries and aggregates to the application through {@link GossipHub}. After a restart the
- * actor continues with the state that it published before.
+ * Hosts {@link Gossip} and {@link Aggregation}: publishes this peer's facts in each round, gives
+ * gossip the overlay's neighbours, and passes entries and aggregates to the application through
+ * {@link GossipHub}. After a restart the actor continues with the state that it published before.
  */
 public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
   /** The messages of this actor. */
@@ -111,7 +112,11 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
     peer.updates()
         .subscribe(
             context.messageAdapter(PeerUpdate.class, Updated::new),
-            Set.of(DirectoryChanged.class, HealthChanged.class, ReputationsChanged.class));
+            Set.of(
+                DirectoryChanged.class,
+                HealthChanged.class,
+                NeighboursChanged.class,
+                ReputationsChanged.class));
     context.getSelf().tell(Round.INSTANCE); // queued behind the updates from subscribe()
     timers.startTimerWithFixedDelay(Round.INSTANCE, peer.settings().gossipInterval());
   }
@@ -136,6 +141,8 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
               .filter(entry -> entry.getValue() == Health.FAILED)
               .map(Map.Entry::getKey)
               .collect(Collectors.toSet());
+    } else if (updated.update() instanceof NeighboursChanged it) {
+      handle(new Input.Neighbours(it.neighbours()));
     } else if (updated.update() instanceof ReputationsChanged it) {
       distrusted = it.distrusted();
     }

@@ -9,10 +9,12 @@ import dev.mesh.peer.state.PeerUpdate.NeighboursChanged;
 import dev.mesh.peer.state.PeerUpdate.ReputationsChanged;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.gossip.HashTree;
 import dev.mesh.protocols.gossip.PeerFacts;
+import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.overlay.Candidate;
 import dev.mesh.protocols.overlay.Overlay;
 import dev.mesh.protocols.overlay.Overlay.Effect;
@@ -22,6 +24,7 @@ import dev.mesh.protocols.overlay.OverlaySettings;
 import dev.mesh.protocols.reputation.ReputationRecorder;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,7 +42,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hosts {@link Overlay}: gives it the registered peers as candidates, removes the peers that have
- * failed or left, and publishes the neighbours.
+ * failed, left or restarted, wakes it when the failure detector has news, and publishes the
+ * neighbours.
  */
 public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(OverlayActor.class);
@@ -56,6 +60,8 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   }
 
   record Linked(OverlayMessage.Link message) implements FromPeer {}
+
+  record Rested(OverlayMessage.Rest message) implements FromPeer {}
 
   record Unlinked(OverlayMessage.Unlink message) implements FromPeer {}
 
@@ -77,6 +83,11 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   private final MisbehaviourLog misbehaviour;
   private Directory directory = Directory.EMPTY;
   private Map<PeerId, Long> failedIncarnations = Map.of();
+
+  /** The registered peers that run and are not suspected: now, and at the last search. */
+  private Set<PeerId> up = Set.of();
+
+  private Set<PeerId> upAtSearch = Set.of();
   private HashTree<PeerFacts> facts = HashTree.empty();
   private Set<PeerId> distrusted = Set.of();
   private List<PeerId> published = List.of();
@@ -140,6 +151,8 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
       directory = it.directory();
     } else if (updated.update() instanceof HealthChanged it) {
       failedIncarnations = it.report().failedIncarnations();
+      up = new HashSet<>(it.report().present());
+      up.removeIf(id -> it.report().health().getOrDefault(id, Health.UP) != Health.UP);
     } else if (updated.update() instanceof FactsChanged it) {
       facts = it.facts();
     } else if (updated.update() instanceof ReputationsChanged it) {
@@ -149,25 +162,28 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   }
 
   private Behavior<Command> onRound() {
+    handle(new Input.MayRest(directory.levels().has(Behaviour.RESTING_OVERLAY)));
     handle(new Input.Distrusted(distrusted));
     failedIncarnations.forEach((id, number) -> handle(new Input.PeerGone(id, number)));
     for (PeerId neighbour : overlay.neighbours()) {
-      if (!directory.peers().containsKey(neighbour)) { // the neighbour has left the mesh
-        peer.refs()
-            .incarnation(neighbour)
-            .ifPresent(number -> handle(new Input.PeerGone(neighbour, number)));
-      }
+      // A neighbour's earlier incarnations are gone, and so is its latest if it has left the mesh.
+      boolean hasLeft = !directory.peers().containsKey(neighbour);
+      peer.refs()
+          .incarnation(neighbour)
+          .ifPresent(
+              latest -> handle(new Input.PeerGone(neighbour, hasLeft ? latest : latest - 1)));
+    }
+    if (!up.equals(upAtSearch)) {
+      onSearch();
     }
     handle(new Input.PeersKnown(candidates()));
     return handle(new Input.Round());
   }
 
   private Behavior<Command> onSearch() {
+    upAtSearch = up;
     return handle(
-        new Input.Search(
-            candidates().stream()
-                .filter(it -> !failedIncarnations.containsKey(it.peer()))
-                .toList()));
+        new Input.Search(candidates().stream().filter(it -> up.contains(it.peer())).toList()));
   }
 
   /** Returns the registered peers whose address and zone are known. */
@@ -212,6 +228,8 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   static FromPeer wireForm(OverlayMessage message) {
     if (message instanceof OverlayMessage.Link it) {
       return new Linked(it);
+    } else if (message instanceof OverlayMessage.Rest it) {
+      return new Rested(it);
     } else if (message instanceof OverlayMessage.Unlink it) {
       return new Unlinked(it);
     } else if (message instanceof OverlayMessage.Shuffle it) {

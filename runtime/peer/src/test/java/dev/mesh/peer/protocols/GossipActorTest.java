@@ -14,9 +14,12 @@ import dev.mesh.gossip.MeshGossip;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.peer.state.PeerState;
+import dev.mesh.peer.state.PeerUpdate.FactsChanged;
+import dev.mesh.peer.state.PeerUpdate.NeighboursChanged;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.gossip.GossipMessage;
+import dev.mesh.protocols.gossip.HashTree;
 import dev.mesh.protocols.gossip.Load;
 import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.gossip.Version;
@@ -31,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
@@ -70,17 +74,17 @@ class GossipActorTest {
     }
 
     void start() {
+      start(
+          GossipActor.create(
+              context, hub, this::facts, (subject, outcome, times) -> misbehaved.add(subject)));
+    }
+
+    void start(Behavior<GossipActor.Command> gossip) {
       kit.system()
           .systemActorOf(
               Behaviors.setup(
                   guardian -> {
-                    guardian.spawn(
-                        GossipActor.create(
-                            context,
-                            hub,
-                            this::facts,
-                            (subject, outcome, times) -> misbehaved.add(subject)),
-                        PeerActor.GOSSIP.path());
+                    guardian.spawn(gossip, PeerActor.GOSSIP.path());
                     return Behaviors.empty();
                   }),
               PeerRefs.guardian(1),
@@ -175,6 +179,35 @@ class GossipActorTest {
     assertEquals(List.of("before/x=0", "before/x=1", "before/x=gone"), heard);
     all.close();
     assertArrayEquals(bytes("2"), a.gossip().get("other").orElseThrow());
+  }
+
+  /** Among so many peers, a random choice would hardly ever hit b, and b asks for nothing. */
+  @Test
+  void tellsRumoursToANeighbour() {
+    HashTree<PeerFacts> crowd = HashTree.empty();
+    for (int i = 0; i < 5000; i++) {
+      crowd = crowd.with(a.facts(new PeerId("without-contact-" + i), 1));
+    }
+    a.context.updates().publish(new FactsChanged(crowd));
+    a.context.updates().publish(new NeighboursChanged(List.of(b.state.self())));
+    a.refs.learn(b.contact());
+    List<String> heard = new CopyOnWriteArrayList<>();
+    b.start(
+        Behaviors.receiveMessage(
+            message -> {
+              if (message instanceof GossipWire.Told it) {
+                it.message().entries().forEach(entry -> heard.add(entry.key()));
+              }
+              return Behaviors.same();
+            }));
+    a.start();
+    await().until(() -> a.state.facts().size() > 5000);
+    List<String> keys = List.of("one", "two", "three");
+    for (String key : keys) {
+      a.gossip().publish(key, bytes("v")).toCompletableFuture().join();
+      await().until(() -> heard.contains(key));
+    }
+    assertEquals(keys, heard);
   }
 
   @Test

@@ -89,6 +89,7 @@ class WireMessagesTest {
         ClockWire.of(new ClockMessage.Probe(A, -5)),
         ClockWire.of(new ClockMessage.Reading(A, -5, 1_700_000_000_000L, Optional.of(7L))),
         new OverlayActor.Linked(new OverlayMessage.Link(CANDIDATE, 3)),
+        new OverlayActor.Rested(new OverlayMessage.Rest(CANDIDATE, 3)),
         new OverlayActor.Unlinked(new OverlayMessage.Unlink(CANDIDATE, List.of())),
         new OverlayActor.Exchanged(
             new OverlayMessage.Shuffle(

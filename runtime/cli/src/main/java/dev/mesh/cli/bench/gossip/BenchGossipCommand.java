@@ -16,6 +16,7 @@ import dev.mesh.protocols.overlay.OverlaySettings;
 import dev.mesh.protocols.simulation.DetectionSimulation;
 import dev.mesh.protocols.simulation.GossipSimulation;
 import dev.mesh.protocols.simulation.OverlayFigures;
+import dev.mesh.protocols.simulation.OverlaySimulation;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -39,7 +40,6 @@ import picocli.CommandLine.Spec;
 public final class BenchGossipCommand implements Callable<Integer> {
   private static final int MAX_PEERS = 20_000;
   private static final int MAX_LOSS = 90;
-  private static final int ZONES = 3;
 
   @Spec private CommandSpec spec;
   @Mixin NoHttpOption noHttp;
@@ -87,10 +87,13 @@ public final class BenchGossipCommand implements Callable<Integer> {
     ActorSystem<Void> serializing =
         ActorSystem.create(Behaviors.empty(), "mesh-bench-gossip", config);
     try {
-      print(
-          GossipReport.measure(simulation(serializing)),
-          detection(config, serializing),
-          overlay(serializing));
+      OverlayFigures.Setup setup =
+          new OverlayFigures.Setup(peers, GossipSimulation.ZONES, loss, OverlaySettings.DEFAULT);
+      OverlaySimulation overlay =
+          setup.settle(new SplittableRandom(seed)::nextInt, new WireSizes(serializing)::bytesOf);
+      GossipReport gossip = gossip(overlay, serializing);
+      OverlayReport repairs = new OverlayReport(OverlayFigures.measure(setup, overlay));
+      print(gossip, detection(config, serializing), repairs);
       return ExitCode.DONE;
     } finally {
       serializing.terminate();
@@ -98,13 +101,16 @@ public final class BenchGossipCommand implements Callable<Integer> {
     }
   }
 
-  private GossipSimulation simulation(ActorSystem<?> serializing) {
-    return new GossipSimulation(
-        peers,
-        loss / 100.0,
-        GossipSettings.DEFAULT,
-        new SplittableRandom(seed)::nextInt,
-        new WireSizes(serializing)::bytesOf);
+  private GossipReport gossip(OverlaySimulation overlay, ActorSystem<?> serializing) {
+    GossipSimulation mesh =
+        new GossipSimulation(
+            peers,
+            loss / 100.0,
+            GossipSettings.DEFAULT,
+            new SplittableRandom(seed)::nextInt,
+            new WireSizes(serializing)::bytesOf);
+    mesh.follow(overlay);
+    return GossipReport.measure(mesh);
   }
 
   private DetectionReport detection(Config config, ActorSystem<?> serializing) {
@@ -113,14 +119,6 @@ public final class BenchGossipCommand implements Callable<Integer> {
         new DetectionSimulation.Setup(peers, loss / 100.0, slow / 100.0, settings),
         new SplittableRandom(seed)::nextInt,
         new WireSizes(serializing)::bytesOf);
-  }
-
-  private OverlayReport overlay(ActorSystem<?> serializing) {
-    return new OverlayReport(
-        OverlayFigures.measure(
-            new OverlayFigures.Setup(peers, ZONES, loss, OverlaySettings.DEFAULT),
-            new SplittableRandom(seed)::nextInt,
-            new WireSizes(serializing)::bytesOf));
   }
 
   private void print(GossipReport gossip, DetectionReport detection, OverlayReport overlay) {

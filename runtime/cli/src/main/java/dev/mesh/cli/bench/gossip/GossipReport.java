@@ -64,7 +64,11 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
   private Traffic spreading() {
     return new Traffic(
         spreads.stream().mapToDouble(it -> it.traffic().messages()).average().orElseThrow(),
-        spreads.stream().mapToDouble(it -> it.traffic().bytes()).average().orElseThrow());
+        spreads.stream().mapToDouble(it -> it.traffic().bytes()).average().orElseThrow(),
+        spreads.stream()
+            .mapToDouble(it -> it.traffic().bytesBetweenZones())
+            .average()
+            .orElseThrow());
   }
 
   List<String> lines() {
@@ -77,7 +81,7 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
             most.isPresent() ? Integer.toString(most.getAsInt()) : "more than " + MAX_ROUNDS,
             bound(),
             log2()));
-    Table traffic = new Table("sent per peer and round", "messages", "bytes");
+    Table traffic = new Table("sent per peer and round", "messages", "bytes", "to other zones");
     row(traffic, "without updates", quiet);
     row(traffic, "while updates spread", spreading());
     row(traffic, "aggregates", aggregated.traffic());
@@ -89,7 +93,11 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
   }
 
   private static void row(Table table, String name, Traffic sent) {
-    table.row(name, format("%.2f", sent.messages()), format("%.0f", sent.bytes()));
+    table.row(
+        name,
+        format("%.2f", sent.messages()),
+        format("%.0f", sent.bytes()),
+        format("%.0f", sent.bytesBetweenZones()));
   }
 
   private Table rounds(Spread first) {
@@ -129,6 +137,7 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
   private static void add(ObjectNode json, Traffic sent) {
     json.put("messages", sent.messages());
     json.put("bytes", sent.bytes());
+    json.put("bytesBetweenZones", sent.bytesBetweenZones());
   }
 
   /** Writes the aggregation errors. An unknown (infinite) error is written as null. */

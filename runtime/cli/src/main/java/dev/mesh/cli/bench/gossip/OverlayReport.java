@@ -15,7 +15,7 @@ record OverlayReport(OverlayFigures figures) {
     return List.of(
         format(
             "Overlay: %d to %d neighbours, %d peers whose failure would split it; sent per peer and"
-                + " round: %.1f messages, %.0f bytes",
+                + " round at rest: %.1f messages, %.0f bytes",
             figures.idle().fewestNeighbours(),
             figures.idle().mostNeighbours(),
             figures.idle().cutPoints(),

@@ -42,7 +42,25 @@ class BenchGossipCommandTest {
     assertTrue(detection.path("bytesPerPeerAndSecond").asDouble() > 0, first);
     JsonNode overlay = json.path("overlay");
     assertTrue(overlay.path("connectedWhenAThirdFails").asDouble() > 0.9, first);
-    assertTrue(overlay.path("bytesPerPeerAndRound").asDouble() > 0, first);
+    double atRest = overlay.path("bytesPerPeerAndRound").asDouble();
+    assertTrue(atRest > 0 && atRest < 200, first);
+    double betweenZones = sent.at("/spreading/bytesBetweenZones").asDouble();
+    assertTrue(betweenZones > 0 && betweenZones < 274, first);
+  }
+
+  /** The limits come from the same simulation with the gossip and the overlay of release 0.6. */
+  @Test
+  @Tag("long")
+  void aThousandPeersSendFarLessThanWithRandomPartners() throws IOException {
+    String text = bench("--peers", "1000", "--loss", "5", "--json");
+    JsonNode json = Console.MAPPER.readTree(text);
+    assertTrue(json.required("rounds").asInt() <= 8 + 2, text);
+    JsonNode sent = json.path("sentByPeerAndRound");
+    assertTrue(sent.requiredAt("/quiet/bytesBetweenZones").asDouble() <= 49 / 2.0, text);
+    assertTrue(sent.requiredAt("/spreading/bytesBetweenZones").asDouble() <= 549 / 2.0, text);
+    assertTrue(json.requiredAt("/overlay/bytesPerPeerAndRound").asDouble() <= 1996 / 10.0, text);
+    assertTrue(json.requiredAt("/overlay/allConnectedAfterRounds").asInt() <= 2, text);
+    assertTrue(json.requiredAt("/overlay/rightAfterRounds").asInt() <= 7, text);
   }
 
   @Test
