@@ -33,7 +33,7 @@ import java.util.TreeMap;
 
 /**
  * A Byzantine replica. It runs a correct core, decides what that core hears, and replaces the
- * core's outgoing messages as it likes. The attacker can sign only with its own key.
+ * core's outgoing messages as it likes. The attacker can sign only with the keys of liars.
  */
 abstract class Attacker {
   /** The group that an attacker is part of, with its network. */
@@ -46,6 +46,9 @@ abstract class Attacker {
 
     /** Divides the participants into the two halves that attackers treat differently. */
     boolean isOnLeft(PeerId participant);
+
+    /** Returns the keys of all liars among the replicas. */
+    List<Signatures> liarKeys();
 
     /** Sends bytes that need not pass the receiver's checks. */
     void sendUnchecked(PeerId from, PeerId to, Bytes bytes);

@@ -6,11 +6,13 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.EpochSimulation.Frame;
+import dev.mesh.protocols.pbft.EpochSimulation.Plot;
 import dev.mesh.protocols.pbft.EpochSimulation.Situation;
 import dev.mesh.protocols.pbft.epoch.Chain;
 import dev.mesh.protocols.pbft.epoch.Change;
 import dev.mesh.protocols.pbft.epoch.Epoch;
 import dev.mesh.protocols.pbft.epoch.Link;
+import dev.mesh.protocols.pbft.epoch.Roster;
 import dev.mesh.protocols.pbft.epoch.Succession;
 import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.InvalidMessageException;
@@ -22,6 +24,7 @@ import dev.mesh.protocols.pbft.message.PrePrepare;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Reply;
 import dev.mesh.protocols.pbft.message.Request;
+import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.protocols.pbft.message.Vote;
 import dev.mesh.protocols.simulation.EventQueue;
 import dev.mesh.protocols.simulation.SeededRandom;
@@ -30,12 +33,14 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A replica that lies in every group and epoch, and a thief of all retired keys. The thief leaves
+ * The replicas that lie in every group and epoch, and a thief of all retired keys. The thief leaves
  * stale participants alone, because no protocol can protect them from a retired quorum.
  */
 final class EpochAttackers {
@@ -51,6 +56,10 @@ final class EpochAttackers {
           Attacker.Concealer::new,
           SealCensor::new);
 
+  /** The lies that all liars of a group tell together. */
+  private static final List<Supplier<Attacker>> COLLUSIONS =
+      List.of(Accomplice::new, Accomplice::new, SealCensor::new);
+
   /** Serves clients well, but never orders a seal. */
   private static final class SealCensor extends Attacker {
     @Override
@@ -62,10 +71,50 @@ final class EpochAttackers {
     }
   }
 
-  /** The liar's view of the messages under one id. */
-  private record Channel(
-      EpochSimulation world, Bytes id, ReplicaSet group, Bytes key, List<PeerId> left)
-      implements Attacker.World {
+  /** The liars' common view of the messages under one id. */
+  private final class Channel implements Attacker.World {
+    final Map<PeerId, Attacker> attackers = new TreeMap<>();
+
+    /** The liars that have proposed a batch, and those that have proposed a seal. */
+    final Set<PeerId> primaries = new TreeSet<>();
+
+    final Set<PeerId> sealers = new TreeSet<>();
+    private final ReplicaSet group;
+    private final boolean isCollusion;
+    private final Supplier<Attacker> firstKind;
+    private final List<PeerId> left;
+
+    Channel(Bytes id) {
+      group = replicasOf(id);
+      isCollusion = liarKeys().size() > 1 && world.random.chance(50);
+      firstKind = world.random.pick(isCollusion ? COLLUSIONS : KINDS);
+      left = world.random.sample(group.replicas(), group.quorum() - 1);
+    }
+
+    Attacker draw(PeerId liar) {
+      Supplier<Attacker> kind =
+          isCollusion || attackers.isEmpty() ? firstKind : world.random.pick(KINDS);
+      Attacker attacker = kind.get();
+      attacker.world = this;
+      attacker.keys = liars.get(liar);
+      world.noteIf(isCollusion, Plot.COLLUSION);
+      world.noteIf(!kind.equals(firstKind), Plot.DIFFERENT_LIES);
+      return attacker;
+    }
+
+    @Override
+    public ReplicaSet group() {
+      return group;
+    }
+
+    @Override
+    public List<Signatures> liarKeys() {
+      return group.replicas().stream()
+          .filter(liars::containsKey)
+          .<Signatures>map(liars::get)
+          .toList();
+    }
+
     @Override
     public SeededRandom random() {
       return world.random;
@@ -84,7 +133,9 @@ final class EpochAttackers {
     @Override
     public void sendUnchecked(PeerId from, PeerId to, Bytes bytes) {
       try {
-        world.network.send(from, to, new Frame(id, List.of(key), PbftCodec.decode(bytes), false));
+        List<Bytes> keys = List.of(liars.get(from).key());
+        world.network.send(
+            from, to, new Frame(group.groupId(), keys, PbftCodec.decode(bytes), false));
       } catch (InvalidMessageException e) {
         // the receiver drops it
       }
@@ -92,67 +143,86 @@ final class EpochAttackers {
   }
 
   private final EpochSimulation world;
-  private final Map<Bytes, Attacker> attackers = new HashMap<>();
+  private final Map<PeerId, EpochKeys> liars = new TreeMap<>();
+  private final Map<Bytes, Channel> channels = new HashMap<>();
 
-  /** The latest genuine checkpoint of each group and epoch that the liar has heard of. */
+  /** The latest genuine checkpoint of each group and epoch that a liar has heard of. */
   private final Map<Bytes, Certificate> checkpoints = new LinkedHashMap<>();
 
   EpochAttackers(EpochSimulation world) {
     this.world = world;
   }
 
-  void intercept(PeerId liar, Bytes id, PeerId to, PbftMessage message) {
-    world.noteIf(
-        message instanceof PrePrepare it
-            && it.batch().requests().stream().anyMatch(Request::isSeal),
-        Situation.LYING_PRIMARY_AT_SEAL);
-    world.noteIf(
-        message instanceof PrePrepare
-            && id.equals(world.latest().replicaSet(Epoch.CONTROL).groupId()),
-        Situation.LYING_PRIMARY_AT_APPROVAL);
-    attackers.computeIfAbsent(id, any -> draw(liar, id)).intercept(to, message);
+  /** Lets a replica of a list lie from now on. A liar keeps its key in all later lists. */
+  void enlist(PeerId name, Roster list) {
+    liars.put(name, new EpochKeys(name, list.keyOf(name).orElseThrow(), list));
   }
 
-  boolean hears(PeerId from, Frame frame) {
+  boolean isLiar(PeerId name) {
+    return liars.containsKey(name);
+  }
+
+  List<PeerId> liarsIn(Roster list) {
+    return list.replicas().stream().filter(this::isLiar).toList();
+  }
+
+  void intercept(PeerId liar, Bytes id, PeerId to, PbftMessage message) {
+    Channel channel = channels.computeIfAbsent(id, Channel::new);
+    if (message instanceof PrePrepare it) {
+      notePrimary(channel, liar, it);
+    }
+    if (world.invariants.epochs().stream().noneMatch(it -> it.roster().names().contains(liar))) {
+      // A change waits for its newcomers, so a liar is honest until it is listed.
+      channel.sendUnchecked(liar, to, PbftCodec.encode(message));
+    } else {
+      channel.attackers.computeIfAbsent(liar, channel::draw).intercept(to, message);
+    }
+  }
+
+  private void notePrimary(Channel channel, PeerId liar, PrePrepare proposal) {
+    if (proposal.batch().requests().stream().anyMatch(Request::isSeal)) {
+      channel.sealers.add(liar);
+      world.note(Situation.LYING_PRIMARY_AT_SEAL);
+      world.noteIf(channel.sealers.size() > 1, Plot.TWO_LYING_PRIMARIES_AT_SEAL);
+    }
+    if (channel.group().equals(world.latest().replicaSet(Epoch.CONTROL))) {
+      channel.primaries.add(liar);
+      world.note(Situation.LYING_PRIMARY_AT_APPROVAL);
+      world.noteIf(channel.primaries.size() > 1, Plot.TWO_LYING_PRIMARIES_AT_APPROVAL);
+    }
+  }
+
+  boolean hears(PeerId liar, PeerId from, Frame frame) {
     if (frame.message() instanceof Certificate it) {
       checkpoints.put(frame.id(), it);
     }
-    return !attackers.containsKey(frame.id())
-        || attackers.get(frame.id()).hears(from, frame.message());
+    Channel channel = channels.get(frame.id());
+    return channel == null
+        || !channel.attackers.containsKey(liar)
+        || channel.attackers.get(liar).hears(from, frame.message());
   }
 
-  private Attacker draw(PeerId liar, Bytes id) {
-    ReplicaSet group =
-        world.invariants.epochs().stream()
-            .flatMap(
-                epoch ->
-                    Stream.concat(Stream.of(Epoch.CONTROL), world.groups.stream())
-                        .map(epoch::replicaSet))
-            .filter(it -> it.groupId().equals(id))
-            .findAny()
-            .orElseGet(() -> new ReplicaSet(id, world.latest().roster().replicas()));
-    EpochKeys keys = keysIn(world.invariants.epochs().get(0), liar);
-    Attacker attacker = world.random.pick(KINDS).get();
-    attacker.world =
-        new Channel(
-            world,
-            id,
-            group,
-            keys.key(),
-            world.random.sample(group.replicas(), group.quorum() - 1));
-    attacker.keys = keys;
-    return attacker;
+  private ReplicaSet replicasOf(Bytes id) {
+    return world.invariants.epochs().stream()
+        .flatMap(
+            epoch ->
+                Stream.concat(Stream.of(Epoch.CONTROL), world.groups.stream())
+                    .map(epoch::replicaSet))
+        .filter(it -> it.groupId().equals(id))
+        .findAny()
+        .orElseGet(() -> new ReplicaSet(id, world.latest().roster().replicas()));
   }
 
   private static EpochKeys keysIn(Epoch epoch, PeerId name) {
     return new EpochKeys(name, epoch.roster().keyOf(name).orElseThrow(), epoch.roster());
   }
 
-  /** Sends a link that only the liar has signed, and a seal with a proof of something else. */
+  /** Sends a link that only liars have signed, and a seal with a proof of something else. */
   void forge(EpochPeer liar) {
     Epoch epoch = liar.chain().current();
-    EpochKeys keys = keysIn(world.invariants.epochs().get(0), liar.self());
-    Link forged = forgeLink(epoch, List.of(keys));
+    EpochKeys keys = liars.get(liar.self());
+    List<EpochKeys> listed = liarsIn(epoch.roster()).stream().map(liars::get).toList();
+    Link forged = forgeLink(epoch, listed.isEmpty() ? List.of(keys) : listed);
     List<Certificate> proofs = new ArrayList<>(checkpoints.values());
     proofs.add(forged.certificate());
     liar.chain().links().forEach(it -> proofs.add(it.certificate()));
@@ -240,6 +310,11 @@ final class EpochAttackers {
     BinaryWriter out = new BinaryWriter(1024);
     link.writeTo(out);
     return new Notice(Notice.Kind.LINK, out.done());
+  }
+
+  @Override
+  public String toString() {
+    return "liars " + liars.keySet();
   }
 
   /** Delivers ahead of all honest messages, unless the victim has just forgotten its epoch. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.EpochSimulation.Faults;
 import dev.mesh.protocols.pbft.EpochSimulation.Situation;
 import dev.mesh.protocols.pbft.epoch.Change;
 import dev.mesh.protocols.pbft.epoch.ChangeRefusedException;
@@ -106,20 +107,48 @@ final class EpochOperators {
         addKey(next, EpochSimulation.SLEEPER, false);
       }
       case REPLACE_ONE -> replace(next, random.sample(replicas, 1), 1);
-      case REPLACE_ALL -> replace(next, replicas, 4);
+      case REPLACE_ALL -> replace(next, replicas, hasAllLiars() ? replicas.size() : 4);
       case GROW -> replace(next, List.of(), 3);
-      case SHRINK -> replace(next, random.sample(replicas, 3), 0);
+      case SHRINK -> replace(next, threeLeavers(current), 0);
       case REPLACE_CLIENT -> {
         next.keySet().removeIf(it -> !replicas.contains(it) && !it.equals(EpochSimulation.SLEEPER));
         addKey(next, newcomer("c"), false);
       }
       case REPLACE_LOST_KEY -> keyless.forEach(it -> addKey(next, it, true));
     }
-    return new Draft(edit, new Roster(List.copyOf(next.values())));
+    Roster list = new Roster(List.copyOf(next.values()));
+    if (hasAllLiars()) {
+      int room = list.replicas().size() / 3 - world.attackers.liarsIn(list).size();
+      list.replicas().stream()
+          .filter(it -> !replicas.contains(it))
+          .limit(room)
+          .forEach(it -> world.attackers.enlist(it, list));
+    }
+    return new Draft(edit, list);
+  }
+
+  private boolean hasAllLiars() {
+    return world.faults == Faults.ALL_LIARS;
+  }
+
+  /** Draws three replicas. They include enough liars that at most f stay. */
+  private List<PeerId> threeLeavers(Roster current) {
+    List<PeerId> replicas = current.replicas();
+    if (!hasAllLiars()) {
+      return random.sample(replicas, 3);
+    }
+    List<PeerId> liars = world.attackers.liarsIn(current);
+    List<PeerId> expelled = random.sample(liars, Math.min(liars.size(), random.chance(50) ? 1 : 3));
+    return Stream.concat(expelled.stream(), random.sample(replicas, 3).stream())
+        .distinct()
+        .limit(3)
+        .toList();
   }
 
   private Edit drawEdit(int size) {
-    if (random.chance(size == 4 ? 20 : 60)) {
+    if (hasAllLiars() && size < 10 && random.chance(size == 4 ? 70 : 15)) {
+      return Edit.GROW;
+    } else if (random.chance(size == 4 ? 20 : hasAllLiars() && size == 7 ? 35 : 60)) {
       return size == 4 ? Edit.GROW : Edit.SHRINK;
     }
     return random.pick(
@@ -202,7 +231,9 @@ final class EpochOperators {
     if (!random.chance(25)) {
       return;
     }
-    if (world.events.now() >= agreeAtMillis) {
+    if (hasAllLiars() && world.isLiar(peer.self())) {
+      approve(peer, drafts.get(drafts.size() - 1).list()); // the rival list, if there is one
+    } else if (world.events.now() >= agreeAtMillis) {
       approve(peer, drafts.get(0).list());
     } else if (status.own().isPresent() && random.chance(30)) {
       world.note(Situation.WITHDRAWAL);

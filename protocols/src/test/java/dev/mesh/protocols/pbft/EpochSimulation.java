@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * Simulates several changes of replicas and keys, under load in several groups, with a bad network,
- * crashes and one faulty replica. After healing, each change is decided and each call is answered.
+ * crashes and faulty replicas. After healing, each change is decided and each call is answered.
  *
  * <ul>
  *   <li>The checks after each step: {@link EpochInvariants}.
@@ -56,7 +56,29 @@ final class EpochSimulation {
     CALL_ANSWERED_TWO_EPOCHS_LATER
   }
 
-  /** The fault of the one replica that counts against f. */
+  /** The situations that the usual seeds with {@link Faults#ALL_LIARS} must meet. */
+  enum Plot {
+    SEVEN_TO_SEVEN_WITH_THE_SAME_LIARS,
+    SEVEN_TO_SEVEN_WITH_A_NEW_LIAR,
+    SEVEN_TO_FOUR_WITH_ONE_LIAR,
+    SEVEN_TO_FOUR_WITHOUT_LIARS,
+    FOUR_TO_SEVEN,
+    SEVEN_TO_TEN,
+    COLLUSION,
+    DIFFERENT_LIES,
+    TWO_LYING_PRIMARIES_AT_APPROVAL,
+    TWO_LYING_PRIMARIES_AT_SEAL
+  }
+
+  /** The number of faulty replicas. */
+  enum Faults {
+    /** One of the first four replicas has any {@link Fault}. */
+    ONE,
+    /** The f replicas that may lie do so. Newcomers lie, too, as far as their list allows. */
+    ALL_LIARS
+  }
+
+  /** The fault of the first faulty replica. */
   private enum Fault {
     LIES,
     LOSES_DISK,
@@ -79,11 +101,12 @@ final class EpochSimulation {
   final SeededRandom random;
   final Network<Frame> network;
   final EpochInvariants invariants;
+  final Faults faults;
+  final EpochAttackers attackers;
   private final Set<Enum<?>> drawn;
   private final Map<PeerId, EpochPeer> peers = new TreeMap<>();
   private final Set<PeerId> deaf = new HashSet<>();
   private final EpochOperators operators;
-  private final EpochAttackers attackers;
   private final Fault fault;
   private final PeerId faulty;
   private final List<EpochPeer.Step> fatalSteps = new ArrayList<>();
@@ -95,11 +118,13 @@ final class EpochSimulation {
   /**
    * @param drawn collects the situations, the decided edits, and the steps at which peers crash
    */
-  EpochSimulation(long seed, Set<Enum<?>> drawn) {
+  EpochSimulation(long seed, Faults faults, Set<Enum<?>> drawn) {
+    this.faults = faults;
     this.drawn = drawn;
     random = new SeededRandom(seed);
     network = new Network<>(events, random.fork(), this::receive);
-    List<PeerId> replicas = TestKeys.group(4).replicas();
+    List<PeerId> replicas =
+        TestKeys.group(faults == Faults.ONE || random.chance(20) ? 4 : 7).replicas();
     Roster first =
         new Roster(
             Stream.concat(replicas.stream(), Stream.of(new PeerId("c0"), SLEEPER))
@@ -108,9 +133,19 @@ final class EpochSimulation {
     invariants = new EpochInvariants(Epoch.first(first, name -> Digests.of(Bytes.utf8(name))));
     operators = new EpochOperators(this);
     attackers = new EpochAttackers(this);
-    fault = random.chance(25) ? Fault.LIES : random.pick(List.of(Fault.values()));
+    fault =
+        faults == Faults.ALL_LIARS || random.chance(25)
+            ? Fault.LIES
+            : random.pick(List.of(Fault.values()));
     faulty = random.chance(60) ? replicas.get(0) : random.pick(replicas);
     first.entries().forEach(it -> addPeer(it.name()).keys.add(it.key()));
+    if (fault == Fault.LIES) {
+      attackers.enlist(faulty, first);
+    }
+    if (replicas.size() == 7) {
+      int distance = random.chance(70) ? 1 : (int) random.between(2, 6); // 1 is the next primary
+      attackers.enlist(replicas.get((replicas.indexOf(faulty) + distance) % 7), first);
+    }
   }
 
   /** Returns a hash of the outcome. */
@@ -151,13 +186,30 @@ final class EpochSimulation {
     if (random.chance(30)) {
       events.after(random.below(800), this::addGroup);
     }
+    Roster before = latest().roster();
     operators.beginChange();
     demand("an approved change is decided", operators::isDecided);
     operators.endChange();
+    noteLiars(before, latest().roster());
     noteIf(latest().groups().size() > 1, Situation.SEVERAL_GROUPS_HANDED_OVER);
     noteIf(latest().groups().size() < groups.size(), Situation.GROUP_LEFT_OUT_OF_CHANGE);
     healAtMillis = events.now() + random.below(FAULTY_MILLIS);
     pass(random.chance(50) ? 0 : random.below(1_000));
+  }
+
+  private void noteLiars(Roster before, Roster after) {
+    List<PeerId> old = attackers.liarsIn(before);
+    List<PeerId> now = attackers.liarsIn(after);
+    int size = after.replicas().size();
+    assertTrue(3 * now.size() < size, "the simulation draws at most f liars");
+    if (before.replicas().size() == 7 && old.size() == 2) {
+      noteIf(size == 7 && now.equals(old), Plot.SEVEN_TO_SEVEN_WITH_THE_SAME_LIARS);
+      noteIf(size == 7 && !old.containsAll(now), Plot.SEVEN_TO_SEVEN_WITH_A_NEW_LIAR);
+      noteIf(size == 4 && now.size() == 1, Plot.SEVEN_TO_FOUR_WITH_ONE_LIAR);
+      noteIf(size == 4 && now.isEmpty(), Plot.SEVEN_TO_FOUR_WITHOUT_LIARS);
+      noteIf(size == 10 && now.size() == 3, Plot.SEVEN_TO_TEN);
+    }
+    noteIf(before.replicas().size() == 4 && size == 7 && now.size() == 2, Plot.FOUR_TO_SEVEN);
   }
 
   private void demandRest() {
@@ -208,8 +260,9 @@ final class EpochSimulation {
       assertTrue(
           events.now() < deadline,
           () ->
-              "%s (%s %s, replicas %s): %s"
-                  .formatted(what, faulty, fault, latest().roster().replicas(), running()));
+              "%s (%s %s, replicas %s, %s): %s"
+                  .formatted(
+                      what, faulty, fault, latest().roster().replicas(), attackers, running()));
       pass(PbftSimulation.TICK_MILLIS);
     }
   }
@@ -363,7 +416,7 @@ final class EpochSimulation {
     boolean isHidden =
         events.now() < hideDecisionUntilMillis
             && frame.id().equals(latest().replicaSet(Epoch.CONTROL).groupId());
-    if (!isHidden && !isDeaf(to) && (!isLiar(to) || attackers.hears(from, frame))) {
+    if (!isHidden && !isDeaf(to) && (!isLiar(to) || attackers.hears(to, from, frame))) {
       peer(to).receive(from, frame);
     }
   }
@@ -397,14 +450,14 @@ final class EpochSimulation {
   }
 
   boolean isLiar(PeerId name) {
-    return fault == Fault.LIES && name.equals(faulty);
+    return attackers.isLiar(name);
   }
 
   void note(Enum<?> met) {
     drawn.add(met);
   }
 
-  void noteIf(boolean isMet, Situation situation) {
+  void noteIf(boolean isMet, Enum<?> situation) {
     if (isMet) {
       note(situation);
     }

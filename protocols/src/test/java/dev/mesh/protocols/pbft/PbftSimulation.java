@@ -13,6 +13,7 @@ import dev.mesh.protocols.pbft.message.Phase;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Reply;
 import dev.mesh.protocols.pbft.message.Request;
+import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.protocols.pbft.message.SignedVote;
 import dev.mesh.protocols.pbft.message.Verifier;
 import dev.mesh.protocols.simulation.EventQueue;
@@ -42,6 +43,22 @@ final class PbftSimulation implements Attacker.World {
   private static final int FAULTY_MILLIS = 4_000;
   private static final int PATIENCE_MILLIS = 600_000;
 
+  /** The ways in which a replica is faulty. */
+  enum Fault {
+    SILENT,
+    SELECTIVE,
+    SLOW,
+    EQUIVOCATOR,
+    CERTIFICATE_LIAR,
+    REPLAYER,
+    MUTATOR,
+    TWINS,
+    STARVER,
+    CONCEALER,
+    ACCOMPLICE,
+    AMNESIAC
+  }
+
   final EventQueue events = new EventQueue();
   final Invariants invariants = new Invariants();
   final Set<PeerId> liars = new HashSet<>();
@@ -68,17 +85,15 @@ final class PbftSimulation implements Attacker.World {
     impatient = new ImpatientClient(this);
   }
 
-  private void addReplicas() {
-    // The faulty replicas are among the first primaries.
-    List<PeerId> faulty =
-        random.sample(group.replicas().subList(0, group.weakQuorum()), group.weakQuorum() - 1);
-    for (PeerId id : group.replicas()) {
-      if (faulty.contains(id)) {
-        addFaulty(id);
-      } else {
-        addCorrect(id);
-      }
+  /** Draws f faulty replicas among the first primaries. They collude, or each has its own fault. */
+  private Map<PeerId, Fault> drawFaults() {
+    boolean isCollusion = group.weakQuorum() > 2 && random.chance(30);
+    Map<PeerId, Fault> faults = new TreeMap<>();
+    for (PeerId id :
+        random.sample(group.replicas().subList(0, group.weakQuorum()), group.weakQuorum() - 1)) {
+      faults.put(id, isCollusion ? Fault.ACCOMPLICE : random.pick(List.of(Fault.values())));
     }
+    return faults;
   }
 
   private SimulatedReplica addCorrect(PeerId id) {
@@ -87,19 +102,20 @@ final class PbftSimulation implements Attacker.World {
     return replica;
   }
 
-  private void addFaulty(PeerId id) {
-    switch (random.below(11)) {
-      case 0 -> add(id, new Attacker.Silent());
-      case 1 -> add(id, new Attacker.Selective());
-      case 2 -> add(id, new Attacker.Slow());
-      case 3 -> add(id, new Attacker.Equivocator());
-      case 4 -> add(id, new Attacker.CertificateLiar());
-      case 5 -> add(id, new Attacker.Replayer());
-      case 6 -> add(id, new Attacker.Mutator());
-      case 7 -> add(id, new Attacker.Twin(true), new Attacker.Twin(false));
-      case 8 -> add(id, new Attacker.Starver());
-      case 9 -> add(id, new Attacker.Concealer());
-      default -> amnesiacs.add(new Attacker.Amnesiac(addCorrect(id)));
+  private void addFaulty(PeerId id, Fault fault) {
+    switch (fault) {
+      case SILENT -> add(id, new Attacker.Silent());
+      case SELECTIVE -> add(id, new Attacker.Selective());
+      case SLOW -> add(id, new Attacker.Slow());
+      case EQUIVOCATOR -> add(id, new Attacker.Equivocator());
+      case CERTIFICATE_LIAR -> add(id, new Attacker.CertificateLiar());
+      case REPLAYER -> add(id, new Attacker.Replayer());
+      case MUTATOR -> add(id, new Attacker.Mutator());
+      case TWINS -> add(id, new Attacker.Twin(true), new Attacker.Twin(false));
+      case STARVER -> add(id, new Attacker.Starver());
+      case CONCEALER -> add(id, new Attacker.Concealer());
+      case ACCOMPLICE -> add(id, new Accomplice());
+      case AMNESIAC -> amnesiacs.add(new Attacker.Amnesiac(addCorrect(id)));
     }
   }
 
@@ -112,9 +128,24 @@ final class PbftSimulation implements Attacker.World {
     }
   }
 
-  /** Returns a hash of the outcome. */
+  /** Runs with drawn faults, and returns a hash of the outcome. */
   long run() {
-    addReplicas();
+    return run(drawFaults());
+  }
+
+  /** Runs with a faulty first primary whose successor is faulty, too. */
+  long run(Fault ofPrimary, Fault ofNextPrimary) {
+    return run(Map.of(group.primary(0), ofPrimary, group.primary(1), ofNextPrimary));
+  }
+
+  private long run(Map<PeerId, Fault> faults) {
+    for (PeerId id : group.replicas()) {
+      if (faults.containsKey(id)) {
+        addFaulty(id, faults.get(id));
+      } else {
+        addCorrect(id);
+      }
+    }
     replicas.forEach(SimulatedReplica::start);
     drawSides();
     tickClients();
@@ -264,6 +295,14 @@ final class PbftSimulation implements Attacker.World {
   @Override
   public boolean isOnLeft(PeerId participant) {
     return left.contains(participant);
+  }
+
+  @Override
+  public List<Signatures> liarKeys() {
+    return group.replicas().stream()
+        .filter(liars::contains)
+        .<Signatures>map(TestKeys::new)
+        .toList();
   }
 
   private void tickClients() {

@@ -2,8 +2,10 @@ package dev.mesh.protocols.pbft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mesh.protocols.pbft.PbftSimulation.Fault;
 import dev.mesh.protocols.simulation.Seeds;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PbftSimulationTest {
@@ -16,6 +18,25 @@ class PbftSimulationTest {
   @Test
   void agreesAndMakesProgressDespiteByzantineReplicas() {
     Seeds.run(50, seed -> simulation(seed).run());
+  }
+
+  @Test
+  void twoColludingPrimariesCannotSplitSevenReplicas() {
+    Seeds.run(4, seed -> new PbftSimulation(7, seed).run(Fault.ACCOMPLICE, Fault.ACCOMPLICE));
+  }
+
+  /** The first 12 seeds give both primaries each fault, and the first 144 draw each pair. */
+  @Test
+  @Tag("lane2")
+  void sevenReplicasOutlastTwoFaultyPrimariesInARow() {
+    Fault[] faults = Fault.values();
+    Seeds.run(
+        faults.length,
+        seed -> {
+          Fault first = faults[Math.floorMod(seed, faults.length)];
+          Fault next = faults[Math.floorMod(seed + 1 + (seed - 1) / faults.length, faults.length)];
+          return new PbftSimulation(7, seed).run(first, next);
+        });
   }
 
   @Test
