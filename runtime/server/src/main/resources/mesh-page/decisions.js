@@ -11,7 +11,7 @@ export const decisions = ({ live }) => [
   live('/v1/decisions', all => [
     table(all.slice(0, MAX_DECISIONS), 'There are no decisions. “mesh propose” begins one.', {
       Motion: it => [preview('div', it.body), el('div.quiet.small', it.type && `${it.type} · `, it.id)],
-      Status: it => [badge(it.status), (it.task || it.delivery) && el('div.small', delivery(it))],
+      Status: it => [badge(it.status), (it.task || it.delivery) && el('div.small', delivery(it)), reason(it)],
       Votes: ballot,
       Needed: needed,
       Protocol: it => it.protocol,
@@ -20,5 +20,7 @@ export const decisions = ({ live }) => [
     all.length > MAX_DECISIONS && el('p.quiet', `These are the newest of ${all.length}. “mesh decision” lists all.`),
   ]),
 ];
+
+const reason = it => it.protocol === 'pbft' && it.note && el('div.small', it.note);
 
 const delivery = ({ task, delivery: note }) => task ? taskLink(task, 'Show its task') : note;

@@ -68,8 +68,10 @@ class TrustChangeIT {
     replicas.subList(0, 3).forEach(it -> it.mesh(0, "vote", decision, "yes"));
     List<Long> waits = new ArrayList<>();
     for (int epoch = 1; epoch <= count; epoch++) {
+      String open = client.mesh(0, "propose", "wait", "--protocol=pbft", "--deadline=1h").strip();
       replaceOldest(epoch);
       waits.add(longestWaitMillis());
+      checkEndedByChange(open);
     }
     long requests = checkEachRanOnce();
     System.out.printf(
@@ -84,6 +86,26 @@ class TrustChangeIT {
                 client.events("replicas-changed").stream()
                     .map(it -> it.path("epoch").asInt())
                     .toList()));
+  }
+
+  /** Asks a client, the oldest replica, and the newest one, which has only fetched the state. */
+  private void checkEndedByChange(String decision) {
+    String reason = "the replicas or keys of pBFT changed while the decision was open";
+    String lookUp =
+        """
+        {"jsonrpc": "2.0", "id": 1, "method": "tools/call",
+         "params": {"name": "daa_consensus", "arguments": {"proposal_id": "%s"}}}
+        """
+            .formatted(decision);
+    for (Party it : List.of(client, replicas.get(0), replicas.get(3))) {
+      String shown = it.mesh(0, "decision", decision);
+      assertHas("expired", shown);
+      assertHas(reason, shown);
+      it.eventually(
+          () ->
+              assertHas(reason, it.peer.client().post("/mcp?agent=eve", lookUp).body().toString()));
+    }
+    assertHas("has expired: " + reason, replicas.get(0).mesh(1, "vote", decision, "yes"));
   }
 
   private void replaceOldest(int epoch) throws IOException {

@@ -34,6 +34,11 @@ import java.util.stream.Stream;
  */
 public final class ByzantineDecisionTable {
   public static final String ID_PREFIX = "pbft-";
+
+  /** Explains a decision that {@link Decision#wasEndedByReplicaChange}. */
+  public static final String ENDED_BY_CHANGE =
+      "the replicas or keys of pBFT changed while the decision was open; propose it again";
+
   private static final int MAX_NOTE_LENGTH = 400;
 
   /** The table has room for the shares of 32 participants. */
@@ -73,6 +78,10 @@ public final class ByzantineDecisionTable {
   /**
    * Expires the open decisions, and forgets who has reported a delivery. A key that is being
    * replaced may have voted, and the thresholds were checked against the old f.
+   *
+   * <p>State and answers must equal those of 0.6, because pBFT groups follow no feature level. So
+   * the only mark of such a decision is its time, which is exactly its deadline. A later vote gets
+   * {@link DecisionRefusal#DEADLINE_PASSED}, which the voter's peer must correct.
    */
   public void endEpoch() {
     table.expireAll();
@@ -213,6 +222,20 @@ public final class ByzantineDecisionTable {
         it.threshold(),
         it.proposedAtMillis() + shiftMillis,
         it.deadlineMillis() + shiftMillis);
+  }
+
+  /**
+   * Returns the commands that report overdue decisions. None has the very millisecond of its
+   * deadline, because that time marks the {@link #endEpoch end of an epoch}.
+   */
+  public List<DecisionCommand> overdue(
+      DecisionExpiry expiry, long meshMillis, long monotonicMillis) {
+    return expiry.overdue(table, meshMillis, monotonicMillis).stream()
+        .filter(
+            it ->
+                ((DecisionCommand.Expire) it).nowMillis()
+                    > decision(it.id()).motion().deadlineMillis())
+        .toList();
   }
 
   /** Returns the command that reports a delivery, with its note cut to the permitted length. */

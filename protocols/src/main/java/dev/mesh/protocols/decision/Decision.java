@@ -32,7 +32,10 @@ public record Decision(
     APPROVED,
     /** So many voters have voted against the motion that the others cannot meet the threshold. */
     REJECTED,
-    /** The deadline came before the outcome was certain, or a workflow has withdrawn its vote. */
+    /**
+     * The deadline came before the outcome was certain, a workflow has withdrawn its vote, or the
+     * replicas of pBFT have changed ({@link Decision#wasEndedByReplicaChange}).
+     */
     EXPIRED
   }
 
@@ -64,6 +67,16 @@ public record Decision(
   public boolean needsDelivery() {
     boolean isDue = motion.task().isPresent() ? !isOpen() : status == Status.APPROVED;
     return isDue && motion.type().isPresent() && delivery.isEmpty();
+  }
+
+  /**
+   * Returns whether the decision has expired because the replicas or keys of pBFT changed while it
+   * was open. Its {@link #decidedAtMillis} is then its deadline, which may still lie ahead.
+   */
+  public boolean wasEndedByReplicaChange() {
+    return status == Status.EXPIRED
+        && id().startsWith(ByzantineDecisionTable.ID_PREFIX)
+        && decidedAtMillis == motion.deadlineMillis();
   }
 
   private boolean isWithdrawn() {

@@ -72,9 +72,29 @@ class ByzantineDecisionTableTest {
   void theEndOfAnEpochExpiresOpenDecisions() {
     after("a", new DecisionCommand.Vote(id, "a", true, 1));
     decisions.endEpoch();
-    assertInstanceOf(
-        DecisionAnswer.Refused.class, apply("b", new DecisionCommand.Vote(id, "b", true, 1)));
-    assertEquals(Decision.Status.EXPIRED, decisions.table().all().get(0).status());
+    assertEquals(
+        DecisionRefusal.DEADLINE_PASSED.with(id, 100),
+        apply("b", new DecisionCommand.Vote(id, "b", true, 1)),
+        "the answer of 0.6");
+    List.of("b", "c").forEach(it -> apply(it, new DecisionCommand.Expire(id, 200)));
+    Decision ended = decisions.table().all().get(0);
+    assertEquals(Decision.Status.EXPIRED, ended.status());
+    assertEquals(100, ended.decidedAtMillis(), "the state of 0.6");
+    assertTrue(ended.wasEndedByReplicaChange());
+  }
+
+  @Test
+  void aPassedDeadlineIsNotMistakenForAChangeOfReplicas() {
+    DecisionExpiry expiry = new DecisionExpiry();
+    for (long now = 99; now <= 101; now++) {
+      for (DecisionCommand report : decisions.overdue(expiry, now, now)) {
+        List.of("b", "c").forEach(it -> apply(it, report));
+      }
+    }
+    decisions.endEpoch();
+    Decision expired = decisions.table().all().get(0);
+    assertEquals(Decision.Status.EXPIRED, expired.status());
+    assertFalse(expired.wasEndedByReplicaChange());
   }
 
   @Test

@@ -13,8 +13,8 @@ public final class DecisionException extends MeshException {
     NOT_A_VOTER(403),
     NOT_FOUND(404),
     /**
-     * Another decision has this id, the voter has already voted differently, or the deadline has
-     * passed.
+     * Another decision has this id, the voter has already voted differently, or the decision has
+     * expired.
      */
     CONFLICT(409),
     TOO_LARGE(413),

@@ -13,6 +13,7 @@ import dev.mesh.protocols.decision.DecisionAnswer;
 import dev.mesh.protocols.decision.DecisionChanges;
 import dev.mesh.protocols.decision.DecisionCommand;
 import dev.mesh.protocols.decision.DecisionExpiry;
+import dev.mesh.protocols.decision.DecisionRefusal;
 import dev.mesh.protocols.decision.Motion;
 import java.time.Duration;
 import java.util.List;
@@ -72,7 +73,7 @@ final class PbftProtocol implements VotingProtocol {
     }
     // The clock need not have settled, because f + 1 replicas must agree on an expiry.
     machine
-        .read(it -> expiry.overdue(it.table(), clock.millis(), MeshClock.monotonicMillis()))
+        .read(it -> it.overdue(expiry, clock.millis(), MeshClock.monotonicMillis()))
         .forEach(this::report);
     for (Decision approved : machine.read(it -> it.table().undelivered())) {
       if (isAwaited(approved.id()) && reporting.add(approved.id())) {
@@ -121,7 +122,30 @@ final class PbftProtocol implements VotingProtocol {
   @Override
   public CompletionStage<DecisionAnswer> vote(String id, String voter, boolean approves) {
     String listedName = voter.equals(self.value()) ? group.self().value() : voter;
-    return order(new DecisionCommand.Vote(id, listedName, approves, clock.millis()).toBytes());
+    return order(new DecisionCommand.Vote(id, listedName, approves, clock.millis()).toBytes())
+        .thenCompose(answer -> withTrueReason(id, answer));
+  }
+
+  /** Asks why a decision has expired, because replicas blame its deadline in any case. */
+  private CompletionStage<DecisionAnswer> withTrueReason(String id, DecisionAnswer answer) {
+    if (!(answer instanceof DecisionAnswer.Refused refused
+        && refused.code() == DecisionRefusal.DEADLINE_PASSED)) {
+      return CompletableFuture.completedStage(answer);
+    }
+    return find(id)
+        .thenApply(
+            latest -> {
+              if (!(latest instanceof DecisionAnswer.Found found)) {
+                return latest;
+              } else if (found.decision().wasEndedByReplicaChange()) {
+                throw new DecisionException(
+                    DecisionException.Code.CONFLICT,
+                    "decision '%s' has expired: %s"
+                        .formatted(id, ByzantineDecisionTable.ENDED_BY_CHANGE),
+                    true);
+              }
+              return answer;
+            });
   }
 
   @Override

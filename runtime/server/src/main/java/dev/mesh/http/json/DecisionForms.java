@@ -6,6 +6,7 @@ import dev.mesh.decision.Proposal;
 import dev.mesh.decision.Protocol;
 import dev.mesh.decision.service.Delivery;
 import dev.mesh.http.api.Problem;
+import dev.mesh.protocols.decision.ByzantineDecisionTable;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.Motion;
 import dev.mesh.wire.DecisionJson;
@@ -71,6 +72,13 @@ public final class DecisionForms {
                 : Optional.of(Instant.ofEpochMilli(decision.decidedAtMillis())),
             decision.delivery(),
             Delivery.taskOf(decision),
-            protocol == Protocol.GOSSIP ? Optional.of(GOSSIP_NOTE) : Optional.empty()));
+            noteOn(decision, protocol)));
+  }
+
+  private static Optional<String> noteOn(Decision decision, Protocol protocol) {
+    if (decision.wasEndedByReplicaChange()) {
+      return Optional.of(ByzantineDecisionTable.ENDED_BY_CHANGE);
+    }
+    return protocol == Protocol.GOSSIP ? Optional.of(GOSSIP_NOTE) : Optional.empty();
   }
 }
