@@ -22,7 +22,7 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.stream.javadsl.SourceQueue;
 
 /**
- * A flow and sources with back-pressure. Each can run many times. The watches {@link
+ * Flows and sources with back-pressure. Each can run many times. The watches {@link
  * dev.mesh.memory.Memory#watch(String)} and {@link dev.mesh.decision.Decisions#watch} are sources,
  * too.
  */
@@ -35,17 +35,44 @@ public final class MeshStreams {
   public record GossipChange(String key, Optional<Bytes> value) {}
 
   /**
-   * Submits tasks, and emits one outcome for each, in the order of the tasks. A failed or refused
-   * task does not fail the stream. Submitted tasks go on if the stream ends.
+   * Submits tasks, and emits one outcome for each, in the order of the tasks. While the mesh takes
+   * no writes or is full, the flow holds its source back, warns in the log, and submits the same
+   * tasks again. A task that fails or is invalid does not fail the stream. Submitted tasks go on if
+   * the stream ends.
+   *
+   * <p>The stream fails with {@link dev.mesh.task.TasksException} when the peer ends, fails, or
+   * must be replaced.
+   *
+   * @param parallelism the most tasks that are taken from the source and not yet emitted
+   */
+  public static <R> Flow<TypedTask<R>, TaskOutcome<R>, NotUsed> outcomes(
+      Mesh mesh, int parallelism) {
+    checkParallelism(parallelism);
+    Flow<TaskOutcome<R>, TaskOutcome<R>, NotUsed> untilPeerEnds = PeerEnd.failing(mesh);
+    return Flow.<TypedTask<R>, TaskOutcome<R>, NotUsed>fromMaterializer(
+            (materializer, attributes) -> {
+              PatientRun run = new PatientRun(mesh);
+              return Flow.<TypedTask<R>>create()
+                  .mapAsync(parallelism, run::outcomeOf)
+                  .via(untilPeerEnds)
+                  .watchTermination(
+                      (notUsed, ended) -> {
+                        ended.whenComplete((done, failure) -> run.end());
+                        return notUsed;
+                      });
+            })
+        .mapMaterializedValue(any -> NotUsed.notUsed());
+  }
+
+  /**
+   * Works like {@link #outcomes}, but submits each task only once. Any refusal is a failed outcome,
+   * so without a majority this flow runs through its source, and ends well.
    *
    * @param parallelism the most tasks that are submitted and not yet emitted
    */
   public static <R> Flow<TypedTask<R>, TaskOutcome<R>, NotUsed> results(
       Mesh mesh, int parallelism) {
-    if (parallelism < 1) {
-      throw new IllegalArgumentException(
-          "the parallelism %d is too low; give 1 or more".formatted(parallelism));
-    }
+    checkParallelism(parallelism);
     Workflows workflows = mesh.workflows();
     return Flow.<TypedTask<R>>create()
         .mapAsync(
@@ -55,6 +82,13 @@ public final class MeshStreams {
                     task.untyped().id(),
                     Calls.attempt(() -> workflows.startAsync(task))
                         .thenCompose(TaskHandle::resultAsync)));
+  }
+
+  private static void checkParallelism(int parallelism) {
+    if (parallelism < 1) {
+      throw new IllegalArgumentException(
+          "the parallelism %d is too low; give 1 or more".formatted(parallelism));
+    }
   }
 
   /**

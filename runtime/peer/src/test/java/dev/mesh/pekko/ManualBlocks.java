@@ -109,7 +109,7 @@ final class ManualBlocks {
     CompletionStage<List<TaskOutcome<String>>> outcomes =
         Source.from(List.of("Ada", "Grace"))
             .map(GREET::task)
-            .via(MeshStreams.results(mesh, 16))
+            .via(MeshStreams.outcomes(mesh, 16))
             .runWith(Sink.seq(), system);
     return outcomes;
   }

@@ -46,7 +46,7 @@ final class Orders {
   static CompletionStage<List<TaskOutcome<Integer>>> addAll(Mesh mesh, List<Item> items) {
     return Source.from(items)
         .map(item -> ADD.task(item).id(item.order() + "." + item.name()))
-        .via(MeshStreams.results(mesh, 16))
+        .via(MeshStreams.outcomes(mesh, 16))
         .runWith(Sink.seq(), mesh.system());
   }
 }
