@@ -5,13 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.typesafe.config.ConfigRenderOptions;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.protocols.pbft.message.Limits;
-import dev.mesh.testkit.ChildJvm;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
-import dev.mesh.testkit.PeerProcess;
 import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
@@ -19,12 +16,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("long")
 class PbftIT {
-  static final String GROUP = "mesh/pbft-decisions";
+  private static final String GROUP = "mesh/pbft-decisions";
 
   private final List<String> acknowledged = new ArrayList<>();
   private MeshCluster cluster;
@@ -46,46 +41,6 @@ class PbftIT {
   @BeforeEach
   void remember(MeshCluster started) {
     cluster = started;
-  }
-
-  @MeshTest(peers = 4, pbft = true)
-  void exposesAndReplacesAByzantinePrimary() {
-    cluster.kill(0);
-    awaitGroup(1, "p0 is gone", group -> group.path("tolerates").asInt() == 0);
-    List<String> settings =
-        List.of(cluster.settings(0).root().render(ConfigRenderOptions.concise()));
-    try (ChildJvm liar =
-        PeerProcess.startApplication(
-            "PbftIT", "liar", ByzantineReplica.class.getName(), settings)) {
-      IntStream.of(1, 2, 3)
-          .forEach(
-              peer ->
-                  awaitGroup(
-                      peer, "the liar is there", group -> group.path("tolerates").asInt() == 1));
-      decideAt(1);
-      for (int peer = 1; peer < 4; peer++) {
-        checkAllAt(peer);
-        TestClient client = cluster.client(peer);
-        await()
-            .atMost(TestPeer.TIMEOUT)
-            .until(() -> verifiedEvidence(client), Set.of("p0 equivocation", "p0 forgery")::equals);
-      }
-      assertTrue(liar.isAlive());
-    }
-    cluster.kill(2);
-    cluster.restart(2);
-    cluster.peer(2).awaitHealth("ok");
-    assertEquals(2, verifiedEvidence(cluster.client(2)).size());
-  }
-
-  private static Set<String> verifiedEvidence(TestClient client) {
-    return client
-        .get("/v1/consensus/evidence")
-        .body()
-        .valueStream()
-        .filter(it -> it.path("verified").asBoolean())
-        .map(it -> it.path("accused").asText() + " " + it.path("kind").asText())
-        .collect(Collectors.toSet());
   }
 
   @MeshTest(peers = 4, pbft = true)

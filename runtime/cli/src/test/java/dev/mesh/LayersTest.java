@@ -33,6 +33,8 @@ import dev.mesh.task.usercode.WorkerThreads;
 import dev.mesh.task.values.BatchOrder;
 import dev.mesh.task.values.Budget;
 import dev.mesh.task.values.SendOrder;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -159,6 +161,34 @@ class LayersTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(OWN_JARS);
+
+  /**
+   * Only the command {@code mesh demo} leads to the liar, so no peer does. A setting cannot load
+   * these classes by name either: Pekko, Logback and the JVM need a type that they know.
+   */
+  @ArchTest
+  static void noPeerCanReachTheLiar(JavaClasses classes) {
+    Set<JavaClass> reaching = new HashSet<>(Set.of(classes.get("dev.mesh.cli.demo.Liar")));
+    for (int known = 0; known < reaching.size(); ) {
+      known = reaching.size();
+      List.copyOf(reaching).stream()
+          .flatMap(it -> it.getDirectDependenciesToSelf().stream())
+          .forEach(it -> reaching.add(it.getOriginClass()));
+    }
+    Map<String, Set<String>> supertypes = new TreeMap<>();
+    for (JavaClass type : reaching) {
+      Set<String> names = new TreeSet<>();
+      type.getAllClassesSelfIsAssignableTo().forEach(it -> names.add(it.getSimpleName()));
+      names.removeAll(Set.of(type.getSimpleName(), "Object"));
+      supertypes.put(type.getSimpleName(), names);
+    }
+    assertEquals(
+        Map.of(
+            "Liar", Set.of("Receiver", "AutoCloseable"),
+            "LieScene", Set.of("Scene"),
+            "DemoCommand", Set.of("Callable")),
+        supertypes);
+  }
 
   /** The module path refuses a package that two jars have. */
   @ArchTest

@@ -88,7 +88,7 @@ public final class Main implements Runnable {
   private static final List<Class<?>> COMMANDS =
       Stream.of(
               inOwnJar("demo.DemoCommand"),
-              inOwnJar("demo.BreakablePeer"),
+              inOwnJar("demo.DemoPeer"),
               NewCommand.class,
               UpCommand.class,
               DevCommand.class,

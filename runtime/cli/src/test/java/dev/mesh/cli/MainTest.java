@@ -77,6 +77,9 @@ class MainTest extends CommandTest {
         "demo --peers 2 --kill                  | --kill needs 3",
         "demo --peers 1 --break                 | --break needs 2",
         "demo --kill --break                    | choose one",
+        "demo --steal --lie                     | leave out --lie",
+        "demo --kill --move                     | leave out --kill",
+        "demo --lie --peers 3                   | leave out --peers",
         "demo --dir /no/dir                     | /no/dir",
         "kv get a b                             | kv",
       })

@@ -4,6 +4,7 @@ import static dev.mesh.cli.client.CliException.checkRange;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.demo.shop.Shop;
@@ -24,16 +25,21 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code mesh demo}: runs a real job on a mesh on this machine, and checks the results. */
+/**
+ * {@code mesh demo}: runs a real job or a {@link Scene} on a mesh on this machine, and checks the
+ * results.
+ */
 @Command(
     name = "demo",
     description =
         "Start several peers on this machine, let them hash every file below a folder and count its"
-            + " words, check the results against a local computation, and stop the peers.")
+            + " words, check the results against a local computation, and stop the peers."
+            + " --steal, --lie and --move each play a scene instead, with peers and tasks of its own.")
 public final class DemoCommand implements Callable<Integer> {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(90);
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(60);
@@ -70,6 +76,17 @@ public final class DemoCommand implements Callable<Integer> {
   private boolean breaks;
 
   @Option(
+      names = "--steal",
+      description = "Show an idle peer that takes the tasks that wait at a busy one.")
+  private boolean steal;
+
+  @Option(names = "--lie", description = "Show three peers that outvote a liar by pBFT.")
+  private boolean lie;
+
+  @Option(names = "--move", description = "Show shards that move to other peers with their tasks.")
+  private boolean move;
+
+  @Option(
       names = "--stay",
       description =
           "Then run a pretend shop on the peers until Ctrl-C, to watch on their web page.")
@@ -83,15 +100,22 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    checkOptions();
     Console console = Console.of(spec);
+    if (steal) {
+      return play(console, "--steal", new StealScene());
+    } else if (lie) {
+      return play(console, "--lie", new LieScene());
+    } else if (move) {
+      return play(console, "--move", new MoveScene());
+    }
+    checkOptions();
     DemoJob job =
         DemoJob.of(folder == null ? LocalMesh.projectFolder() : folder)
             .withAtLeast(breaks ? BREAK_TASKS_PER_PEER * peers : 0);
     Path data = Folders.createTemporary("demo");
     LocalMesh mesh =
         new LocalMesh(
-            breaks ? BreakablePeer.command(data) : LocalMesh.upCommand(),
+            breaks ? DemoPeer.command(data) : LocalMesh.upCommand(),
             LocalMesh.QUICK_COMPILER,
             data,
             peers,
@@ -111,11 +135,40 @@ public final class DemoCommand implements Callable<Integer> {
       }
       return summary.exitCode();
     } catch (RuntimeException e) {
-      mesh.stop();
-      console.status("");
-      console.report("mesh: the peers' files are kept in " + mesh.folder());
+      stopAndKeep(console, mesh);
       throw e;
     }
+  }
+
+  private int play(Console console, String option, Scene scene) {
+    for (OptionSpec other : spec.commandLine().getParseResult().matchedOptions()) {
+      if (!List.of(option, "--json").contains(other.longestName())) {
+        throw wrongUsage(
+            "%s plays a scene with peers and tasks of its own; leave out %s"
+                .formatted(option, other.longestName()));
+      }
+    }
+    LocalMesh mesh = scene.prepare(Folders.createTemporary("demo"));
+    mesh.onSignal(mesh::close);
+    try {
+      console.report("Starting " + Plural.of(mesh.size(), "peer"));
+      mesh.startAll(Story.PATIENCE);
+      Record facts = scene.play(mesh, new Story(json ? console::report : console::print));
+      if (json) {
+        console.print(Console.MAPPER.<ObjectNode>valueToTree(facts).put("verified", true));
+      }
+      mesh.close();
+      return ExitCode.DONE;
+    } catch (RuntimeException e) {
+      stopAndKeep(console, mesh);
+      throw e;
+    }
+  }
+
+  private static void stopAndKeep(Console console, LocalMesh mesh) {
+    mesh.stop();
+    console.status("");
+    console.report("mesh: the peers' files are kept in " + mesh.folder());
   }
 
   private void checkOptions() {
@@ -212,7 +265,7 @@ public final class DemoCommand implements Callable<Integer> {
       new Job(client, RETRY_TIMEOUT, tally).run(withRetries(job.firstHalf()));
       Map<String, Integer> before = tally.shares();
       String victim = mesh.name(peers - 1);
-      BreakablePeer.breakHandlers(mesh, victim);
+      DemoPeer.breakHandlers(mesh, victim);
       console.report("The handlers of %s now fail at every try".formatted(victim));
       new Job(client, RETRY_TIMEOUT, tally).run(withRetries(job.secondHalf()));
       return Optional.of(BreakReport.read(client, victim, before, tally.shares()));

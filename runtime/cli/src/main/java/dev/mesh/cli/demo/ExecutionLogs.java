@@ -18,6 +18,11 @@ final class ExecutionLogs {
 
   /** Returns how many tasks were started more than once, counting the starts on all peers. */
   static long runMoreThanOnce(List<Path> logs) {
+    return starts(logs).values().stream().filter(count -> count > 1).count();
+  }
+
+  /** Returns how often each task was started, by its id. */
+  static Map<String, Integer> starts(List<Path> logs) {
     Map<String, Integer> starts = new HashMap<>();
     for (Path log : logs) {
       try (Stream<String> lines = Files.lines(log)) {
@@ -28,6 +33,6 @@ final class ExecutionLogs {
         throw new UncheckedIOException("cannot read the execution log " + log, e);
       }
     }
-    return starts.values().stream().filter(count -> count > 1).count();
+    return starts;
   }
 }

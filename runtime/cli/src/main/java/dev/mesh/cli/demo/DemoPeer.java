@@ -17,12 +17,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The peer process of {@code mesh demo --break}. It runs like {@code mesh up} until the demo
- * creates a marker. The peer then replaces the job's handlers with one that throws, and deletes the
- * marker. The mesh is told nothing.
+ * A peer process that runs like {@code mesh up}, with the handlers of the demo's scenes. The demo
+ * steers it by markers in a folder, and the mesh is told nothing.
+ *
+ * <ul>
+ *   <li>At the marker of {@code --break}, the peer replaces the job's handlers with one that
+ *       throws, and deletes the marker.
+ *   <li>While the marker of {@code --steal} exists, that scene's handler hangs.
+ * </ul>
  */
-@Command(name = BreakablePeer.COMMAND, hidden = true, description = "A peer for mesh demo --break.")
-final class BreakablePeer extends UpCommand {
+@Command(name = DemoPeer.COMMAND, hidden = true, description = "A peer for mesh demo.")
+final class DemoPeer extends UpCommand {
   static final String COMMAND = "demo-peer";
 
   private static final Duration BREAK_TIMEOUT = Duration.ofSeconds(30);
@@ -36,7 +41,7 @@ final class BreakablePeer extends UpCommand {
       names = "--markers",
       required = true,
       paramLabel = "DIR",
-      description = "Folder in which the demo creates the marker.")
+      description = "Folder in which the demo creates the markers.")
   private Path markers;
 
   /** Returns the command that starts such peers for the {@link LocalMesh} in {@code folder}. */
@@ -46,7 +51,7 @@ final class BreakablePeer extends UpCommand {
 
   /** Breaks the handlers of a peer, and waits until they are broken. */
   static void breakHandlers(LocalMesh mesh, String peer) {
-    Path marker = marker(mesh.folder(), peer);
+    Path marker = breakMarker(mesh.folder(), peer);
     Folders.create(marker);
     if (!Pause.until(BREAK_TIMEOUT, POLL_MILLIS, () -> Files.notExists(marker))) {
       throw CliException.timedOut(
@@ -55,19 +60,35 @@ final class BreakablePeer extends UpCommand {
     }
   }
 
-  private static Path marker(Path folder, String peer) {
+  private static Path breakMarker(Path folder, String peer) {
     return folder.resolve(peer + ".break");
+  }
+
+  static Path holdMarker(Path folder, String peer) {
+    return folder.resolve(peer + ".hold");
   }
 
   @Override
   protected void onStarted(MeshNode node) {
+    node.forEachSystem(this::handleScenes);
     Thread watcher = new Thread(() -> awaitMarker(node), "demo-break");
     watcher.setDaemon(true);
     watcher.start();
   }
 
+  private void handleScenes(Mesh mesh) {
+    mesh.tasks().handle(StealScene.KIND, StealScene.handler(this::hangWhileHeld));
+    mesh.tasks().handle(MoveScene.KIND, MoveScene.handler(mesh));
+  }
+
+  private void hangWhileHeld() {
+    while (Files.exists(holdMarker(markers, name()))) {
+      Pause.millis(POLL_MILLIS);
+    }
+  }
+
   private void awaitMarker(MeshNode node) {
-    while (!Files.exists(marker(markers, name()))) {
+    while (!Files.exists(breakMarker(markers, name()))) {
       Pause.millis(POLL_MILLIS);
     }
     node.forEachSystem(this::replaceHandlers);
@@ -75,6 +96,6 @@ final class BreakablePeer extends UpCommand {
 
   private void replaceHandlers(Mesh mesh) {
     DemoJob.KINDS.forEach(kind -> mesh.tasks().handle(kind, BROKEN));
-    Folders.delete(marker(markers, name()));
+    Folders.delete(breakMarker(markers, name()));
   }
 }
