@@ -36,12 +36,26 @@ public record Absences(AgentHost mesh) {
 
   private static final String PREFIX = SwarmKeys.namespace("");
 
-  /** The stored note that an agent has left. It has no session, which would be a secret. */
+  /** The stored note that an agent has left. */
   record Departure(String name, String instance) {}
 
+  /**
+   * Returns an agent's id as a worker. It outlasts the sessions, and so does the agent's record.
+   */
+  public static WorkerName idOf(String agent, String swarm) {
+    return WorkerName.of(new PeerId(agent), Optional.of(SwarmKeys.namespace(swarm)), true);
+  }
+
+  /** Takes back the note of an earlier departure. Never fails. */
+  public CompletionStage<?> noteArrival(String agent, String swarm) {
+    return mesh.memory(SwarmKeys.DEPARTURES)
+        .delete(idOf(agent, swarm).text())
+        .exceptionally(failure -> null);
+  }
+
   /** Notes that an agent's session was closed. Never fails: a full memory keeps no agent in. */
-  public CompletionStage<?> noteDeparture(String agent, String session) {
-    WorkerName id = nameOf(agent, session);
+  public CompletionStage<?> noteDeparture(String agent, String swarm) {
+    WorkerName id = idOf(agent, swarm);
     return mesh.memory(SwarmKeys.DEPARTURES)
         .write(
             id.text(),
@@ -102,12 +116,8 @@ public record Absences(AgentHost mesh) {
                             seen ->
                                 sessions.keySet().stream()
                                     .filter(name -> seen.isGone(sessions.get(name)))
-                                    .map(name -> nameOf(name, sessions.get(name)))
+                                    .map(name -> idOf(name, namespace.substring(PREFIX.length())))
                                     .toList()))
         .exceptionally(failure -> List.of()); // an admin can write anything to such a namespace
-  }
-
-  private static WorkerName nameOf(String agent, String session) {
-    return WorkerName.of(new PeerId(agent), Optional.of(session), true);
   }
 }

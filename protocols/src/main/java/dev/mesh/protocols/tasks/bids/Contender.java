@@ -62,9 +62,12 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
     return wasActiveWithin(PRESENT_MILLIS);
   }
 
-  final void won(String kind) {
+  /** Notes an award. During a rest it is a probe, unless the task only goes on at this worker. */
+  final void won(String kind, Optional<FailedTries> failures) {
     wonAt = clock.steady();
-    rest(kind).ifPresent(it -> it.probe(clock.steady()));
+    if (failures.filter(it -> it.staysWith(this)).isEmpty()) {
+      rest(kind).ifPresent(it -> it.probe(clock.steady()));
+    }
   }
 
   /** Notes the end of a task's time-out by the steady clock. Until then, the worker is not hung. */

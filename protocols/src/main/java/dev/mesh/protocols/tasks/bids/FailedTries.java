@@ -26,6 +26,9 @@ final class FailedTries {
   private long token;
   private boolean isNextTryLast;
 
+  /** Whether the handler waits, and has said that its next try is not the last one. */
+  private boolean hasSpareTry;
+
   /** The start of the worker that has crashed with the task, if one more crash fails that task. */
   private OptionalLong crashedSince = OptionalLong.empty();
 
@@ -44,9 +47,10 @@ final class FailedTries {
   }
 
   /** Adds a failed run, and returns whether it is the first one at its worker. */
-  boolean add(Contender worker, long runToken, boolean isLastLeft) {
+  boolean add(Contender worker, long runToken, boolean isLastLeft, boolean isWaiting) {
     count++;
     isNextTryLast = isLastLeft;
+    hasSpareTry = isWaiting && !isLastLeft && worker.record.tellsTries;
     crashedSince = OptionalLong.empty();
     token = runToken;
     waitsSince = OptionalLong.empty();
@@ -59,8 +63,15 @@ final class FailedTries {
 
   /** Adds the last crash that the task survives. */
   void addLastCrash(Contender worker, long runToken) {
-    add(worker, runToken, true);
+    add(worker, runToken, true, false);
     crashedSince = OptionalLong.of(worker.record.since);
+  }
+
+  /** Treats the next try like any other. */
+  void stopSaving() {
+    isNextTryLast = false;
+    hasSpareTry = true;
+    crashedSince = OptionalLong.empty();
   }
 
   /** Returns the first worker if the task has failed at exactly two. */
@@ -78,6 +89,17 @@ final class FailedTries {
         || (crashedSince.isPresent()
             && worker.record.since > crashedSince.getAsLong()
             && worker.performance(kind).runMillis().isEmpty());
+  }
+
+  /**
+   * Returns whether the task may go on at a resting worker without being a probe. A workflow that
+   * polls fails at first, too, so it keeps its worker until another worker shows that it does
+   * better.
+   */
+  boolean staysWith(Contender worker) {
+    return hasSpareTry
+        && has(worker)
+        && worker.rest(kind).filter(it -> !it.hasOtherSucceeded()).isPresent();
   }
 
   /** Notes that the task is due, and has got no worker. */

@@ -105,13 +105,16 @@ final class KindRecord {
 
   /** Weighs a failure against the failure rate of the sound workers, and may begin a rest. */
   void suspect(double rateOfOthers, long now) {
-    double usual = Math.max(LEAST_FAILURE_RATE, rateOfOthers);
-    double more = Math.log((1 + usual) / (2 * usual));
+    double more = evidenceOfFailure(Math.max(LEAST_FAILURE_RATE, rateOfOthers));
     evidence += more;
     rest.ifPresent(it -> it.tried(more, now));
     if (evidence >= ENOUGH_EVIDENCE && rest.isEmpty()) {
       rest = Optional.of(new Rest(now));
     }
+  }
+
+  private static double evidenceOfFailure(double usualRate) {
+    return Math.log((1 + usualRate) / (2 * usualRate));
   }
 
   void endRest() {
@@ -140,9 +143,9 @@ final class KindRecord {
     return rest.isEmpty() && failureRate < UNSOUND_RATE && streak < UNSOUND_STREAK;
   }
 
-  /** Returns whether the worker has failed at new tasks, and has not made up for that yet. */
+  /** Returns whether the worker has failed at several tasks, and has not made up for that yet. */
   boolean isSuspect() {
-    return evidence > 0;
+    return evidence > evidenceOfFailure(LEAST_FAILURE_RATE);
   }
 
   /** Returns whether the worker is half way to a rest. */

@@ -4,6 +4,9 @@ import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -52,11 +55,7 @@ public final class Learning {
       return;
     }
     if (note.isFailure()) {
-      failed(
-          worker,
-          task,
-          report.token(),
-          isNextAttemptLast ? TryNote.failed(note.error(), true) : note);
+      failed(worker, task, report, isNextAttemptLast ? TryNote.failed(note.error(), true) : note);
     } else if (note.verdict() == TryNote.Verdict.GOOD) {
       long startedAt = Math.max(report.startedAt(), task.record().award().orElseThrow().at());
       worker
@@ -84,11 +83,17 @@ public final class Learning {
             && success.outcome() == WorkerReport.Outcome.SUCCESS);
   }
 
-  private void failed(Contender worker, TaskRow task, long token, TryNote note) {
+  private void failed(Contender worker, TaskRow task, WorkerReport.Result report, TryNote note) {
     String kind = task.kind();
     // A task that has failed elsewhere may be bad, so it is no evidence against this worker.
     boolean isFirst = !failed.containsKey(task.id());
-    boolean isNews = triesOf(task).add(worker, token, note.verdict() == TryNote.Verdict.LAST);
+    boolean isNews =
+        triesOf(task)
+            .add(
+                worker,
+                report.token(),
+                note.verdict() == TryNote.Verdict.LAST,
+                report.outcome() == WorkerReport.Outcome.SUSPENDED);
     KindRecord record = worker.record.of(kind);
     record.failed(note.error(), isNews);
     if (isFirst) {
@@ -167,6 +172,26 @@ public final class Learning {
     Optional<FailedTries> tries = failuresOf(id);
     tries.ifPresent(it -> it.waits(clock.steady()));
     return tries.isPresent();
+  }
+
+  /**
+   * Lets a task stop saving its last try once a stop, a signal or a timer needs more than its
+   * retry.
+   */
+  public void changed(TaskRow before, TaskRow after) {
+    if (!failed.containsKey(after.id()) || before.record().isHeld()) {
+      return;
+    }
+    History known = before.record().history();
+    boolean hasNews =
+        !after.record().stop().equals(before.record().stop())
+            || after.record().history().entries().stream()
+                .skip(known.entries().size())
+                .map(HistoryEntry::kind)
+                .anyMatch(it -> it.isChild() || it == EntryKind.SIGNAL || it == EntryKind.TIMER);
+    if (hasNews) {
+      failed.get(after.id()).stopSaving();
+    }
   }
 
   public void forget(String id) {

@@ -170,7 +170,11 @@ public final class Market {
     if (!hasRests()) {
       return all;
     }
-    List<Candidate<Contender>> working = only(all, it -> it.rest(kind).isEmpty());
+    List<Candidate<Contender>> working =
+        only(
+            all,
+            it ->
+                it.rest(kind).isEmpty() || failures.filter(task -> task.staysWith(it)).isPresent());
     double match = bestMatch(working, this::isAvailable);
     List<Candidate<Contender>> probes =
         all.stream()

@@ -124,7 +124,7 @@ public final class Markets {
   /** Notes the outcome of an auction. Call this before the winner's load changes. */
   public void sold(Market market, String id, Contender winner, BidView.Fate how) {
     recent.add(id, market.bids(id, Optional.of(winner), how));
-    winner.won(market.requirement().kind());
+    winner.won(market.requirement().kind(), learning.failuresOf(id));
   }
 
   /** Notes an award without an auction. */
@@ -135,7 +135,7 @@ public final class Markets {
   /** Notes that a program has got a task by its id. That is a probe if the program rests. */
   public void picked(String id, String kind, ProgramBid program) {
     assigned(id);
-    program.won(kind);
+    program.won(kind, learning.failuresOf(id));
   }
 
   /**

@@ -41,6 +41,7 @@ final class Rest {
 
   private int good;
   private double evidence;
+  private boolean hasOtherSucceeded;
   private boolean isConfirmed;
 
   Rest(long now) {
@@ -95,9 +96,14 @@ final class Rest {
     long withoutSuccess = now - Math.max(since, sound.succeededAt());
     long pace = Math.max(sound.runMillis(), withoutSuccess / 4);
     longestPauseMillis = Math.min(Math.max(SHORT_PAUSE_MILLIS, pace), sound.patienceMillis());
+    hasOtherSucceeded |= sound.goodTryBeganAt() > since;
     isConfirmed |=
-        evidence >= EVIDENCE_FOR_ALERT
-            && (sound.goodTryBeganAt() > since || now - since >= ALERT_AFTER_MILLIS);
+        evidence >= EVIDENCE_FOR_ALERT && (hasOtherSucceeded || now - since >= ALERT_AFTER_MILLIS);
+  }
+
+  /** Returns whether a sound worker has completed a try that it has begun during the rest. */
+  boolean hasOtherSucceeded() {
+    return hasOtherSucceeded;
   }
 
   boolean isOver() {

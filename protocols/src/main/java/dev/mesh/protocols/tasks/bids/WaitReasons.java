@@ -49,7 +49,12 @@ public final class WaitReasons {
               .map(it -> "peer " + it.peer() + ", to which the task belongs by hash, is busy")
               .orElse("no peer that can run it is on the hash ring yet"));
     }
-    return new Why(hasPeer ? WaitCode.OTHER : codeOfPrograms(market.requirement()), whyBusy(bids));
+    boolean isAnyPresent = market.candidates().stream().anyMatch(it -> it.bidder().isPresent());
+    return new Why(
+        hasPeer ? WaitCode.OTHER : codeOfPrograms(market.requirement()),
+        isAnyPresent
+            ? whyBusy(bids)
+            : "every worker that can run it has stopped asking for tasks; see 'mesh workers'");
   }
 
   private WaitCode codeOfPrograms(Requirement requirement) {
@@ -64,7 +69,8 @@ public final class WaitReasons {
     List<WorkerName> all = bids.stream().map(BidView::worker).distinct().toList();
     String sort = all.stream().anyMatch(WorkerName::isOutside) ? "worker" : "peer";
     if (!failed.isEmpty()) {
-      return "it has failed at %s, and waits a moment for another %s".formatted(some(failed), sort);
+      return "it has failed at %s, and waits for another %s; see 'mesh workers'"
+          .formatted(some(failed), sort);
     } else if (!resting.isEmpty()) {
       return "the mesh rests %s because of failures, and every other %s that can run it is busy; see 'mesh workers'"
           .formatted(some(resting), sort);

@@ -43,6 +43,7 @@ public record Dispatch(
             (before, after) -> {
               caches.changed(before, after);
               fixTries.changed(before, after);
+              after.ifPresent(it -> markets.learning().changed(before, it));
               if (after.isEmpty() || !after.get().record().isHeld()) {
                 markets.programs().release(before.id());
               }

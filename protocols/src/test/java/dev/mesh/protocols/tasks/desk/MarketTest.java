@@ -6,6 +6,7 @@ import static dev.mesh.protocols.tasks.desk.DeskFixture.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.BinaryReader;
@@ -18,6 +19,7 @@ import dev.mesh.protocols.placement.Score;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.protocols.tasks.activity.WorkerView;
+import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -462,9 +464,10 @@ class MarketTest {
     assertTrue(workers().toString().contains("RESTING"));
   }
 
-  /** Lets a task with two retries fail twice at one worker, beside a worker that is busy. */
+  /** Lets a task with two retries fail twice at a suspect worker, beside one that is busy. */
   private void failTwice() {
     start("busy", "long", spec());
+    programs.report(start("broken", "earlier", spec()), Outcome.FAILURE);
     programs.report(start("broken", "t", spec().retries(2)), Outcome.FAILURE);
     desk.pass(1_000);
     claim("broken", 9_000);
@@ -490,6 +493,67 @@ class MarketTest {
       programs.report(start("broken", "other" + i, spec()), Outcome.SUCCESS);
     }
     assertEquals("t", claim("broken", 0).get(0).id());
+  }
+
+  /** Lets a step fail, and waits for its retry or for a signal. */
+  private void failStep(AwardedTask run, int number, boolean isNextTryLast) {
+    String retry = "retry:poll:" + number;
+    programs.report(
+        run,
+        Outcome.SUSPENDED,
+        Wait.forAny(List.of(retry, "signal:stop")).toBytes(),
+        new StepCommand.StartTimer(retry, 100, "not yet"),
+        TryNote.failed("not yet", isNextTryLast).toCommand());
+  }
+
+  /** Returns the first task that a worker gets within 3 s. */
+  private AwardedTask next(String name) {
+    desk.pass(100);
+    List<AwardedTask> got = claim(name, 0);
+    desk.pass(2_900);
+    return (got.isEmpty() ? claim(name, 0) : got).get(0);
+  }
+
+  @Test
+  void aSingleFlakyTaskSavesNoTry() {
+    desk.level = Build.LATEST_LEVEL;
+    start("busy", "long", spec());
+    failStep(start("sound", "t", spec()), 1, false);
+    failStep(next("sound"), 2, true);
+    assertEquals("t", next("sound").id());
+  }
+
+  @Test
+  void aSignalDoesNotWaitForASavedLastTry() {
+    desk.level = Build.LATEST_LEVEL;
+    start("busy", "long", spec());
+    programs.report(start("broken", "earlier", spec()), Outcome.FAILURE);
+    failStep(start("broken", "t", spec()), 1, false);
+    failStep(next("broken"), 2, true);
+    assertThrows(IndexOutOfBoundsException.class, () -> next("broken"));
+    programs.signal("t", "stop", "1");
+    assertEquals("t", next("broken").id());
+  }
+
+  @Test
+  void workflowsGoOnPollingAtARestingWorkerWhileTheOtherIsBusy() {
+    desk.level = Build.LATEST_LEVEL;
+    start("busy", "long", spec());
+    IntStream.range(0, 5).forEach(it -> failStep(start("polls", "t" + it, spec()), 1, false));
+    for (int poll = 2; poll < 20; poll++) {
+      failStep(next("polls"), poll, false);
+    }
+    assertTrue(workers().toString().contains("RESTING"));
+    programs.report(next("polls"), Outcome.SUCCESS);
+    assertFalse(workers().toString().contains("RESTING"));
+  }
+
+  @Test
+  void aWorkerThatHasStoppedAskingIsNotCalledBusy() {
+    claim("gone", 0);
+    desk.pass(10_000);
+    desk.submit("t");
+    assertTrue(desk.view("t").why().orElseThrow().contains("has stopped asking"));
   }
 
   @Test

@@ -1,8 +1,8 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.agents.Absences;
 import dev.mesh.operator.Operator;
-import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -45,18 +45,12 @@ final class ClaimHints {
                         .set("yours", Wire.write(held)));
   }
 
-  /** Returns the name under which the leaders know the agent as a worker. */
-  static WorkerName nameOf(ToolCall call, String session) {
-    return WorkerName.of(new PeerId(call.name()), Optional.of(session), true);
-  }
-
   /** Returns why the mesh withholds tasks of these kinds from the agent, if it does. */
   static CompletionStage<Optional<String>> whyWithheld(ToolCall call, Set<String> kinds) {
-    return call.session()
-        .thenApply(session -> nameOf(call, session))
-        .thenCombine(
-            call.mesh.workersIfQuick(),
-            (self, known) -> known.flatMap(it -> whyWithheld(self, kinds, it)));
+    WorkerName self = Absences.idOf(call.name(), call.swarm().id());
+    return call.mesh
+        .workersIfQuick()
+        .thenApply(known -> known.flatMap(it -> whyWithheld(self, kinds, it)));
   }
 
   private static Optional<String> whyWithheld(

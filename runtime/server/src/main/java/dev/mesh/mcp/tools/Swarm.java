@@ -118,6 +118,7 @@ final class Swarm {
   /** Admits an agent, after dropping the reservations that it had under an earlier lease. */
   private CompletionStage<String> join(String agent, Duration lease) {
     return updateReservations(UnaryOperator.identity())
+        .thenCombine(absences.noteArrival(agent, id), (rest, noted) -> rest)
         .thenCompose(rest -> sessions.open("agent %s of swarm %s".formatted(agent, id), lease))
         .thenCompose(
             opened ->
@@ -155,7 +156,7 @@ final class Swarm {
   }
 
   private CompletionStage<?> close(String agent, String session) {
-    return sessions.close(session).thenCompose(closed -> absences.noteDeparture(agent, session));
+    return sessions.close(session).thenCompose(closed -> absences.noteDeparture(agent, id));
   }
 
   /** Ends the sessions of all agents, and deletes all state. Returns the former agents. */

@@ -1,6 +1,7 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.agents.Absences;
 import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
@@ -171,8 +172,8 @@ final class WorkTools {
 
   private static CompletionStage<List<StepClaims.Run>> request(
       ToolCall call, String session, Optional<String> id) {
-    // The session of an agent lasts, so its tries count for that agent from the first one on.
-    Load load = new Load(0, Heat.UNKNOWN_PERCENT, ClaimHints.nameOf(call, session).instance());
+    Load load =
+        new Load(0, Heat.UNKNOWN_PERCENT, Absences.idOf(call.name(), call.swarm().id()).instance());
     return call.reach()
         .claim(
             call.caller(),
