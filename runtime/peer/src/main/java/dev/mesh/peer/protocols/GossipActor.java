@@ -66,6 +66,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
   private final Aggregation aggregation;
   private final MisbehaviourLog misbehaviour;
   private Set<PeerId> registry = Set.of();
+  private Set<PeerId> present = Set.of();
   private Set<PeerId> failed = Set.of();
   private Set<PeerId> distrusted = Set.of();
   private HashTree<PeerFacts> published;
@@ -136,6 +137,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
     if (updated.update() instanceof DirectoryChanged it) {
       registry = it.directory().peers().keySet();
     } else if (updated.update() instanceof HealthChanged it) {
+      present = it.report().present();
       failed =
           it.report().health().entrySet().stream()
               .filter(entry -> entry.getValue() == Health.FAILED)
@@ -160,10 +162,14 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
     handle(
         new Aggregation.Input.Round(
             gossip.samplePeers(1).stream().findFirst(),
-            new Aggregation.Sample(
-                values(facts.load()), gossip.hasLowestId(), gossip.otherPeerCount())));
+            new Aggregation.Sample(values(facts.load()), gossip.hasLowestId(), otherLivePeers())));
     hub.updateAggregates(aggregation.results());
     return this;
+  }
+
+  /** A change of this number starts a new epoch, which leaves out the values of dead peers. */
+  private int otherLivePeers() {
+    return present.isEmpty() ? gossip.otherPeerCount() : present.size() - 1;
   }
 
   private Behavior<Command> onState(GossipWire.OfState it) {

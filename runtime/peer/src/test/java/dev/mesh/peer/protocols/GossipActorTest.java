@@ -13,8 +13,10 @@ import dev.mesh.gossip.GossipException;
 import dev.mesh.gossip.MeshGossip;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdate.FactsChanged;
+import dev.mesh.peer.state.PeerUpdate.HealthChanged;
 import dev.mesh.peer.state.PeerUpdate.NeighboursChanged;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.discovery.Contact;
@@ -247,6 +249,18 @@ class GossipActorTest {
     await().until(() -> b.hub.aggregate("depth").isPresent());
     assertEquals(10, b.hub.aggregate("depth").orElseThrow().mean(), 0.01);
     assertEquals(Optional.empty(), b.hub.aggregate("broken"));
+  }
+
+  @Test
+  void aggregatesAgainWhenAPeerHasStopped() {
+    startBoth();
+    await().until(() -> a.hub.aggregate("load").filter(it -> it.max() == 1).isPresent());
+    b.kit.shutdownTestKit();
+    HealthReport alone =
+        new HealthReport(
+            Map.of(), List.of(), Set.of(a.state.self()), Map.of(), Map.of(), Set.of(), true);
+    a.context.updates().publish(new HealthChanged(alone));
+    await().until(() -> a.hub.aggregate("load").filter(it -> it.max() == 0.5).isPresent());
   }
 
   private static byte[] bytes(String text) {
