@@ -62,7 +62,17 @@ final class PatientRun {
             .thenRun(() -> submissions.remove(lane, answered))
             .thenCompose(removed -> stored)
             .thenCompose(handle -> insist(id, handle::resultAsync));
-    return Calls.outcome(id, result);
+    return Calls.outcome(id, result).thenApply(PatientRun::unlessPeerHasEnded);
+  }
+
+  /** Only the end of the peer ends the repeats of a call with a temporary failure. */
+  private static <R> TaskOutcome<R> unlessPeerHasEnded(TaskOutcome<R> outcome) {
+    if (outcome instanceof TaskOutcome.Failed<R> failed
+        && failed.cause() instanceof TasksException it
+        && it.code().isTemporary()) {
+      throw it;
+    }
+    return outcome;
   }
 
   /** Completes when a task can overtake neither a task of its key nor one of its predecessors. */
@@ -74,14 +84,14 @@ final class PatientRun {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Makes no further call. The open stages may never complete. */
+  /** Makes no further call. */
   void end() {
     isOver = true;
   }
 
   /** Repeats a call without a chain of stages, which would grow during a long outage. */
   private <T> CompletionStage<T> insist(String id, Supplier<CompletionStage<T>> call) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> answer = calls.open((why, uncertain) -> PeerEnd.failure(why));
     attempt(id, call, 1, answer);
     return answer;
   }
@@ -89,6 +99,7 @@ final class PatientRun {
   private <T> void attempt(
       String id, Supplier<CompletionStage<T>> call, long number, CompletableFuture<T> answer) {
     if (isOver) {
+      answer.cancel(false);
       return;
     }
     Calls.attempt(call)

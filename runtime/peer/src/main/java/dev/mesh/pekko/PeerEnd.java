@@ -35,10 +35,13 @@ final class PeerEnd implements Extension {
   }
 
   private void abort(String why) {
-    streams.abort(
-        new TasksException(
-            TasksException.Code.UNAVAILABLE,
-            why + "; run the stream again at a working peer, with the same ids",
-            false));
+    streams.abort(failure(why));
+  }
+
+  static TasksException failure(String why) {
+    return new TasksException(
+        TasksException.Code.UNAVAILABLE,
+        why + "; run the stream again at a working peer, with the same ids",
+        false);
   }
 }
