@@ -1,8 +1,11 @@
 package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -26,8 +29,13 @@ final class FailedTries {
   private long token;
   private boolean isNextTryLast;
 
-  /** Whether the handler waits, and has said that its next try is not the last one. */
+  /**
+   * Whether the handler waits for the retry of a step, and has said that it is not the last one.
+   */
   private boolean hasSpareTry;
+
+  /** Whether the task may have to act on a stop, a signal, a timer or a child before its retry. */
+  private boolean awaitsMore;
 
   /** The start of the worker that has crashed with the task, if one more crash fails that task. */
   private OptionalLong crashedSince = OptionalLong.empty();
@@ -46,13 +54,20 @@ final class FailedTries {
     this.hasLimit = task.limit().isPresent();
   }
 
-  /** Adds a failed run, and returns whether it is the first one at its worker. */
-  boolean add(Contender worker, long runToken, boolean isLastLeft, boolean isWaiting) {
+  /**
+   * Adds a failed run, and returns whether it is the first one at its worker.
+   *
+   * @param awaited the kinds of the entries that the run waits for
+   */
+  boolean add(Contender worker, TaskRecord task, boolean isLastLeft, List<EntryKind> awaited) {
     count++;
     isNextTryLast = isLastLeft;
-    hasSpareTry = isWaiting && !isLastLeft && worker.record.tellsTries;
+    hasSpareTry = !isLastLeft && worker.record.tellsTries && awaited.contains(EntryKind.RETRY);
+    awaitsMore =
+        task.stop().isPresent()
+            || awaited.stream().anyMatch(it -> it != EntryKind.RETRY && it != EntryKind.CANCEL);
     crashedSince = OptionalLong.empty();
-    token = runToken;
+    token = task.award().orElseThrow().token();
     waitsSince = OptionalLong.empty();
     boolean isFirst = workers.add(worker.record);
     if (workers.size() > MAX_WORKERS) {
@@ -62,16 +77,13 @@ final class FailedTries {
   }
 
   /** Adds the last crash that the task survives. */
-  void addLastCrash(Contender worker, long runToken) {
-    add(worker, runToken, true, false);
+  void addLastCrash(Contender worker, TaskRecord task) {
+    add(worker, task, true, List.of());
     crashedSince = OptionalLong.of(worker.record.since);
   }
 
-  /** Treats the next try like any other. */
-  void stopSaving() {
-    isNextTryLast = false;
-    hasSpareTry = true;
-    crashedSince = OptionalLong.empty();
+  void noteStop() {
+    awaitsMore = true;
   }
 
   /** Returns the first worker if the task has failed at exactly two. */
@@ -116,6 +128,7 @@ final class FailedTries {
         crashedSince.isPresent()
             || (isNextTryLast
                 && count > 1
+                && !awaitsMore
                 && workers.stream()
                     .flatMap(it -> it.find(kind).stream())
                     .anyMatch(KindRecord::isSuspect));

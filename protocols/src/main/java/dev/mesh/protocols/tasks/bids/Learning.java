@@ -6,11 +6,11 @@ import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
-import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.TryNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -87,13 +87,12 @@ public final class Learning {
     String kind = task.kind();
     // A task that has failed elsewhere may be bad, so it is no evidence against this worker.
     boolean isFirst = !failed.containsKey(task.id());
+    List<EntryKind> awaited =
+        report.outcome() == WorkerReport.Outcome.SUSPENDED
+            ? History.Wait.fromBytes(report.output()).entries().stream().map(EntryKind::of).toList()
+            : List.of();
     boolean isNews =
-        triesOf(task)
-            .add(
-                worker,
-                report.token(),
-                note.verdict() == TryNote.Verdict.LAST,
-                report.outcome() == WorkerReport.Outcome.SUSPENDED);
+        triesOf(task).add(worker, task.record(), note.verdict() == TryNote.Verdict.LAST, awaited);
     KindRecord record = worker.record.of(kind);
     record.failed(note.error(), isNews);
     if (isFirst) {
@@ -117,7 +116,7 @@ public final class Learning {
 
   /** Notes that a task has lost its worker, and will fail if it loses another one. */
   void lostForLastTime(Contender worker, TaskRow task) {
-    triesOf(task).addLastCrash(worker, task.record().award().orElseThrow().token());
+    triesOf(task).addLastCrash(worker, task.record());
   }
 
   private FailedTries triesOf(TaskRow task) {
@@ -174,24 +173,9 @@ public final class Learning {
     return tries.isPresent();
   }
 
-  /**
-   * Lets a task stop saving its last try once a stop, a signal or a timer needs more than its
-   * retry.
-   */
-  public void changed(TaskRow before, TaskRow after) {
-    if (!failed.containsKey(after.id()) || before.record().isHeld()) {
-      return;
-    }
-    History known = before.record().history();
-    boolean hasNews =
-        !after.record().stop().equals(before.record().stop())
-            || after.record().history().entries().stream()
-                .skip(known.entries().size())
-                .map(HistoryEntry::kind)
-                .anyMatch(it -> it.isChild() || it == EntryKind.SIGNAL || it == EntryKind.TIMER);
-    if (hasNews) {
-      failed.get(after.id()).stopSaving();
-    }
+  /** Notes that a task was cancelled, or has passed its deadline. */
+  public void stopped(String id) {
+    failuresOf(id).ifPresent(FailedTries::noteStop);
   }
 
   public void forget(String id) {

@@ -43,7 +43,10 @@ public record Dispatch(
             (before, after) -> {
               caches.changed(before, after);
               fixTries.changed(before, after);
-              after.ifPresent(it -> markets.learning().changed(before, it));
+              if (before.record().stop().isEmpty()
+                  && after.flatMap(it -> it.record().stop()).isPresent()) {
+                markets.learning().stopped(before.id());
+              }
               if (after.isEmpty() || !after.get().record().isHeld()) {
                 markets.programs().release(before.id());
               }

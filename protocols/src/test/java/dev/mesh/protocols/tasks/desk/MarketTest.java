@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The single rules of the auction. {@code AuctionSimulationTest} has them all together. */
@@ -495,13 +496,13 @@ class MarketTest {
     assertEquals("t", claim("broken", 0).get(0).id());
   }
 
-  /** Lets a step fail, and waits for its retry or for a signal. */
-  private void failStep(AwardedTask run, int number, boolean isNextTryLast) {
+  /** Lets a step fail, and waits for its retry or for other entries. */
+  private void failStep(AwardedTask run, int number, boolean isNextTryLast, String... others) {
     String retry = "retry:poll:" + number;
     programs.report(
         run,
         Outcome.SUSPENDED,
-        Wait.forAny(List.of(retry, "signal:stop")).toBytes(),
+        Wait.forAny(Stream.concat(Stream.of(retry), Stream.of(others)).toList()).toBytes(),
         new StepCommand.StartTimer(retry, 100, "not yet"),
         TryNote.failed("not yet", isNextTryLast).toCommand());
   }
@@ -524,15 +525,29 @@ class MarketTest {
   }
 
   @Test
-  void aSignalDoesNotWaitForASavedLastTry() {
+  void aTaskThatAwaitsMoreThanItsRetrySavesNoTry() {
     desk.level = Build.LATEST_LEVEL;
     start("busy", "long", spec());
-    programs.report(start("broken", "earlier", spec()), Outcome.FAILURE);
-    failStep(start("broken", "t", spec()), 1, false);
-    failStep(next("broken"), 2, true);
-    assertThrows(IndexOutOfBoundsException.class, () -> next("broken"));
-    programs.signal("t", "stop", "1");
-    assertEquals("t", next("broken").id());
+    programs.report(start("suspect", "earlier", spec()), Outcome.FAILURE);
+    failStep(start("suspect", "only", spec()), 1, false);
+    failStep(next("suspect"), 2, true);
+    failStep(start("suspect", "t", spec()), 1, false, "signal:stop");
+    failStep(next("suspect"), 2, true, "signal:stop");
+    assertEquals("t", next("suspect").id());
+    assertThrows(IndexOutOfBoundsException.class, () -> next("suspect"));
+  }
+
+  @Test
+  void aSignalGivesNoLastTryToARestingWorker() {
+    desk.level = Build.LATEST_LEVEL;
+    start("busy", "long", spec());
+    AwardedTask run = start("broken", "t", spec());
+    failFive("broken", Outcome.FAILURE);
+    failStep(run, 1, true, "signal:note");
+    programs.signal("t", "note", "1");
+    for (int i = 0; i < 20; i++) {
+      assertThrows(IndexOutOfBoundsException.class, () -> next("broken"));
+    }
   }
 
   @Test
