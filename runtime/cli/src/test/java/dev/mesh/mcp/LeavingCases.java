@@ -120,9 +120,9 @@ abstract class LeavingCases extends McpFixture {
   @Test
   void anAgentGivesBackMoreTasksThanALotHas() {
     List<String> tasks = Stream.generate(this::submit).limit(101).sorted().toList();
-    tasks.forEach(it -> worker.call("task_claim", "id: \"%s\"".formatted(it)));
+    tasks.forEach(it -> awaitClaim(worker, it));
     assertEquals(tasks, leave(worker));
-    assertEquals(101, demand().path("due").asInt());
+    await().until(() -> demand().path("due").asInt() == 101); // a returned task pauses for a moment
   }
 
   @Test
