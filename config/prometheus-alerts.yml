@@ -47,6 +47,19 @@ groups:
         annotations:
           summary: "The states of keys and the tasks that block keys take much of the space for tasks."
           description: "`mesh status` has the sizes, and `mesh serial --largest` lists the keys. Delete states, or add space."
+      - alert: MeshTasksDeletedEarly
+        expr: max by (job, subject) (mesh_alert{type="deleted-early"})
+        labels: { severity: warning }
+        annotations:
+          summary: "The kind {{ $labels.subject }} has lost ended tasks before the end of its retention."
+          description: "`mesh status` has their number. Add space, work off the backlogs, or name a shorter retention."
+      - alert: MeshRetentionAtRisk
+        expr: max by (job, subject) (mesh_alert{type="retention-at-risk"})
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The space for the ended tasks of the kind {{ $labels.subject }} is nearly full."
+          description: "Add space, or work off the backlogs. `mesh export --ended` saves the tasks."
       - alert: MeshHistoryLong
         expr: max by (job, subject) (mesh_alert{type="long-history"})
         for: 5m

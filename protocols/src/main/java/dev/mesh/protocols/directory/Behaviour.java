@@ -271,7 +271,13 @@ public enum Behaviour {
   /** A worker says how each try went. Before, the leader infers that from the entries. */
   TRY_REPORTS(LEVEL_5),
   /** A leader shows the workers that crash again and again. Before, it shows none. */
-  CRASH_LOOPS(LEVEL_5);
+  CRASH_LOOPS(LEVEL_5),
+
+  /** Tasks with a named retention are deleted last, and leave their ids. Before, size decides. */
+  NAMED_RETENTIONS(LEVEL_5),
+
+  /** A ledger lists tasks by their ends, and notes what it deletes. Before, that is refused. */
+  LISTS_OF_ENDS(LEVEL_5);
 
   private final int level;
 

@@ -92,6 +92,10 @@ final class Cases {
               "ids of deleted tasks",
               "DeskTest#forgetsTheOldestIdsEarlyIfVeryManyTasksWereDropped",
               "millions of small tasks must end before the peer deletes so many"),
+          new HeldBy(
+              "ids of tasks that were deleted early",
+              "EarlyDeletionsTest#theOldestIdsGoWhenTheirOwnSpaceIsFullAndTheMeshSaysSo",
+              MACHINE),
           cheap("`priority`; `retries`", TaskTrials::priorityAndRetries),
           heavy("`priority`; `retries`", TaskTrials::allRetries),
           new HeldBy("pause before a retry", "DeskTest#retriesWithPausesUntilNoRetryIsLeft", SLOW),

@@ -144,6 +144,7 @@ final class CommandOutput {
     print("history", "chat" + peer);
     print("limits", "printed 5 --per=1h" + peer);
     print("export", peer, folder.resolve("open.jsonl").toString());
+    print("export", "--ended" + peer, folder.resolve("ended.jsonl").toString());
     print("tasks", "--tag=a=b --state" + peer);
     Stream.of("rerun", "copy", "delete")
         .forEach(it -> print("repair " + it, "chat --dry-run" + peer));

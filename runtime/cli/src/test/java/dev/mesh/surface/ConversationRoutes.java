@@ -33,6 +33,19 @@ final class ConversationRoutes {
     stream();
     passes();
     end();
+    exportEnded();
+  }
+
+  private void exportEnded() {
+    peer.ok("POST /v1/tasks?wait=60s", "{'id':'audited','kind':'echo'}");
+    peer.ok("POST /v1/tasks?wait=60s", "{'id':'removed','kind':'echo'}");
+    peer.ok("POST /v1/tasks/{id=removed}/repairs", "{'action':'delete'}");
+    JsonNode page = peer.ok("GET /v1/ended-tasks?kind=echo");
+    while (page.path("more").asBoolean()) {
+      page = peer.ok("GET /v1/ended-tasks?kind=echo&after=" + page.path("cursor").asText());
+    }
+    assertEquals("echo", page.at("/deleted/0/kind").asText());
+    peer.call("GET /v1/ended-tasks?after=x").expect(400);
   }
 
   private void limits() {

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import org.apiguardian.api.API;
 
 /** The routes of streams, histories, repairs and retentions. Thread-safe. */
@@ -81,6 +82,16 @@ public record WorkflowCalls(TaskCalls tasks) {
     List<String> skips = json.path("skips").valueStream().map(JsonNode::asText).toList();
     return new Reply<>(
         Reply.of(json, TaskRepair.Plan.class).value().warning(warnings, skips), json);
+  }
+
+  /**
+   * Returns a page of the tasks that have ended after a cursor, of all kinds unless some are named.
+   */
+  public Answers.Ends ends(Optional<String> after, List<String> kinds) {
+    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+    after.ifPresent(it -> query.add("after=" + Urls.encode(it)));
+    kinds.forEach(it -> query.add("kind=" + Urls.encode(it)));
+    return Reply.of(tasks.client().get("/v1/ended-tasks" + query), Answers.Ends.class).value();
   }
 
   public Reply<Answers.Retentions> retentions() {

@@ -79,7 +79,7 @@ public final class RiskRules {
   }
 
   /** The tasks of other teams may have filled a list. */
-  private static Alerts unchecked(List<? extends List<?>> lists, Sight sight, String type) {
+  static Alerts unchecked(List<? extends List<?>> lists, Sight sight, String type) {
     return !sight.isAll() && lists.stream().anyMatch(it -> it.size() == Risk.MAX_LISTED)
         ? Alerts.unknown(type)
         : Alerts.NONE;

@@ -4,6 +4,7 @@ import dev.mesh.agents.KnownWorkers;
 import dev.mesh.alerts.AlertRules;
 import dev.mesh.alerts.FailureReport;
 import dev.mesh.alerts.FailureSample;
+import dev.mesh.alerts.RetentionAlerts;
 import dev.mesh.alerts.RiskRules;
 import dev.mesh.alerts.Sight;
 import dev.mesh.alerts.WaitingKind;
@@ -62,6 +63,8 @@ final class NodeAlerts {
           Alert.BLOCKED_KEY,
           Alert.WAITING_FOR_FIX,
           Alert.KEY_SPACE,
+          Alert.DELETED_EARLY,
+          Alert.RETENTION_AT_RISK,
           Alert.LONG_HISTORY,
           Alert.SLOW_STOP,
           Alert.FAILING_WORKER,
@@ -136,7 +139,13 @@ final class NodeAlerts {
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
         .thenCombine(ifQuick(space, Alert.KEY_SPACE), Alerts::plus)
         .thenCombine(
-            ifQuick(ofRisks(counts), Alert.WAITING_FOR_FIX, Alert.LONG_HISTORY, Alert.SLOW_STOP),
+            ifQuick(
+                ofRisks(counts),
+                Alert.WAITING_FOR_FIX,
+                Alert.DELETED_EARLY,
+                Alert.RETENTION_AT_RISK,
+                Alert.LONG_HISTORY,
+                Alert.SLOW_STOP),
             Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
@@ -178,11 +187,11 @@ final class NodeAlerts {
   }
 
   private CompletionStage<Alerts> ofRisks(TaskCounts counts) {
-    return counts.kinds().stream().allMatch(it -> it.states().queued() + it.states().running() == 0)
-        ? CompletableFuture.completedStage(Alerts.NONE)
-        : risks
-            .get(sight, () -> mesh.workLists().risks())
-            .thenApply(it -> RiskRules.of(it, sight, mesh.now()));
+    boolean hasOpenTasks =
+        counts.kinds().stream().anyMatch(it -> it.states().queued() + it.states().running() > 0);
+    return risks
+        .get(hasOpenTasks, () -> mesh.workLists().risks())
+        .thenApply(it -> RiskRules.of(it, sight, mesh.now()).plus(RetentionAlerts.of(it, sight)));
   }
 
   /** Only a failed task can block a key. */

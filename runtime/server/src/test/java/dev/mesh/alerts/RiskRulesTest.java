@@ -16,7 +16,8 @@ class RiskRulesTest {
   private static final Instant NOW = Instant.parse("1970-01-01T00:15:00Z");
 
   private static Alerts alerts(Sight sight, List<Risk> histories, List<Risk> stops) {
-    return RiskRules.of(List.of(new Answer.AtRisk(1, histories, stops, List.of())), sight, NOW);
+    return RiskRules.of(
+        List.of(new Answer.AtRisk(1, histories, stops, List.of(), List.of())), sight, NOW);
   }
 
   @Test
@@ -47,7 +48,8 @@ class RiskRulesTest {
   @Test
   void addsUpTheTasksOfAKindThatWaitForAFix() {
     Answer.AtRisk ledger =
-        new Answer.AtRisk(1, List.of(), List.of(), List.of(new Defect("order", 10, "o1", "typo")));
+        new Answer.AtRisk(
+            1, List.of(), List.of(), List.of(new Defect("order", 10, "o1", "typo")), List.of());
 
     assertEquals(
         List.of("20 tasks of kind 'order' wait for a fix: typo"),

@@ -67,6 +67,11 @@ public final class DiskShares {
     return (long) share((double) capacity, kinds.total(Counter.OPEN_BYTES));
   }
 
+  /** Returns the space for the ids of tasks that were deleted early. It comes on top. */
+  long forDeletedIds() {
+    return capacity / 10;
+  }
+
   /** Returns the space as it would be if some other stored bytes were not on the disk. */
   public long spaceWithout(long bytes) {
     return capacity + (settings.maxOpenBytes() == DeskSettings.BY_DISK ? bytes / 2 : 0);

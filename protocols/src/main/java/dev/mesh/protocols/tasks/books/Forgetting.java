@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.RetentionRisk;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.Failures;
@@ -13,7 +14,6 @@ import dev.mesh.protocols.tasks.values.BlockedHeads;
 import dev.mesh.protocols.tasks.values.Space;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -25,8 +25,8 @@ import java.util.function.Predicate;
  * replica.
  *
  * <p>Archived tasks, and the values and streams of failed ones, have the space that the open tasks
- * leave, and at least as much as the pages. Beyond it, the kind that takes most loses its oldest
- * tasks.
+ * leave, and at least as much as the pages. Beyond it, {@link Shortage} says which kinds lose their
+ * oldest tasks. Those that go before a named retention leave their ids, see {@link EarlyDeletions}.
  *
  * <p>With teams, each space takes its room from the largest team: see {@link TeamSpace} for failed
  * and archived tasks, and {@link TeamPages} for the pages.
@@ -50,6 +50,7 @@ public final class Forgetting {
   private final OverdueFailures overdue;
   private final TeamFailures teamFailures;
   private final TeamPages teamPages;
+  private final EarlyDeletions early;
   private final int ledgers;
   private boolean isClosing;
   private boolean isForgetting;
@@ -73,6 +74,7 @@ public final class Forgetting {
     this.overdue = new OverdueFailures(state, settings.failedRetentionMillis());
     this.teamFailures = new TeamFailures(state);
     this.teamPages = new TeamPages(state, drafts);
+    this.early = new EarlyDeletions(books);
     this.ledgers = books.ledger().count();
     this.maxBytes = settings.maxEndedBytes() / ledgers;
   }
@@ -138,9 +140,9 @@ public final class Forgetting {
       return;
     }
     TeamSpace teams = new TeamSpace(state, ledgers);
-    boolean hasDropped = dropFailed(teams.excessOfFailed(maxBytes));
-    hasDropped |=
-        dropArchived(teams.excessOfArchived(Math.max(maxBytes, shares.leftByOpenTasks())));
+    boolean hasDropped = dropFailed(teams);
+    hasDropped |= dropArchived(teams);
+    hasDropped |= early.forgetIds(Math.max(maxBytes, shares.forDeletedIds()));
     hasDropped |= teamPages.makeRoom(maxBytes);
     hasDropped |= references.dropUnused();
     if (hasDropped || state.needsSweep(clock.steady())) {
@@ -159,7 +161,7 @@ public final class Forgetting {
    * Drops one lot of the tasks whose time is over or, if there are none, of those that must make
    * room.
    */
-  private boolean dropArchived(Map<String, Long> excess) {
+  private boolean dropArchived(TeamSpace teams) {
     Space space = state.attachments().space();
     long lot = state.bounds().backgroundBytes();
     workLeft = lot;
@@ -170,19 +172,22 @@ public final class Forgetting {
       drop(kind, Space.Shelf.KIND, it -> it.at() <= overAt);
     }
     if (workLeft == lot) {
-      excess.forEach(this::makeRoom);
+      teams
+          .excessOfArchived(archiveBytes())
+          .forEach((team, bytes) -> makeRoom(teams.shortageOfArchived(team, bytes)));
     }
     return workLeft < lot;
   }
 
-  /** Drops the oldest archived tasks of a team's largest kind. */
-  private void makeRoom(String team, long bytes) {
-    Map<String, Long> kept = state.attachments().space().kept();
-    BlockedHeads blocked = state.blockedHeads();
-    List<String> kinds = new ArrayList<>(kept.keySet());
-    kinds.removeIf(it -> !state.teams().ownerOf(it).equals(team));
-    kinds.sort(Comparator.comparingLong(it -> blocked.of(it).attachments() - kept.get(it)));
-    excessBytes = bytes;
+  private long archiveBytes() {
+    return Math.max(maxBytes, shares.leftByOpenTasks());
+  }
+
+  /** Drops the oldest archived tasks of the first kind that has some. */
+  private void makeRoom(Shortage shortage) {
+    List<String> kinds = new ArrayList<>(shortage.kinds());
+    kinds.addAll(shortage.spared());
+    excessBytes = shortage.bytes();
     long before = workLeft;
     for (int i = 0; i < kinds.size() && workLeft == before; i++) {
       for (Space.Shelf shelf : Space.Shelf.values()) {
@@ -224,14 +229,16 @@ public final class Forgetting {
    * Drops the oldest failed tasks of the team with the largest excess or, without one, those that
    * are too old. Returns whether another lot may follow.
    */
-  private boolean dropFailed(Map<String, Long> excess) {
+  private boolean dropFailed(TeamSpace teams) {
+    Map<String, Long> excess = teams.excessOfFailed(maxBytes);
     int limit = (int) Math.min(state.bounds().lot(), state.kinds().total(Counter.FAILED));
     if (excess.isEmpty()) {
       return dropLot(overdue.next(limit, clock.steady()));
     }
     String team = Collections.max(excess.entrySet(), Map.Entry.comparingByValue()).getKey();
-    return dropLot(teamFailures.next(team, excess.get(team), limit))
-        || teamFailures.isUnderWay(team);
+    Shortage shortage = teams.shortageOfFailed(team, excess.get(team));
+    return dropLot(teamFailures.next(team, shortage, limit))
+        || teamFailures.isUnderWay(team, shortage);
   }
 
   private boolean dropLot(List<Failures.Failure> failures) {
@@ -246,6 +253,11 @@ public final class Forgetting {
       draft.then(verdict -> {});
     }
     return !failures.isEmpty();
+  }
+
+  /** Returns the kinds that lose tasks before their named retention, or soon will. */
+  public List<RetentionRisk> risks() {
+    return early.risks(maxBytes, archiveBytes());
   }
 
   /** Returns how long things are really kept: back to the latest one that was dropped. */

@@ -4,55 +4,57 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.Failures.Failure;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
- * Finds the oldest failed tasks of a team. All failures are in one list, so a search goes on behind
- * those of other teams that it has passed before.
+ * Finds the oldest failed tasks that a team loses in a {@link Shortage}. All failures are in one
+ * list, so a search goes on behind the other tasks that it has passed before.
  */
 final class TeamFailures {
+  private record Search(String team, boolean isOfNamed) {}
+
   private final LedgerState state;
 
-  /** By team: this task and all before it are of other teams. */
-  private final Map<String, Failure> passed = new HashMap<>();
+  /** A search wants neither its task here, nor any before that one. */
+  private final Map<Search, Failure> passed = new HashMap<>();
 
   TeamFailures(LedgerState state) {
     this.state = state;
   }
 
-  /** Returns a team's tasks among the next {@code limit}, until they have so many bytes. */
-  List<Failure> next(String team, long bytes, int limit) {
-    Failure start = passed.get(team);
+  /** Returns the tasks that a team loses among the next {@code limit}. */
+  List<Failure> next(String team, Shortage shortage, int limit) {
+    Search search = new Search(team, shortage.isOfNamed());
+    boolean wantsAll = state.teams().isEmpty() && shortage.spared().isEmpty();
+    if (wantsAll) {
+      passed.remove(search);
+    }
+    Set<String> kinds = new HashSet<>(shortage.kinds());
+    Failure start = passed.get(search);
     List<Failure> lot =
         start == null ? state.failures().oldest(limit) : state.failures().after(start, limit);
     List<Failure> own = new ArrayList<>();
-    long left = bytes;
+    long left = shortage.bytes();
     for (int i = 0; i < lot.size() && left > 0; i++) {
       Failure it = lot.get(i);
-      if (isOf(team, it)) {
+      if (wantsAll || state.findBrief(it.id()).filter(t -> kinds.contains(t.kind())).isPresent()) {
         own.add(it);
         left -= it.bytes();
       } else if (own.isEmpty()) {
-        passed.put(team, it);
+        passed.put(search, it);
       }
     }
     if (lot.isEmpty()) {
-      passed.remove(team); // a skipped head joins the list at the place of its failure
+      passed.remove(search); // a skipped head joins the list at the place of its failure
     }
     return own;
   }
 
   /** Returns whether a search that has found nothing has more to look at. */
-  boolean isUnderWay(String team) {
-    return passed.containsKey(team);
-  }
-
-  private boolean isOf(String team, Failure failure) {
-    return state.teams().isEmpty()
-        || state
-            .findBrief(failure.id())
-            .filter(it -> state.teams().ownerOf(it.kind()).equals(team))
-            .isPresent();
+  boolean isUnderWay(String team, Shortage shortage) {
+    return passed.containsKey(new Search(team, shortage.isOfNamed()));
   }
 }

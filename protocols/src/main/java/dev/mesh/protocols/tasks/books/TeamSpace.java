@@ -5,7 +5,9 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 
 /**
  * What the failed and the archived tasks of each team take now, and how much of that must go. The
@@ -15,33 +17,62 @@ import java.util.TreeMap;
 public final class TeamSpace {
   private final LedgerState state;
   private final int ledgers;
+  private final double share;
   private final Map<String, Long> failed = new TreeMap<>();
   private final Map<String, Long> archived = new TreeMap<>();
 
   public TeamSpace(LedgerState state, int ledgers) {
+    this(state, ledgers, 1);
+  }
+
+  /**
+   * @param share the part of each space and quota that counts, from 0 to 1
+   */
+  TeamSpace(LedgerState state, int ledgers, double share) {
     this.state = state;
     this.ledgers = ledgers;
+    this.share = share;
     if (state.teams().isEmpty()) {
       add(
           failed,
           "",
           state.kinds().total(Counter.FAILED_BYTES) - state.blockedHeads().total().records());
     } else {
-      for (String kind : state.kinds().names()) {
-        add(
-            failed,
-            kind,
-            state.kinds().get(kind, Counter.FAILED_BYTES)
-                - state.blockedHeads().of(kind).records());
-      }
+      state.kinds().names().forEach(it -> add(failed, it, failedBytesOf(it)));
     }
-    state
-        .attachments()
-        .space()
-        .kept()
-        .forEach(
-            (kind, bytes) ->
-                add(archived, kind, bytes - state.blockedHeads().of(kind).attachments()));
+    archivedKinds().forEach(it -> add(archived, it, archivedBytesOf(it)));
+  }
+
+  private long failedBytesOf(String kind) {
+    return state.kinds().get(kind, Counter.FAILED_BYTES) - state.blockedHeads().of(kind).records();
+  }
+
+  private Set<String> archivedKinds() {
+    return state.attachments().space().kept().keySet();
+  }
+
+  private long archivedBytesOf(String kind) {
+    return state.attachments().space().kept().get(kind)
+        - state.blockedHeads().of(kind).attachments();
+  }
+
+  /** Returns the kinds of a team that lose failed tasks to free so many bytes. */
+  Shortage shortageOfFailed(String team, long excess) {
+    return shortage(team, excess, state.kinds().names(), this::failedBytesOf);
+  }
+
+  /** Returns the kinds of a team that lose archived tasks to free so many bytes. */
+  Shortage shortageOfArchived(String team, long excess) {
+    return shortage(team, excess, archivedKinds(), this::archivedBytesOf);
+  }
+
+  private Shortage shortage(
+      String team, long excess, Set<String> kinds, ToLongFunction<String> sizeOf) {
+    Map<String, Long> sizes = new TreeMap<>();
+    kinds.stream()
+        .filter(it -> state.teams().ownerOf(it).equals(team) && sizeOf.applyAsLong(it) > 0)
+        .forEach(it -> sizes.put(it, sizeOf.applyAsLong(it)));
+    return Shortage.of(state, sizes, excess);
   }
 
   private void add(Map<String, Long> sizes, String kind, long bytes) {
@@ -69,7 +100,7 @@ public final class TeamSpace {
     }
     Map<String, Long> allowed = new TreeMap<>(sizes);
     allowed.replaceAll((team, bytes) -> Math.min(bytes, levelOfQuota(team)));
-    long level = level(allowed.values(), spaceBytes);
+    long level = level(allowed.values(), shareOf(spaceBytes));
     Map<String, Long> excess = new TreeMap<>(sizes);
     excess.replaceAll((team, bytes) -> bytes - Math.min(allowed.get(team), level));
     excess.values().removeIf(bytes -> bytes <= 0);
@@ -78,10 +109,14 @@ public final class TeamSpace {
 
   /** A team's failed and archived tasks share its quota by the same rule. */
   private long levelOfQuota(String team) {
-    long quota = state.teams().spaceOf(team, ledgers);
+    long quota = shareOf(state.teams().spaceOf(team, ledgers));
     return endedBytesOf(team) <= quota
         ? Long.MAX_VALUE
         : level(List.of(failed.getOrDefault(team, 0L), archived.getOrDefault(team, 0L)), quota);
+  }
+
+  private long shareOf(long bytes) {
+    return (long) (share * (double) bytes);
   }
 
   /** Returns the highest cap under which the sizes fit into a space. */

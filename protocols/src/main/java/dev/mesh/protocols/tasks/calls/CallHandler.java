@@ -30,6 +30,7 @@ import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.state.CleanupView;
+import dev.mesh.protocols.tasks.state.EndLists;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Lookup;
 import dev.mesh.protocols.tasks.state.RetryRefusals;
@@ -116,6 +117,7 @@ public final class CallHandler {
     this.cleanupWaiters = new CleanupWaiters(state, this::get);
     this.groupWaiters = new TaskGroupWaiters(state, answers::send);
     addRules();
+    on(ListCall.GetRisks.class, (caller, it) -> replies.listRisks(caller, it, forgetting.risks()));
   }
 
   private void addRules() {
@@ -162,7 +164,8 @@ public final class CallHandler {
     on(WorkerCall.FinishBriefly.class, (caller, it) -> workflows.finish(caller, it.finish(), true));
     on(ListCall.ListTasks.class, replies::list);
     on(ListCall.ListStuck.class, (caller, it) -> answers.send(caller, TaskLists.list(state, it)));
-    on(ListCall.GetRisks.class, replies::listRisks);
+    on(ListCall.MarkEnds.class, operators::markEnds);
+    on(ListCall.ListEnds.class, (caller, it) -> answers.send(caller, EndLists.list(state, it)));
     on(OperatorCall.SetPaused.class, this::pause);
     on(
         OperatorCall.GetPaused.class,

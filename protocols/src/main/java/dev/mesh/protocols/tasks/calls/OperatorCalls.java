@@ -20,7 +20,9 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
+import dev.mesh.protocols.tasks.state.EndLists;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.RepairPlanner;
 import dev.mesh.protocols.tasks.table.ExactKinds;
@@ -68,6 +70,13 @@ final class OperatorCalls {
           "only previews are left of the history of task '%s'; the task itself shows them"
               .formatted(call.id()));
     }
+  }
+
+  /** The entry also moves the ledger's time past the latest end. */
+  void markEnds(PeerId caller, ListCall.MarkEnds call) {
+    Draft draft = drafts.latest();
+    draft.entry.add(new Change.EndPage(state.ended().number()));
+    draft.then(verdict -> answers.send(caller, EndLists.mark(state, call.number())));
   }
 
   void plan(PeerId caller, OperatorCall.PlanRepair call) {

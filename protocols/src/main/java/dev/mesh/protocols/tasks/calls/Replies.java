@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.dispatch.Dispatch;
 import dev.mesh.protocols.tasks.dispatch.TaskQueue;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Defect;
+import dev.mesh.protocols.tasks.ledger.RetentionRisk;
 import dev.mesh.protocols.tasks.ledger.Risk;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.Tries;
@@ -48,7 +49,7 @@ final class Replies {
     answers.send(caller, TaskLists.list(state, call, this::view));
   }
 
-  void listRisks(PeerId caller, ListCall.GetRisks call) {
+  void listRisks(PeerId caller, ListCall.GetRisks call, List<RetentionRisk> retentions) {
     answers.send(
         caller,
         new Answer.AtRisk(
@@ -58,7 +59,8 @@ final class Replies {
             state.defects().counts().keySet().stream()
                 .limit(Risk.MAX_LISTED)
                 .map(this::defectOf)
-                .toList()));
+                .toList(),
+            retentions));
   }
 
   private Defect defectOf(String kind) {

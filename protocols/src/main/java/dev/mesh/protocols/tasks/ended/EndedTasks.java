@@ -57,6 +57,8 @@ public final class EndedTasks {
   private final BufferedRows rows;
   private final int pageWeight;
   private final Archive archive;
+  private final DeletedIds deletedIds;
+  private final Deletions deletions;
   private final EndedIndex index = new EndedIndex();
   private final NavigableMap<Integer, PageInfo> closed = new TreeMap<>();
   private OpenPage current;
@@ -73,6 +75,8 @@ public final class EndedTasks {
     this.rows = rows;
     this.pageWeight = pageWeight;
     this.archive = new Archive(rows);
+    this.deletedIds = new DeletedIds(rows);
+    this.deletions = new Deletions(rows);
     firstKept = bounds.firstKept();
     firstKnown = bounds.firstKnown();
     droppedUpTo = bounds.droppedUpTo();
@@ -210,16 +214,30 @@ public final class EndedTasks {
   /** Returns whether a task is known to have completed. */
   public boolean hasCompleted(String id) {
     return pageOf(id) == UNKNOWN
-        ? archive.findBrief(id).filter(it -> isCompleted(it.record())).isPresent()
+        ? archive
+            .findBrief(id)
+            .map(it -> isCompleted(it.record()))
+            .or(() -> deletedIds.find(id).map(DeletedIds.Deleted::hasCompleted))
+            .orElse(false)
         : !index.endedWithoutCompleting(IdHash.of(id));
   }
 
   public boolean isKnown(String id) {
-    return pageOf(id) != UNKNOWN || archive.findBrief(id).isPresent();
+    return pageOf(id) != UNKNOWN
+        || archive.findBrief(id).isPresent()
+        || deletedIds.find(id).isPresent();
   }
 
   public Archive archive() {
     return archive;
+  }
+
+  public DeletedIds deletedIds() {
+    return deletedIds;
+  }
+
+  public Deletions deletions() {
+    return deletions;
   }
 
   /**
@@ -326,6 +344,7 @@ public final class EndedTasks {
 
   /** Forgets the id of a task that has no record any more. */
   public void freeId(String id, long now) {
+    deletedIds.remove(id);
     if (pageOf(id) != UNKNOWN) {
       index.remove(IdHash.of(id));
       current.freeId(IdHash.of(id), now);
@@ -381,14 +400,14 @@ public final class EndedTasks {
   }
 
   /** Drops the records and the ids of old pages, and returns what the dropped pages held. */
-  public List<PageSummary> forget(int nextKept, int nextKnown) {
+  public List<PageInfo> forget(int nextKept, int nextKnown) {
     endPage(nextKept - 1); // close the current page if it is about to be dropped
-    List<PageSummary> dropped = new ArrayList<>();
+    List<PageInfo> dropped = new ArrayList<>();
     closed
         .subMap(firstKept, Math.max(firstKept, nextKept))
         .replaceAll(
             (page, info) -> {
-              dropped.add(info.summary());
+              dropped.add(info);
               keptBytes -= info.bytes();
               droppedUpTo = Math.max(droppedUpTo, info.lastEnd());
               rows.delete(recordsKey(page));

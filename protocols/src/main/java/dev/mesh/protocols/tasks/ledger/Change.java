@@ -372,6 +372,14 @@ public sealed interface Change {
   @Code(74)
   record TryAgain(String id) implements OfTask {}
 
+  /**
+   * Forgets one lot of the ids that a kind's early deleted tasks have left, oldest first.
+   *
+   * @param upTo the latest end to forget
+   */
+  @Code(77)
+  record ForgetIds(String kind, long upTo) implements Change {}
+
   // ---- only in the logs and backups of release 0.2
 
   /** Stores a finished step. */

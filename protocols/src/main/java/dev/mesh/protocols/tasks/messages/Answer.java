@@ -19,6 +19,7 @@ import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.LimitUse;
+import dev.mesh.protocols.tasks.ledger.RetentionRisk;
 import dev.mesh.protocols.tasks.ledger.Risk;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -327,11 +328,45 @@ public sealed interface Answer {
 
   /**
    * The first tasks whose histories are at least half full, the oldest stopping ones, and the first
-   * kinds that wait for a fix.
+   * kinds that wait for a fix or lose tasks early.
    */
   @Code(100)
-  record AtRisk(long call, List<Risk> longHistories, List<Risk> stopping, List<Defect> defects)
+  record AtRisk(
+      long call,
+      List<Risk> longHistories,
+      List<Risk> stopping,
+      List<Defect> defects,
+      List<RetentionRisk> retentions)
       implements Answer {}
+
+  /** The time of a {@link ListCall.MarkEnds}, by both clocks of the ledger. */
+  @Code(101)
+  record EndMark(long call, long steady, long wall) implements Answer {}
+
+  /**
+   * Some tasks of a {@link ListCall.ListEnds}. There may be none, although more follow.
+   *
+   * @param next where the list goes on; empty in its last answer
+   * @param deleted only in the last answer: the kinds that may have lost tasks of this list
+   */
+  @Code(102)
+  record Ends(long call, List<EndedTask> tasks, Optional<EndPlace> next, List<Deletion> deleted)
+      implements Answer {}
+
+  /**
+   * One end of a task.
+   *
+   * @param order see {@link TaskRecord#order}
+   * @param endedAt see {@link TaskRecord.End#at}
+   */
+  record EndedTask(String id, String kind, long order, long endedAt, boolean hasFailed) {}
+
+  /**
+   * The latest end among the deleted tasks of a kind, in wall clock milliseconds.
+   *
+   * @param kind empty text for any kind
+   */
+  record Deletion(String kind, long upTo) {}
 
   /**
    * The workers and the demand for them.

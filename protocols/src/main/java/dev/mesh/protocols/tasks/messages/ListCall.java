@@ -1,12 +1,15 @@
 package dev.mesh.protocols.tasks.messages;
 
 import dev.mesh.protocols.tasks.forms.Code;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** A call that lists or counts many tasks. */
 public sealed interface ListCall extends Call {
@@ -46,6 +49,25 @@ public sealed interface ListCall extends Call {
   /** Asks for {@link Answer.AtRisk}. It needs level 5. */
   @Code(100)
   record GetRisks(long number) implements ListCall, Read {}
+
+  /**
+   * Fixes a steady time before which no further task can end, and closes the page of ended tasks.
+   * This call and the next need level 5.
+   */
+  @Code(101)
+  record MarkEnds(long number) implements ListCall, Change {}
+
+  /**
+   * Lists the tasks that have ended between two times from {@link MarkEnds}, in no particular
+   * order. A task that moves meanwhile may come twice.
+   *
+   * @param kinds empty for all kinds
+   * @param from the first steady time of the list
+   * @param to the first steady time behind the list
+   */
+  @Code(102)
+  record ListEnds(long number, Set<String> kinds, long from, long to, EndPlace after)
+      implements ListCall, Read {}
 
   /** Asks for the last hour and the workers of some kinds. */
   @Code(31)

@@ -166,7 +166,16 @@ public enum Table {
   /** By kind, the time of the next try, and id: the tasks that wait for a fix. From level 5 on. */
   DEFECTS(120),
   /** By kind: the number of these tasks. From level 5 on. */
-  DEFECT_COUNTS(121);
+  DEFECT_COUNTS(121),
+
+  /** By id: the tasks that were deleted early. This table and the next two need level 5. */
+  DELETED_IDS(122),
+
+  /** By kind, time of the end and id: the same. */
+  DELETED_BY_TIME(123),
+
+  /** By kind: the number and the size of these ids. */
+  DELETED_COUNTS(124);
 
   private final byte code;
 

@@ -4,7 +4,6 @@ import static dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict.doneIf;
 
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ended.PageSummary;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.Notes;
@@ -55,8 +54,8 @@ import java.util.function.UnaryOperator;
  *   <tr><td>waiting</td><td>{@link #endInBatch}</td><td>ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #reopen}</td><td>waiting</td></tr>
  *   <tr><td>failed</td><td>{@link #cancelFailed}</td><td>ended on a page</td></tr>
- *   <tr><td>failed</td><td>{@link #dropFailed}</td><td>known by its id, or unknown</td></tr>
- *   <tr><td>ended on a page</td><td>{@link #forget}</td><td>known by its id, later unknown</td></tr>
+ *   <tr><td>failed</td><td>{@link RetentionRules#dropFailed}</td><td>known by its id, or unknown</td></tr>
+ *   <tr><td>ended on a page</td><td>{@link RetentionRules#forget}</td><td>known by its id, later unknown</td></tr>
  *   <tr><td>any, if exact</td><td>{@link Stops}</td><td>stopping, or stuck</td></tr>
  *   <tr><td>any</td><td>{@link Repairs}</td><td>waiting, the same, or unknown</td></tr>
  *   <tr><td>unknown, ended on a page</td><td>{@link Signals#queueOrStart}, {@link NextTasks}</td><td>waiting</td></tr>
@@ -87,6 +86,7 @@ final class LedgerRules {
 
   /** Returns a new table with the rule of each change. */
   RuleTable table() {
+    RetentionRules retention = new RetentionRules(state);
     return new RuleTable()
         // a task's way
         .on(Change.Submit.class, it -> submit(it, this::awarded))
@@ -125,19 +125,20 @@ final class LedgerRules {
             it -> state.attachments.values().upload(it.piece(), new Account(it.kind(), true)))
         .on(Change.DropValue.class, it -> doneIf(state.attachments.values().drop(it.value())))
         .always(Change.BoundResults.class, it -> state.shared.setBound(it.bytes()))
-        .on(Change.SetRetention.class, this::setRetention)
+        .on(Change.SetRetention.class, retention::set)
         .on(Change.SetCompat.class, this::setCompat)
         .on(Change.SetDrained.class, this::setDrained)
-        .on(Change.DropArchived.class, it -> doneIf(state.kept.drop(it.id(), it.order())))
-        .on(Change.DropFailed.class, this::dropFailed)
+        .on(Change.DropArchived.class, retention::dropArchived)
+        .on(Change.DropFailed.class, retention::dropFailed)
+        .always(Change.ForgetIds.class, retention::forgetIds)
         .on(
             Change.DeleteKeyState.class,
             it -> doneIf(state.keyRows.deleteState(it.key(), it.version())))
         .on(
             Change.SetTeam.class,
             it -> state.teams.set(it.team()) ? Verdict.DONE : Verdict.TOO_MANY)
-        .on(Change.ClearPage.class, this::clearPage)
-        .always(Change.Forget.class, this::forget)
+        .on(Change.ClearPage.class, retention::clearPage)
+        .always(Change.Forget.class, retention::forget)
         .always(Change.Sweep.class, it -> sweep())
         .always(Change.EndPage.class, it -> state.ended.endPage(it.page()))
         // the whole ledger
@@ -662,7 +663,7 @@ final class LedgerRules {
     return group.plusEnded(Status.FAILED, group.equals(TaskGroup.EMPTY) ? 0 : -1);
   }
 
-  // ---- retention
+  // ---- the whole ledger
 
   private Verdict setDrained(Change.SetDrained change) {
     if (change.isDrained()) {
@@ -676,37 +677,6 @@ final class LedgerRules {
     return state.compat.set(change.kind(), change.compat()) ? Verdict.DONE : Verdict.TOO_MANY;
   }
 
-  private Verdict setRetention(Change.SetRetention change) {
-    return state.kept.retentions().set(change.retention()) ? Verdict.DONE : Verdict.TOO_MANY;
-  }
-
-  Verdict dropFailed(Change.DropFailed change) {
-    Optional<TaskRow> task =
-        tasks
-            .find(change.id())
-            .filter(it -> it.record().isFailedOrStuck() && it.record().order() == change.order());
-    task.ifPresent(it -> tasks.removeFailed(it, /* keepsStreams= */ false));
-    task.ifPresent(state.failures::dropped);
-    return doneIf(task.isPresent());
-  }
-
-  void forget(Change.Forget change) {
-    for (PageSummary page : state.ended.forget(change.firstKept(), change.firstKnown())) {
-      page.tallies().forEach(it -> state.kinds.add(it.kind(), Counter.of(it.end()), -it.tasks()));
-    }
-  }
-
-  private Verdict clearPage(Change.ClearPage change) {
-    int page = change.page();
-    if (page != state.ended.bounds().firstKept() || page == state.ended.number()) {
-      return Verdict.STALE;
-    }
-    state.kept.moveToArchive(
-        page, kind -> !change.loser().equals(Optional.of(state.teams.ownerOf(kind))));
-    forget(new Change.Forget(page + 1, state.ended.bounds().firstKnown()));
-    return Verdict.DONE;
-  }
-
   private void sweep() {
     state.groups.sweep(state.bounds.lot());
     state.limits.sweep(state.bounds.lot());
@@ -715,8 +685,6 @@ final class LedgerRules {
     state.keyRows.states().countOld(state.bounds.backgroundBytes());
     state.blockedHeads.countOld(state.bounds.backgroundBytes(), tasks);
   }
-
-  // ---- the whole ledger
 
   private Verdict pause(Change.Pause change) {
     if (!change.paused()) {

@@ -68,7 +68,11 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
       TaskView view = task.record().isOpen() ? viewOfOpen.apply(task) : TaskView.of(task.record());
       return of(found(call, view.with(CleanupView.of(task.record()).orElseThrow())));
     }
-    if (!state.ended().isKnown(id)) {
+    if (state.ended().deletedIds().find(id).isPresent()) {
+      String message =
+          "task '%s' has ended, and was deleted before its time for lack of space".formatted(id);
+      return of(new Answer.Refused(call.number(), Reason.GONE, message));
+    } else if (!state.ended().isKnown(id)) {
       return state.isKnown(id) ? of(gone(call, id)) : unknown(state, call, id);
     }
     Page page = state.ended().pageWith(id);

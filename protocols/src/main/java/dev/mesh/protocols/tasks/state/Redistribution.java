@@ -64,6 +64,7 @@ public final class Redistribution {
     sources.forEach(it -> state.kept.copy(it.kept, it.stamp().offset(), target::storeIfDue));
     sources.forEach(
         it -> state.keyRows.copy(it.keyRows, ledger, it.stamp().offset(), target::storeIfDue));
+    sources.forEach(it -> new RetentionRules(state).copy(it, target::storeIfDue));
     sources.forEach(this::copyTasks);
     sources.forEach(it -> state.children.copy(it.children, target::storeIfDue));
     sources.forEach(it -> state.holds.copy(it.holds, it.stamp().offset(), target::storeIfDue));

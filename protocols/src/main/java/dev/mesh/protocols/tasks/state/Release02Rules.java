@@ -126,14 +126,15 @@ final class Release02Rules {
 
   /** The failed tasks of a page go with it. */
   private void forget(Change.Forget change) {
-    today.forget(change);
+    new RetentionRules(state).forget(change);
     List<Failures.Failure> old;
     do {
       old =
           state.failures.oldest(state.bounds.lot()).stream()
               .filter(it -> it.page() < change.firstKept())
               .toList();
-      old.forEach(it -> today.dropFailed(new Change.DropFailed(it.id(), it.order())));
+      old.forEach(
+          it -> new RetentionRules(state).dropFailed(new Change.DropFailed(it.id(), it.order())));
     } while (old.size() == state.bounds.lot());
   }
 }

@@ -64,7 +64,7 @@ final class Repairs {
             + " by "
             + repair.by();
     switch (repair.action()) {
-      case DELETE -> state.kept.delete(id, /* keepsStreams= */ false);
+      case DELETE -> new RetentionRules(state).delete(id);
       case DROP_SIGNAL, REDELIVER -> repairSignal(id, repair);
       case TERMINATE -> new Terminations(state).begin(id, repair.by(), rules);
       case SUPPLY, SUPPLY_FAILURE -> supply(id, repair);

@@ -193,6 +193,16 @@ public final class TaskLists {
     return list.tasks();
   }
 
+  /** Returns the first failed and stuck tasks after an id, perhaps without payload and steps. */
+  static List<TaskRow> failedTasks(LedgerState state, String after, int limit) {
+    TaskLists list =
+        new TaskLists(
+            state, new Filter(Optional.empty(), limit, Optional.of(after), Optional.empty()));
+    list.addHeap(task -> task.record().isFailedOrStuck());
+    list.addRows(Table.FAILED, Counter.FAILED);
+    return list.tasks();
+  }
+
   private List<TaskRow> tasks() {
     return first.stream().map(key -> brief(key.id())).toList();
   }

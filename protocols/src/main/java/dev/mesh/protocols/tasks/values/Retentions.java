@@ -38,6 +38,11 @@ public final class Retentions {
     return Optional.ofNullable(ofOperators.getOrDefault(kind, ofCode.get(kind)));
   }
 
+  /** Returns the retention that code or an operator has named for a kind; 0 if there is none. */
+  public long namedMillisOf(String kind) {
+    return of(kind).filter(it -> it.source() != Source.TYPED).map(KindRetention::millis).orElse(0L);
+  }
+
   /** Returns how long a kind's tasks are kept in a mesh with this retention. */
   public long millisOf(String kind, long meshMillis) {
     return of(kind)
@@ -47,10 +52,7 @@ public final class Retentions {
 
   /** Returns how long a kind's failed tasks are kept in a mesh with this retention of failures. */
   public long failedMillisOf(String kind, long meshMillis) {
-    return of(kind)
-        .filter(it -> it.source() != Source.TYPED)
-        .map(it -> Math.max(it.millis(), meshMillis))
-        .orElse(meshMillis);
+    return Math.max(namedMillisOf(kind), meshMillis);
   }
 
   /** Returns whether this is a default that would replace a retention which code has named. */

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -119,6 +120,19 @@ public final class Space {
   private static Item decode(String id, long at, Bytes row) {
     BinaryReader in = new BinaryReader(row);
     return new Item(id, at, in.i64(), in.i32(), in.i64(), in.i64());
+  }
+
+  /**
+   * Returns the first tasks of a kind's {@link Shelf#KIND} behind a time and an id, before {@code
+   * to}.
+   */
+  public List<Item> after(String kind, long at, String id, long to, int limit) {
+    Key all = keyOf(kind, Shelf.KIND);
+    long first = firstTimes.getOrDefault(all, 0L);
+    Key from = at < first ? all.plus(first) : all.plus(at).endingIn(id).next();
+    return rows.first(from, all.plus(to), limit).stream()
+        .map(it -> decode(it.key().endingAfter(all, 1), it.key().partsAfter(all).i64(), it.value()))
+        .toList();
   }
 
   /** Visits the tasks of a shelf, oldest first, for as long as the visitor returns true. */

@@ -23,6 +23,7 @@ import dev.mesh.protocols.tasks.values.Retentions;
 import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.values.Space;
 import dev.mesh.protocols.tasks.values.Streams;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -228,8 +229,11 @@ public final class KeptTasks {
   /**
    * Keeps some kinds of a page's tasks for the rest of their retention. Drop that page next. A task
    * that has already lost a part of its history goes with the page, because the archive is whole.
+   *
+   * @return the kind of each task that goes with the page
    */
-  public void moveToArchive(int page, Predicate<String> isSpared) {
+  public List<String> moveToArchive(int page, Predicate<String> isSpared) {
+    List<String> lost = new ArrayList<>();
     for (TaskRecord shown : endedTasks.page(page).tasks()) {
       String id = shown.id();
       String kind = shown.content().readKind();
@@ -242,8 +246,11 @@ public final class KeptTasks {
                 () -> add(new Archive.Entry(shown, at, page, false, shown.bytes())));
         kinds.add(kind, shown);
         entry.charge(shown.bytes());
+      } else {
+        lost.add(kind);
       }
     }
+    return lost;
   }
 
   /** Neither reads nor writes a large record, because a page may have hundreds of those. */
@@ -414,8 +421,10 @@ public final class KeptTasks {
   /**
    * Drops an archived task. Previews on a page stay, unless they would refer to something that goes
    * now.
+   *
+   * @return the task, if it was dropped
    */
-  public boolean drop(String id, long order) {
+  public Optional<Archive.Entry> drop(String id, long order) {
     Optional<Archive.Entry> archived =
         archive.find(id).filter(it -> it.record().order() == order && !rules.nextTasks.isDue(id));
     if (archived.isPresent()) {
@@ -425,7 +434,7 @@ public final class KeptTasks {
       remove(archived.get());
       attachments.streams().of(id).forEach(EventLog::delete);
     }
-    return archived.isPresent();
+    return archived;
   }
 
   /**

@@ -107,6 +107,8 @@ final class AnswerChecks {
           it.teams().stream().map(use -> use.team().name()).toList());
     } else if (answer instanceof Answer.Retentions it) {
       assertEquals(List.copyOf(ledger.checks.retentions.byKind().values()), it.kinds());
+    } else if (answer instanceof Answer.Ends it) {
+      ledger.checks.exports.checkPage(it);
     } else if (answer instanceof Answer.Paused it) {
       assertEquals(List.copyOf(ledger.checks.paused.keySet()), it.kinds());
     } else if (answer instanceof Answer.FoundGroup it) {

@@ -50,6 +50,7 @@ final class LogChecks implements LedgerEntry.Applier {
   final Map<String, Integer> greatestOverrides = new TreeMap<>();
 
   final RetentionChecks retentions;
+  final Exports exports;
   private final TaskChecks tasks;
   final SignalChecks signals;
   final EarlierChecks earlier;
@@ -91,6 +92,7 @@ final class LogChecks implements LedgerEntry.Applier {
     this.ledger = ledger;
     this.stamp = stamp;
     this.retentions = new RetentionChecks(world, ledger);
+    this.exports = new Exports(world, ledger);
     this.tasks = new TaskChecks(world, ledger);
     this.proxies = new ProxyChecks(world, ledger, tasks);
     this.workflows = new WorkflowChecks(world, ledger, tasks, proxies);
@@ -291,6 +293,12 @@ final class LogChecks implements LedgerEntry.Applier {
     on(
         Change.DropArchived.class,
         it -> ifDone(() -> retentions.dropped(model.find(it.id()).orElseThrow())));
+    on(
+        Change.ForgetIds.class,
+        it -> {
+          done();
+          retentions.forgetsIds(it);
+        });
     on(Change.SetCompat.class, this::setCompat);
     on(Change.SetDrained.class, this::setDrained);
     on(Change.SetRetention.class, this::setRetention);

@@ -247,6 +247,10 @@ final class ModelTask {
   long movedAt;
 
   boolean hasEndedAtLevel2;
+  boolean hasEndedAtLevel5;
+
+  /** Whether an export has listed the present end. */
+  boolean isExported;
 
   /** The shortest retention that has counted since that end. */
   long retention;

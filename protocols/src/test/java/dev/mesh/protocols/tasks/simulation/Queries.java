@@ -43,6 +43,7 @@ final class Queries {
           answer ->
               ((Answer.Listed) answer).tasks().forEach(it -> assertTrue(it.record().isStuck())));
     }
+    world.ledgerOf(id).checks.exports.begin();
     world.model.find(id).filter(it -> !it.isOpen()).ifPresent(this::download);
   }
 

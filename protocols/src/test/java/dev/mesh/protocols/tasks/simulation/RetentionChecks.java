@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.KindRetention.Source;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -18,6 +20,9 @@ final class RetentionChecks {
 
   /** The retentions of kinds that still count: at most one of the code and one of an operator. */
   private final List<KindRetention> chosen = new ArrayList<>();
+
+  /** The tasks that were deleted early, each with the shortest named retention since then. */
+  private final Map<ModelTask, Long> owedIds = new LinkedHashMap<>();
 
   RetentionChecks(World world, SimulatedLedger ledger) {
     this.world = world;
@@ -34,6 +39,7 @@ final class RetentionChecks {
     if (next.millis() > 0) {
       chosen.add(next);
     }
+    owedIds.replaceAll((task, millis) -> Math.min(millis, namedRetentionOf(task.kind)));
     ledger
         .tasks()
         .filter(it -> it.hasOwnRetention)
@@ -71,6 +77,19 @@ final class RetentionChecks {
     return own == null ? usual : Math.max(own.millis(), own.source() == Source.TYPED ? usual : 0);
   }
 
+  private long namedRetentionOf(String kind) {
+    KindRetention own = byKind().get(kind);
+    return own == null || own.source() == Source.TYPED ? 0 : own.millis();
+  }
+
+  /** Notes that ids may go for lack of space. */
+  void forgetsIds(Change.ForgetIds change) {
+    if (change.upTo() == Long.MAX_VALUE) {
+      assertTrue(world.scenario.hasLittleRoomForEnded(), "ids go although there is room");
+      owedIds.keySet().removeIf(it -> it.kind.equals(change.kind()));
+    }
+  }
+
   private long retentionOfFailed(String kind) {
     KindRetention own = byKind().get(kind);
     long usual = world.scenario.settings().failedRetentionMillis();
@@ -80,6 +99,8 @@ final class RetentionChecks {
   void ended(ModelTask task) {
     task.endedAt = now();
     task.hasEndedAtLevel2 = ledger.isAtLevel2();
+    task.hasEndedAtLevel5 = ledger.isAtLevel5();
+    task.isExported = false;
     task.hasOwnRetention = !task.isFailed() && byKind().containsKey(task.kind);
     task.retention = task.isFailed() ? retentionOfFailed(task.kind) : retentionOf(task.kind);
   }
@@ -92,6 +113,7 @@ final class RetentionChecks {
     moved.movedAt = now();
     moved.hasOwnRetention = true;
     boolean hasEnded = !old.isOpen() && old.end.status == moved.end.status;
+    moved.isExported = hasEnded && old.isExported;
     moved.endedAt = hasEnded ? old.endedAt : now();
     moved.retention = Math.min(hasEnded ? old.retention : Long.MAX_VALUE, retentionOf(old.kind));
   }
@@ -113,6 +135,9 @@ final class RetentionChecks {
       boolean isEarly = now() < task.endedAt + task.retention;
       world.coverage.add(isEarly ? Situation.KEPT_TASK_GIVES_WAY : Situation.OWN_RETENTION_IS_OVER);
     }
+    if (ledger.isAtLevel5() && (task.hasOwnRetention || task.isFailed())) {
+      owedIds.put(task, namedRetentionOf(task.kind));
+    }
     task.isDropped = true;
     task.stream = new ModelStream();
   }
@@ -123,6 +148,11 @@ final class RetentionChecks {
         .tasks()
         .filter(it -> !it.isOpen() && !mayBeGone(it))
         .forEach(it -> assertTrue(ledger.find(it.id).isPresent(), () -> it + " is lost"));
+    owedIds.forEach(
+        (task, millis) ->
+            assertTrue(
+                task.isDeleted || now() >= task.endedAt + millis || ledger.knows(task.id),
+                () -> "the id of " + task + " is forgotten before its named retention"));
   }
 
   /** Checks that no task outlives the retention of its kind. The leader must have nothing to do. */

@@ -113,8 +113,18 @@ public final class TaskSimulation {
       workload.checkOrderOfSubmissions();
     }
     WorkflowChecks.checkCleanups(world.model);
+    exportAll();
     forgetAll();
     return world.logs;
+  }
+
+  private void exportAll() {
+    if (world.ledgers.stream().allMatch(SimulatedLedger::isAtLevel5)) {
+      advance(TICK_MILLIS);
+      world.ledgers.forEach(it -> it.checks.exports.begin());
+      await("an export does not end", this::isAtRest);
+      world.ledgers.forEach(it -> it.checks.exports.checkNoGap());
+    }
   }
 
   /** Returns whether a call submits a task without a worker that no ledger has accepted yet. */

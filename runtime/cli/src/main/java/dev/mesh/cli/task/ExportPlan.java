@@ -58,7 +58,7 @@ record ExportPlan(int level, List<Part> parts) {
     return (wanted.isEmpty() ? Stream.concat(byKind, Stream.of(rest)) : byKind).toList();
   }
 
-  private static boolean isOfPeers(String kind) {
+  static boolean isOfPeers(String kind) {
     return BuiltInKinds.has(kind) || kind.startsWith("mesh.");
   }
 }

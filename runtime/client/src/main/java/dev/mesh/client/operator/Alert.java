@@ -18,6 +18,8 @@ public record Alert(String type, String subject, String what, String remedy) {
   public static final String BLOCKED_KEY = "blocked-key";
   public static final String WAITING_FOR_FIX = "waiting-for-fix";
   public static final String KEY_SPACE = "key-space";
+  public static final String DELETED_EARLY = "deleted-early";
+  public static final String RETENTION_AT_RISK = "retention-at-risk";
   public static final String LONG_HISTORY = "long-history";
   public static final String SLOW_STOP = "slow-stop";
   public static final String FAILING_WORKER = "failing-worker";
@@ -35,6 +37,8 @@ public record Alert(String type, String subject, String what, String remedy) {
           BLOCKED_KEY,
           WAITING_FOR_FIX,
           KEY_SPACE,
+          DELETED_EARLY,
+          RETENTION_AT_RISK,
           LONG_HISTORY,
           SLOW_STOP,
           FAILING_WORKER,

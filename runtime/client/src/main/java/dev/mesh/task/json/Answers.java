@@ -6,6 +6,7 @@ import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.wire.Wire;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -33,6 +34,28 @@ public final class Answers {
    * @param after the cursor of the next page; empty on the last page
    */
   public record KeyQueue(List<String> tasks, Optional<Long> after) {}
+
+  /**
+   * Some of the tasks that have ended after a cursor.
+   *
+   * @param deleted the kinds that have lost tasks which had ended after that cursor
+   * @param cursor where the next page or, without {@code more}, the next export begins
+   */
+  public record Ends(List<End> tasks, List<Deletion> deleted, String cursor, boolean more) {}
+
+  /**
+   * One end of a task.
+   *
+   * @param earlier the id under which the task is kept once a later one has taken its own
+   */
+  public record End(String id, String kind, Instant ended, boolean failed, String earlier) {}
+
+  /**
+   * The latest end among the deleted tasks of a kind.
+   *
+   * @param kind empty if the mesh no longer knows the kind
+   */
+  public record Deletion(Optional<String> kind, Instant upTo) {}
 
   /** The tenants with the most open tasks, largest first. */
   public record Tenants(List<Tenant> tenants) {}

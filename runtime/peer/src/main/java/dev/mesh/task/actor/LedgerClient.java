@@ -30,7 +30,7 @@ public final class LedgerClient {
   public static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
   /** The releases, by the feature levels that they have brought. */
-  private static final List<String> RELEASES = List.of("0.2", "0.3", "0.4", "0.5", "0.6");
+  private static final List<String> RELEASES = List.of("0.2", "0.3", "0.4", "0.5", "0.6", "0.7");
 
   private final int count;
   private final Supplier<Optional<String>> readOnly;

@@ -211,6 +211,15 @@ public final class WorkLists {
             });
   }
 
+  /**
+   * Returns a page of the tasks that have ended after a cursor.
+   *
+   * @param kinds empty for all kinds
+   */
+  public CompletionStage<Answers.Ends> ends(Optional<String> after, Set<String> kinds) {
+    return new EndReads(ledgers, kinds).page(after);
+  }
+
   /** Returns the tasks of each ledger that may not come to their ends; none below level 5. */
   public CompletionStage<List<Answer.AtRisk>> risks() {
     return Behaviour.HISTORY_RESERVE.isAt(ledgers.level())

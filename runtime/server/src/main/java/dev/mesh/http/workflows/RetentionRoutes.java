@@ -20,14 +20,20 @@ import dev.mesh.wire.WireException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** The routes by which operators and workers say how long the ended tasks of a kind are kept. */
+/**
+ * The routes by which operators and workers say how long the ended tasks of a kind are kept, and by
+ * which an export finds these tasks.
+ */
 public record RetentionRoutes(ServedPeer mesh) {
   public List<Route> routes() {
     return List.of(
         Route.get("/v1/retentions", this::list).scoped(ScopeRule.FILTERED),
+        Route.get("/v1/ended-tasks", this::ends).taking("after", "kind").scoped(ScopeRule.FILTERED),
         Route.put("/v1/kinds/{kind}/retention", this::put).needing(Role.ADMIN),
         Route.delete("/v1/kinds/{kind}/retention", call -> set(call, Optional.empty()))
             .needing(Role.ADMIN),
@@ -39,6 +45,25 @@ public record RetentionRoutes(ServedPeer mesh) {
         mesh.tasks()
             .retentions()
             .thenApply(all -> all.stream().filter(it -> call.owns(it.kind())).toList()));
+  }
+
+  /** A team gets the tasks with its ids or of its kinds, and the deletions of its kinds. */
+  private CompletionStage<Response> ends(Call call) {
+    Set<String> kinds = new TreeSet<>(call.query().getOrDefault("kind", List.of()));
+    return mesh.workLists()
+        .ends(call.parameter("after"), kinds)
+        .thenApply(
+            all ->
+                new Answers.Ends(
+                    all.tasks().stream()
+                        .filter(it -> call.owns(it.id()) || call.owns(it.kind()))
+                        .toList(),
+                    all.deleted().stream()
+                        .filter(it -> it.kind().map(call::owns).orElse(true))
+                        .toList(),
+                    all.cursor(),
+                    all.more()))
+        .thenApply(page -> JsonResponses.ok(Wire.write(page)));
   }
 
   private CompletionStage<Response> put(Call call) {
