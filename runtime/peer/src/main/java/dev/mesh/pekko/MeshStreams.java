@@ -12,7 +12,9 @@ import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
@@ -147,7 +149,8 @@ public final class MeshStreams {
         .watchTermination(
             (queue, ended) -> {
               try {
-                MeshGossip.Subscription listener = mesh.gossip().subscribe(prefix, feeding(queue));
+                MeshGossip.Subscription listener =
+                    mesh.gossip().subscribe(prefix, feeding(queue, ended));
                 ended.whenComplete((done, failure) -> listener.close());
               } catch (IllegalStateException tooMany) {
                 queue.fail(tooMany);
@@ -156,11 +159,18 @@ public final class MeshStreams {
             });
   }
 
-  /** Returns a listener that blocks its own thread until the queue has room or has ended. */
-  private static MeshGossip.Listener feeding(SourceQueue<GossipChange> queue) {
+  /**
+   * Returns a listener that blocks its own thread until the queue has room or the stream has ended.
+   * Pekko never answers a waiting offer if the stream's materializer or actor system stops.
+   */
+  private static MeshGossip.Listener feeding(
+      SourceQueue<GossipChange> queue, CompletionStage<Done> ended) {
     return (key, value) -> {
       try {
-        queue.offer(new GossipChange(key, value.map(Bytes::wrap))).toCompletableFuture().join();
+        GossipChange change = new GossipChange(key, value.map(Bytes::wrap));
+        CompletableFuture.anyOf(
+                queue.offer(change).toCompletableFuture(), ended.toCompletableFuture())
+            .join();
       } catch (CompletionException streamHasEnded) {
         // The end of the stream closes the subscription.
       }

@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.stream.Materializer;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.AfterAll;
@@ -285,6 +287,24 @@ class ActorsAndStreamsTest {
                       .events()
                       .isEmpty());
     }
+  }
+
+  @Test
+  void aSourceOfGossipFreesItsThreadWhenItsMaterializerStops() {
+    Materializer materializer = Materializer.createMaterializer(system);
+    MeshStreams.gossip(mesh, "unread/").runWith(Sink.never(), materializer);
+    for (int i = 0; i < 50; i++) {
+      join(mesh.gossip().publish("unread/" + i, new byte[1]));
+    }
+    await().until(ActorsAndStreamsTest::isThreadInOffer);
+    materializer.shutdown();
+    await().until(() -> !isThreadInOffer());
+  }
+
+  private static boolean isThreadInOffer() {
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(it -> it.getMethodName().startsWith("lambda$feeding"));
   }
 
   /** {@code -Dmesh.sim.seed=N} draws another mix. The sources are read only at the end. */
