@@ -9,6 +9,7 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.InputLine;
+import dev.mesh.cli.client.OnSignal;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
@@ -21,6 +22,8 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
@@ -32,6 +35,10 @@ import picocli.CommandLine.Option;
 /**
  * {@code mesh mcp}: forwards MCP messages from standard input to a peer's {@code /mcp}, and prints
  * the answers. Its {@link AgentHeartbeat}s let the mesh notice when it ends.
+ *
+ * <p>An agent with a random name leaves its swarm at the end of the input, and on a signal. The
+ * official clients for Python and TypeScript send SIGTERM 2 s after they close the input, and
+ * SIGKILL 2 s later. The client for Java sends only SIGTERM.
  */
 @Command(
     name = "mcp",
@@ -46,6 +53,10 @@ final class McpCommand implements Callable<Integer> {
 
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(55);
+
+  /** How long a signal waits for the agent to leave. */
+  private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
+
   private static final int PARSE_ERROR = -32700;
   private static final int INTERNAL_ERROR = -32603;
   private static final String ALL_TOOLS = "&tools=all";
@@ -84,6 +95,12 @@ final class McpCommand implements Callable<Integer> {
       description = "Also offer the tools for swarms, votes, memory and reports.")
   private boolean all;
 
+  /** The threads of the requests in flight, by the ids of the requests. */
+  private final Map<JsonNode, Thread> open = new ConcurrentHashMap<>();
+
+  private volatile boolean isSignalled;
+  private boolean hasLeft; // guarded by this
+
   @Override
   public Integer call() throws InterruptedException {
     MeshClient client = mesh.client(RETRY_TIMEOUT, ANSWER_TIMEOUT);
@@ -93,15 +110,40 @@ final class McpCommand implements Callable<Integer> {
     Thread heartbeats = new Thread(() -> sendHeartbeats(impatient, member), "mesh-mcp-heartbeats");
     heartbeats.setDaemon(true);
     heartbeats.start();
-    try {
-      serve(client, all ? member + ALL_TOOLS : member);
-    } finally {
-      heartbeats.interrupt();
-    }
-    if (hasRandomName()) { // a random name is never used again, so leave the swarm
-      forward(client, member + ALL_TOOLS, LEAVE);
+    Runnable leave = () -> leave(client, member);
+    OnSignal onSignal = new OnSignal(() -> stop(leave));
+    try (onSignal) {
+      try {
+        serve(client, all ? member + ALL_TOOLS : member);
+      } finally {
+        heartbeats.interrupt();
+      }
+      leave.run();
     }
     return ExitCode.DONE;
+  }
+
+  /** Cancels the open requests first, because a later call would join the agent again. */
+  private void stop(Runnable leave) {
+    isSignalled = true;
+    open.values().forEach(Thread::interrupt);
+    try {
+      CompletableFuture.runAsync(leave, it -> new Thread(it, "mesh-mcp-leave").start())
+          .orTimeout(LEAVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+          .join();
+    } catch (CompletionException e) {
+      mesh.console()
+          .report(
+              "mesh: the mesh has not confirmed that the agent has left; its tasks are free when its lease ends");
+    }
+  }
+
+  /** Leaves the swarm once, if the agent has a random name, which is never used again. */
+  private synchronized void leave(MeshClient client, String member) {
+    if (hasRandomName() && !hasLeft) {
+      forward(client, member + ALL_TOOLS, LEAVE);
+      hasLeft = true;
+    }
   }
 
   private static void sendHeartbeats(MeshClient client, String member) {
@@ -120,7 +162,6 @@ final class McpCommand implements Callable<Integer> {
   private void serve(MeshClient client, String query) throws InterruptedException {
     Console console = mesh.console();
     Semaphore places = new Semaphore(MAX_REQUESTS);
-    Map<JsonNode, Thread> open = new ConcurrentHashMap<>();
     for (Iterator<InputLine> lines = InputLine.allOf(System.in).iterator(); lines.hasNext(); ) {
       InputLine line = lines.next();
       if (line.text().isEmpty()) {
@@ -139,9 +180,11 @@ final class McpCommand implements Callable<Integer> {
           new Thread(
               () -> {
                 try {
-                  forward(client, query, message)
-                      .filter(any -> !Thread.currentThread().isInterrupted())
-                      .ifPresent(console::print);
+                  if (!isSignalled) {
+                    forward(client, query, message)
+                        .filter(any -> !Thread.currentThread().isInterrupted())
+                        .ifPresent(console::print);
+                  }
                 } finally {
                   open.remove(id, Thread.currentThread());
                   places.release();

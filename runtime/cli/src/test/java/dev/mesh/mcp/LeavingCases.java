@@ -2,15 +2,20 @@ package dev.mesh.mcp;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.cli.node.TestNode.json;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.Main;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Agents that leave, and the views of workers for agents that have left or are gone. */
 abstract class LeavingCases extends McpFixture {
@@ -171,5 +176,44 @@ abstract class LeavingCases extends McpFixture {
               sendAsCommand(name, AgentHeartbeat.MESSAGE);
               return states().contains("working");
             });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theCommandLeavesOnSigtermWhileARequestWaits(boolean closesInput) throws Exception {
+    String waiting =
+        """
+        {"jsonrpc":"2.0","id":2,"method":"tools/call","params":{"name":"read_messages","arguments":{"wait":45}}}
+        """;
+    Process command =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName(),
+                "mcp",
+                "--mesh=" + node.node().url(),
+                "--swarm=" + swarm)
+            .redirectErrorStream(true)
+            .start();
+    try {
+      command.getOutputStream().write((waiting + CALL).getBytes(UTF_8));
+      command.getOutputStream().flush();
+      assertHas("\"result\"", command.inputReader(UTF_8).readLine());
+      await().until(this::hasRandomMember);
+      if (closesInput) {
+        command.getOutputStream().close();
+      }
+      command.toHandle().destroy(); // Process.destroy would also close the input
+      command.waitFor();
+      await().until(() -> !hasRandomMember());
+    } finally {
+      command.destroyForcibly();
+    }
+  }
+
+  private boolean hasRandomMember() {
+    return members().stream().anyMatch(it -> it.startsWith("agent-"));
   }
 }
