@@ -4,7 +4,8 @@
     <concat destfile="${mesh.python.file}" encoding="UTF-8" outputencoding="UTF-8">
       <!-- From the bottom up: a module imports only those before it. -->
       <filelist dir="mesh" files="__init__.py"/>
-      <filelist dir="mesh/_core" files="_errors.py _values.py _blocks.py _modes.py _background.py _waiting.py"/>
+      <filelist dir="mesh/_core" files="_errors.py _values.py _blocks.py _modes.py _background.py _waiting.py
+          _text_files.py"/>
       <filelist dir="mesh/_codec" files="_hints.py _mocks.py _class_names.py _classes.py _conversions.py
           _json_forms.py _additions.py _losses.py _defaults.py _foreign.py
           _simple.py _typed.py _kinds.py _projection.py _tagger.py _packing.py _state_parts.py _unknown_fields.py

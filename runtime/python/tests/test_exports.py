@@ -155,6 +155,14 @@ class Exports(unittest.TestCase):
         self.file.write_text('{"meshExport":1}\n{"tasks":0}\n\n \r\n')
         self.assertEqual(0, WorkflowKit().replay(self.file).passed)
 
+    def test_a_file_may_have_a_mark_or_be_utf_16_but_in_no_other_encoding(self) -> None:
+        text = '{"meshExport":1,"note":"süß"}\r\n{"tasks":0}\r\n'
+        for encoding in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"):
+            self.file.write_bytes(text.encode(encoding))
+            self.assertEqual(0, WorkflowKit().replay(self.file).passed)
+        self.file.write_bytes(text.encode("cp1252"))
+        self.assertRaisesRegex(ValueError, "no whole export", WorkflowKit().replay, self.file)
+
     def test_other_files_are_refused(self) -> None:
         for text in ("", "{}", '{"meshExport":1}\n{"claim":', '{"meshExport":1}\n', '{"meshExport":1}\n{"tasks":1}',
                      '{"meshExport":1}\n{"tasks":0}\n\n{}'):

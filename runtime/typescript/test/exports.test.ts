@@ -144,6 +144,17 @@ test("blank lines may follow the end", async () => {
   assert.equal((await new WorkflowKit().replay(file)).passed, 0);
 });
 
+test("a file may have a mark or be UTF-16, but in no other encoding", async () => {
+  const text = '{"meshExport":1,"note":"süß"}\r\n{"tasks":0}\r\n';
+  const wide = (it: string): Buffer => Buffer.from(it, "utf16le");
+  for (const bytes of [Buffer.from(`\uFEFF${text}`), wide(text), wide(`\uFEFF${text}`), wide(`\uFEFF${text}`).swap16()]) {
+    writeFileSync(file, bytes);
+    assert.equal((await new WorkflowKit().replay(file)).passed, 0);
+  }
+  writeFileSync(file, text, "latin1");
+  await assert.rejects(new WorkflowKit().replay(file), /no whole export/);
+});
+
 test("other files are refused", async () => {
   for (const text of ["", "{}", '{"meshExport":1}\n{"claim":', '{"meshExport":1}\n', '{"meshExport":1}\n{"tasks":1}', '{"meshExport":1}\n{"tasks":0}\n\n{}']) {
     writeFileSync(file, text);

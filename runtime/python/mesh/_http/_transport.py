@@ -18,6 +18,7 @@ from typing import Any, Callable, Coroutine, Iterable, Literal, Mapping, NamedTu
 
 from .._core._errors import _LIBRARY, MeshError, _describe, _flat_name, _log
 from .._core._modes import _Async, _call, _finish, _Plain
+from .._core._text_files import _BYTE_ORDER_MARK, _open_text
 from .._core._values import Json, Seconds, T, _decode, _seconds
 from .._stored._old_releases import _Compat, _is_answer_of_0_3, _is_missing_route_of_0_3
 from ._connections import _AsyncConnection, _Connection
@@ -107,6 +108,20 @@ def _error_in(answer: _Answer, call: _Call, url: str) -> MeshError:
     return MeshError(message or f"{url} answers {status}", status, code)
 
 
+def _tls_context(ca: str | None) -> ssl.SSLContext:
+    """Returns a context that trusts the certificates in a PEM file, or else those of the system."""
+    try:
+        return ssl.create_default_context(cafile=ca)
+    except ssl.SSLError:  # OpenSSL knows neither UTF-16 nor lines that end with CR
+        if not ca or not os.path.isfile(ca):
+            raise
+        with _open_text(ca, "replace") as file:
+            text = file.read().replace(_BYTE_ORDER_MARK, "")
+        if "-----BEGIN" not in text:  # an empty text would stand for the system's certificates
+            raise
+        return ssl.create_default_context(cadata=text.encode("ascii", "replace").decode())
+
+
 class _Peers:
     """Sends each request to the peers in turn, until one answers. Thread-safe and fork-safe."""
 
@@ -127,10 +142,10 @@ class _Peers:
         is_secure = any(it.scheme == "https" for it in self._peers)
         if is_secure and ca and not os.path.exists(ca):
             raise FileNotFoundError(f"there is no file '{ca}'; give the mesh's ca.pem as ca= or in MESH_KEYS")
-        self._tls = ssl.create_default_context(cafile=ca) if is_secure else None
+        self._tls = _tls_context(ca) if is_secure else None
         self._ca = ca and os.path.abspath(ca)
         self._headers = {"Content-Type": "application/json", "Accept-Encoding": "identity"}
-        if token := token or os.environ.get("MESH_HTTP_TOKEN"):
+        if token := (token or os.environ.get("MESH_HTTP_TOKEN", "")).removeprefix(_BYTE_ORDER_MARK):
             if not token.strip().isprintable():
                 raise ValueError("the token has a line break or a control character; give the token alone")
             self._headers["Authorization"] = "Bearer " + token.strip()

@@ -14,6 +14,7 @@ from .. import Worker
 from .._checks._dry_run import _DryRun
 from .._codec._classes import _UNSET
 from .._core._errors import _Left, _log
+from .._core._text_files import _BYTE_ORDER_MARK, _open_text
 from .._core._values import Json, _bytes_of
 from .._http._large import _reference_in
 from .._replay._handlers import _Handler
@@ -85,20 +86,20 @@ def _lines_of(file: str | os.PathLike[str]) -> Iterator[Json]:
     unreadable = ValueError(f"'{file}' is no whole export that this kit can read;"
                             " write it with 'mesh export' of the kit's release")
 
-    def parse(text: bytes) -> Json:
+    def parse_next() -> Json:
         try:
-            line = json.loads(text)
+            line = json.loads(lines.readline().removeprefix(_BYTE_ORDER_MARK))
         except ValueError as error:
             raise unreadable from error
         if not isinstance(line, dict):
             raise unreadable
         return line
 
-    with open(file, "rb") as lines:
-        if parse(lines.readline()).get("meshExport") != _FORMAT:
+    with _open_text(file) as lines:
+        if parse_next().get("meshExport") != _FORMAT:
             raise unreadable
         tasks = 0
-        while (line := parse(lines.readline())).keys() & {"large", "claim"}:
+        while (line := parse_next()).keys() & {"large", "claim"}:
             tasks += "claim" in line
             yield line
         if line.get("tasks") != tasks or any(rest.strip() for rest in lines):

@@ -5,6 +5,7 @@ import { teamPrefixOf } from "../http/teams.js";
 import type { Transport } from "../http/transport.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue, messageOf } from "../values/errors.js";
+import { pemOf } from "../values/text-files.js";
 import { type Interceptor, Interceptors } from "../workflow/interceptors.js";
 import { checkOptions } from "../workflow/kinds.js";
 
@@ -44,14 +45,15 @@ function peersOf({ urls, token = process.env.MESH_HTTP_TOKEN, ca = process.env.M
   return new Peers({
     urls: listed.split(",").map((it) => it.trim()),
     token: token?.trim(),
-    ca: ca ? readCertificate(Buffer.from(ca).toString()) : undefined,
+    ca: ca ? readCertificate(Buffer.from(ca)) : undefined,
     patienceMillis: millis(patience),
   });
 }
 
-function readCertificate(ca: string): string {
+function readCertificate(ca: Buffer): string {
   try {
-    const pem = ca.includes("-----BEGIN") ? ca : readFileSync(ca, "utf8");
+    const given = pemOf(ca);
+    const pem = given.includes("-----BEGIN") ? given : pemOf(readFileSync(ca.toString()));
     if (!pem.includes(CERTIFICATE)) throw new Error("no certificate in PEM");
     return pem;
   } catch (cause) {

@@ -3,6 +3,7 @@
 import { AssertionError } from "node:assert";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { dryRun } from "../checks/dry-replay.js";
 import { execute } from "../replay/execution.js";
 import { stackOf } from "../replay/history/stacks.js";
@@ -10,6 +11,7 @@ import { ASIDE, EXACT, HEARD, isAnyOf, isSignalOf, MORE, RETRIED, SIGNAL, STACK,
 import type { Claimed, End, Run } from "../replay/host/run.js";
 import { type Data, dataOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
+import { decodeStrictly } from "../values/text-files.js";
 import type { Registered } from "../worker/remote-run.js";
 import { type Finding, PAYLOAD, UnreadValues } from "./unread.js";
 
@@ -82,7 +84,7 @@ async function* linesOf(file: string | URL): AsyncGenerator<Line> {
   const input = createReadStream(file);
   let [hasBegun, hasEnded, tasks] = [false, false, 0];
   try {
-    for await (const text of createInterface({ input, crlfDelay: Infinity })) {
+    for await (const text of createInterface({ input: Readable.from(decodeStrictly(input, unreadable)), crlfDelay: Infinity })) {
       if (hasEnded && text.trim() === "") continue;
       const line = objectIn(text);
       if (hasEnded) throw unreadable;

@@ -8,7 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
-/** A warning of a setting that is deprecated or has no effect. Its text has no secret value. */
+/**
+ * A warning of a setting that is deprecated, damaged or without effect. Its text has no secret
+ * value.
+ */
 public record SettingWarning(String text) {
   /** Matches the keys whose values may be secret. A hook's command may contain a password. */
   private static final Pattern SECRET =

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.libraries.Libraries;
+import dev.mesh.peer.settings.ApplicationConfig;
 import dev.mesh.security.MutualTls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,7 +98,7 @@ public final class MeshBuilder {
             Thread.currentThread().getContextClassLoader(), getClass().getClassLoader());
     Config given =
         own.withFallback(ConfigFactory.defaultOverrides())
-            .withFallback(ConfigFactory.defaultApplication(loader))
+            .withFallback(ApplicationConfig.load(loader))
             .withFallback(ConfigFactory.parseMap(ON_TERM));
     boolean isAlone = complete(given, loader).getList("mesh.seeds").isEmpty();
     Config withPort = isAlone ? given.withFallback(ConfigFactory.parseMap(Map.of(PORT, 0))) : given;

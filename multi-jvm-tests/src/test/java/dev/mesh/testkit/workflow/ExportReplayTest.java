@@ -21,6 +21,7 @@ import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -295,6 +296,18 @@ class ExportReplayTest {
     assertEquals(0, WorkflowKit.create().replay(padded).passed());
     Files.writeString(padded, text + "{}");
     assertThrows(IllegalArgumentException.class, () -> WorkflowKit.create().replay(padded));
+  }
+
+  @Test
+  void takesAMarkAndUtf16ButNoOtherEncoding() throws IOException {
+    String text = "{\"meshExport\":1,\"note\":\"süß\"}\r\n{\"tasks\":0}\r\n";
+    Path saved = folder.resolve("saved");
+    for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
+      Files.writeString(saved, "\uFEFF" + text, Charset.forName(charset));
+      assertEquals(0, WorkflowKit.create().replay(saved).passed());
+    }
+    Files.writeString(saved, text, Charset.forName("windows-1252"));
+    assertThrows(IllegalArgumentException.class, () -> WorkflowKit.create().replay(saved));
   }
 
   @Test

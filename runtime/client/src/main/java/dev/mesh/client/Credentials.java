@@ -23,12 +23,12 @@ public record Credentials(Optional<String> token, Optional<SSLContext> tls) {
   }
 
   /**
-   * Returns the token without the white space around it, such as the line end of a file.
+   * Returns the token without what a file puts around it: a byte order mark and white space.
    *
    * @throws IllegalArgumentException if no header can hold it; the JDK's own error would show it
    */
   Optional<String> checkedToken() {
-    Optional<String> secret = token.map(String::strip);
+    Optional<String> secret = token.map(TextFile::strip);
     if (!secret.orElse("").matches("[\\t -~\\x80-\\xff]*")) {
       throw new IllegalArgumentException(
           "the token has a line break inside, or another character that HTTP cannot send; give only what 'mesh token add' has printed");

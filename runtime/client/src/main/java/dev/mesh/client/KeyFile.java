@@ -3,8 +3,6 @@ package dev.mesh.client;
 import dev.mesh.causes.Causes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -55,7 +53,7 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
    */
   public static KeyFile read(Path file) {
     try {
-      KeyFile keys = parse(Files.readString(file, StandardCharsets.ISO_8859_1));
+      KeyFile keys = parse(TextFile.read(file).text());
       keys.checkSignatures();
       return keys;
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {

@@ -18,7 +18,7 @@ public record TeamPrefix(String text) {
       Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
   public static TeamPrefix of(Optional<String> token) {
-    Matcher parts = TOKEN.matcher(token.orElse("").strip());
+    Matcher parts = TOKEN.matcher(TextFile.strip(token.orElse("")));
     return new TeamPrefix(parts.matches() ? parts.group(1) + "." : "");
   }
 

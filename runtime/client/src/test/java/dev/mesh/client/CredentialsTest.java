@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class CredentialsTest {
   @Test
-  void dropsTheLineEndOfAToken() {
+  void dropsTheMarkAndTheLineEndOfAToken() {
+    assertEquals(Optional.of("4711"), Credentials.NONE.withToken("\uFEFF4711").checkedToken());
     assertEquals(Optional.of("4711"), Credentials.NONE.withToken("4711\r\n").checkedToken());
   }
 

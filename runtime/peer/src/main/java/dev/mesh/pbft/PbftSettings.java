@@ -1,13 +1,13 @@
 package dev.mesh.pbft;
 
 import com.typesafe.config.Config;
+import dev.mesh.client.TextFile;
 import dev.mesh.failures.Failures;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.Pbft;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -64,11 +64,15 @@ public record PbftSettings(
 
   private static TrustList read(String file) {
     try {
-      return TrustList.parse(Files.readString(Path.of(file)));
+      return parse(Path.of(file));
     } catch (IOException e) {
       throw new IllegalArgumentException(
           Failures.describe(e) + "; make the list with 'mesh keys trust'", e);
     }
+  }
+
+  private static TrustList parse(Path file) throws IOException {
+    return TrustList.parse(TrustList.textOf(TextFile.read(file)));
   }
 
   /** Reads and checks the backup that a list names. The names of files are relative to the list. */
@@ -98,7 +102,7 @@ public record PbftSettings(
 
   private static TrustList readOldList(Path file) {
     try {
-      return TrustList.parse(Files.readString(file));
+      return parse(file);
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "the old list %s cannot be read (%s); copy it there unchanged"

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import dev.mesh.client.TextFile;
 import java.security.MessageDigest;
 import java.util.Optional;
 
@@ -17,7 +18,7 @@ public final class SharedToken {
   private final byte[] secret;
 
   private SharedToken(String secret) {
-    this.secret = secret.strip().getBytes(UTF_8);
+    this.secret = TextFile.strip(secret).getBytes(UTF_8);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.mesh.spring;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.MeshBuilder;
+import dev.mesh.peer.settings.ApplicationConfig;
 import dev.mesh.peer.settings.UnusedSettings;
 import dev.mesh.persistence.OldSettings;
 import java.nio.file.Path;
@@ -68,8 +69,7 @@ final class MeshProperties {
   private static Config toConfig(
       Config overrides, ConfigurableEnvironment environment, ClassLoader loader) {
     Config reference = ConfigFactory.defaultReferenceUnresolved(loader);
-    Config own =
-        ConfigFactory.defaultOverrides().withFallback(ConfigFactory.defaultApplication(loader));
+    Config own = ConfigFactory.defaultOverrides().withFallback(ApplicationConfig.load(loader));
     for (var it : read(environment, reference.resolve()).entrySet()) {
       Config one = ConfigFactory.parseMap(Map.of(it.getKey(), it.getValue()), "Spring properties");
       own = one.withFallback(own);

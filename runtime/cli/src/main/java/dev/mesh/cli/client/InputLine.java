@@ -3,6 +3,7 @@ package dev.mesh.cli.client;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mesh.client.TextFile;
 import java.io.BufferedReader;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
  * before them.
  *
  * @param number counts from 1
- * @param text empty if the line is not UTF-8
+ * @param text has no byte order mark; empty if the line is not UTF-8
  */
 public record InputLine(long number, Optional<String> text) {
   /** Returns each line as soon as it has arrived. The caller closes {@code in}. */
@@ -24,7 +25,9 @@ public record InputLine(long number, Optional<String> text) {
     AtomicLong count = new AtomicLong();
     return new BufferedReader(new InputStreamReader(in, ISO_8859_1))
         .lines()
-        .map(bytes -> new InputLine(count.incrementAndGet(), decode(bytes)));
+        .map(
+            bytes ->
+                new InputLine(count.incrementAndGet(), decode(bytes).map(TextFile::withoutMark)));
   }
 
   /** Decodes UTF-8 from a text that has one character for each byte. */

@@ -6,6 +6,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.security.KeyFolder;
+import dev.mesh.peer.settings.SettingsFile;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.discovery.HostPort;
 import dev.mesh.security.PeerKeys;

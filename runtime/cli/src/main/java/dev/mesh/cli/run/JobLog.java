@@ -6,19 +6,23 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.TextFile;
 import dev.mesh.failures.Failures;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -50,6 +54,9 @@ final class JobLog implements AutoCloseable {
   /** The length of the file without a last line that was cut; negative if no line was cut. */
   private long wholeBytes = -1;
 
+  /** The encoding of the file. An editor or a shell may have changed it since the last run. */
+  private Charset charset = UTF_8;
+
   private OutputStream out;
 
   /**
@@ -63,41 +70,48 @@ final class JobLog implements AutoCloseable {
     this.appends = resumes || name.startsWith("+");
     if (this.name.equals("-")) {
       throw CliException.wrongUsage("--joblog - is not supported; name a file, or /dev/stderr");
-    } else if (resumes && Files.isRegularFile(file)) {
-      read();
+    } else if (appends && Files.isRegularFile(file) && (resumes || Files.isReadable(file))) {
+      try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+        in.mark(2);
+        charset = TextFile.charsetOf(in.readNBytes(2));
+        in.reset();
+        if (resumes) {
+          read(in);
+        }
+      } catch (IOException e) {
+        throw failure(ExitCode.WRONG_USAGE, "read", e);
+      }
     }
   }
 
-  private void read() {
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-      StringBuilder line = new StringBuilder();
-      long position = 0;
-      long lineStart = 0;
-      for (int next = in.read(); next >= 0; next = in.read()) {
-        position++;
-        if (next == '\n') {
-          readLine(line, lineStart == 0);
-          line.setLength(0);
-          lineStart = position;
-        } else if (line.length() < MAX_READ_CHARS) {
-          line.append((char) next);
-        }
+  private void read(InputStream in) throws IOException {
+    byte[] lineEnd = "\n".getBytes(charset);
+    byte[] next = new byte[lineEnd.length];
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    long position = 0;
+    long lineStart = 0;
+    for (int count; (count = in.readNBytes(next, 0, next.length)) > 0; ) {
+      position += count;
+      if (count == next.length && Arrays.equals(next, lineEnd)) {
+        readLine(TextFile.withoutMark(line.toString(charset)), lineStart == 0);
+        line.reset();
+        lineStart = position;
+      } else if (line.size() < MAX_READ_CHARS * next.length) {
+        line.write(next, 0, count);
       }
-      if (lineStart == 0 && !HEADER.startsWith(line.toString())) {
-        throw notALog();
-      }
-      wholeBytes = lineStart < position ? lineStart : -1;
-    } catch (IOException e) {
-      throw failure(ExitCode.WRONG_USAGE, "read", e);
     }
+    if (lineStart == 0 && !HEADER.startsWith(TextFile.withoutMark(line.toString(charset)))) {
+      throw notALog();
+    }
+    wholeBytes = lineStart < position ? lineStart : -1;
   }
 
   /** Skips later lines that are no entries: GNU parallel logs commands with line breaks. */
-  private void readLine(StringBuilder line, boolean isFirst) {
+  private void readLine(String line, boolean isFirst) {
     Matcher entry = ENTRY.matcher(line);
     if (entry.lookingAt()) {
       add(Long.parseLong(entry.group(1)));
-    } else if (isFirst && !line.toString().strip().equals(HEADER)) {
+    } else if (isFirst && !line.strip().equals(HEADER)) {
       throw notALog();
     }
   }
@@ -134,7 +148,7 @@ final class JobLog implements AutoCloseable {
               ? Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)
               : Files.newOutputStream(file);
       if (!appends || Files.size(file) == 0) {
-        out.write((HEADER + "\n").getBytes(UTF_8));
+        out.write((HEADER + "\n").getBytes(charset));
       }
     } catch (IOException e) {
       throw failure(ExitCode.WRONG_USAGE, "write", e);
@@ -169,7 +183,7 @@ final class JobLog implements AutoCloseable {
             hasTimedOut ? SIGTERM : 0,
             command);
     try {
-      out.write(line.getBytes(UTF_8));
+      out.write(line.getBytes(charset));
     } catch (IOException e) {
       throw failure(ExitCode.FAILED, "write", e);
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.RawText;
+import dev.mesh.client.TextFile;
 import dev.mesh.failures.Failures;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,8 +37,6 @@ final class Lines {
 
   /** Above the JSON of the largest task, which may need six bytes for each byte of its payload. */
   private static final int MAX_LENGTH = 2 << 20;
-
-  private static final String BYTE_ORDER_MARK = "\uFEFF";
 
   /** Ctrl-Z, with which {@code copy} on Windows ends a file. */
   private static final String END_MARK = "\u001a";
@@ -84,9 +83,7 @@ final class Lines {
         return null;
       }
       String text = isUtf16 ? chars : RawText.of(chars.getBytes(ISO_8859_1));
-      // Files that were joined with cat have marks in the middle, too.
-      boolean hasMark = !endsWithZero && text.startsWith(BYTE_ORDER_MARK);
-      return new Line(source, number, hasMark ? text.substring(1) : text);
+      return new Line(source, number, endsWithZero ? text : TextFile.withoutMark(text));
     } catch (CharacterCodingException e) {
       throw CliException.wrongUsage(
           "%s begins like UTF-16, but does not go on so; save it as UTF-8".formatted(source));

@@ -3,12 +3,13 @@ package dev.mesh.cli.security;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.client.Reply;
+import dev.mesh.client.TextFile;
 import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.client.operator.Trust;
 import dev.mesh.failures.Failures;
+import dev.mesh.pbft.link.TrustList;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -91,7 +92,9 @@ public final class TrustCommand implements Runnable {
       if (bytes.length > MAX_LIST_BYTES) {
         throw new IOException("it has more than %s bytes".formatted(MAX_LIST_BYTES));
       }
-      return new String(bytes, StandardCharsets.UTF_8);
+      return TrustList.textOf(TextFile.of(bytes));
+    } catch (IllegalArgumentException e) {
+      throw CliException.wrongUsage("%s: %s".formatted(file, e.getMessage()));
     } catch (IOException e) {
       throw CliException.wrongUsage(
           "the list %s cannot be read (%s); make it from the output of 'mesh trust list'"

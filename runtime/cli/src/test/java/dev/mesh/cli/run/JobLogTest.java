@@ -2,11 +2,13 @@ package dev.mesh.cli.run;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.Wire;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,6 +49,23 @@ class JobLogTest {
     for (String text : List.of("notes\n", "notes")) {
       Path file = Files.writeString(folder.resolve("notes"), text);
       assertThrows(CliException.class, () -> new JobLog(file.toString(), true));
+    }
+  }
+
+  @Test
+  void goesOnInTheEncodingThatAnEditorHasLeft() throws Exception {
+    String task = "{\"status\":\"completed\",\"peer\":\"b\",\"history\":[]}";
+    for (String name : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
+      Charset charset = Charset.forName(name);
+      String whole = "\uFEFF" + (HEADER + line(2)).replace("\n", "\r\n");
+      Path file = Files.writeString(folder.resolve("log"), whole + "4\tb", charset);
+      try (JobLog log = new JobLog(file.toString(), true)) {
+        assertEquals(List.of(2L), LongStream.range(0, 9).filter(log::has).boxed().toList());
+        log.open();
+        log.write(5, "süß", Wire.read(Console.MAPPER.readTree(task), TaskView.class), 0);
+      }
+      String text = Files.readString(file, charset);
+      assertTrue(text.startsWith(whole + "5\tb\t") && text.endsWith("\tsüß\n"), text);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.pbft.link;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.client.KeyFile;
+import dev.mesh.client.TextFile;
 import dev.mesh.failures.Failures;
 import dev.mesh.persistence.FileTrees;
 import dev.mesh.persistence.store.PeerIdentity;
@@ -119,7 +120,7 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
 
   static SigningKey read(Path file) {
     try {
-      String pem = Files.readString(file);
+      String pem = TextFile.read(file).text();
       return new SigningKey(
           Bytes.wrap(KeyFile.blocks(pem, PRIVATE).get(0)),
           fromX509(KeyFile.blocks(pem, PUBLIC).get(0)));

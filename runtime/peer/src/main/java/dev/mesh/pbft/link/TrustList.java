@@ -1,5 +1,6 @@
 package dev.mesh.pbft.link;
 
+import dev.mesh.client.TextFile;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -122,11 +123,7 @@ public record TrustList(
    * @throws IllegalArgumentException if the list is invalid
    */
   public static TrustList parse(String text) {
-    List<String> lines =
-        text.lines()
-            .map(it -> it.replaceFirst("#.*", "").strip())
-            .filter(it -> !it.isEmpty())
-            .toList();
+    List<String> lines = text.lines().map(TrustList::entryOf).filter(it -> !it.isEmpty()).toList();
     List<String> participantLines =
         lines.stream()
             .filter(it -> Stream.of(RESTORE, SIGNED_BY, EPOCH).noneMatch(it::startsWith))
@@ -144,6 +141,28 @@ public record TrustList(
               .formatted(SIGNED_BY, RESTORE));
     }
     return list;
+  }
+
+  /**
+   * Returns the text of a list's file for {@link #parse}.
+   *
+   * @throws IllegalArgumentException if bytes of another encoding stand outside the comments
+   */
+  public static String textOf(TextFile file) {
+    List<String> entries = file.text().lines().map(TrustList::entryOf).toList();
+    for (int i = 0; i < entries.size(); i++) {
+      // Zeros are left of UTF-32, or of a line that PowerShell has appended to a file in UTF-8.
+      if (file.isDamaged(entries.get(i)) || entries.get(i).contains("\0")) {
+        throw new IllegalArgumentException(
+            "line %d of the list, '%.200s', has bytes that are not text in %s; save the whole file as UTF-8"
+                .formatted(i + 1, entries.get(i).replace("\0", ""), file.charset()));
+      }
+    }
+    return file.text();
+  }
+
+  private static String entryOf(String line) {
+    return TextFile.strip(line.replaceFirst("#.*", ""));
   }
 
   private static Optional<String> parseValue(List<String> all, String prefix, String what) {

@@ -64,6 +64,7 @@ public record MeshSettings(
    */
   public static MeshSettings of(Config given) {
     Config root = OldSettings.translate(given);
+    ApplicationConfig.findStrayBytes(root).forEach(SettingWarning::log);
     UnknownKeys.check(root).forEach(SettingWarning::log);
     CheckedConfig mesh = CheckedConfig.section(root, "mesh");
     CheckedConfig replication = mesh.sub("replication");

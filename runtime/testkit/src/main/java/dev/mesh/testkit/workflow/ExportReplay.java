@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mesh.client.TextFile;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.task.TaskClaims;
@@ -13,8 +14,8 @@ import dev.mesh.testkit.workflow.DryRun.Finding;
 import dev.mesh.wire.Wire;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -70,9 +71,8 @@ final class ExportReplay {
 
   /** Throws if any task would stop. */
   ReplayResult run() throws IOException {
-    try (BufferedReader lines =
-        new BufferedReader(
-            new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
+    try (InputStream in = Files.newInputStream(file);
+        BufferedReader lines = TextFile.reader(in)) {
       if (next(lines).path("meshExport").asInt() != FORMAT) {
         throw new IllegalArgumentException(unreadable());
       }
@@ -105,8 +105,8 @@ final class ExportReplay {
 
   private JsonNode next(BufferedReader lines) throws IOException {
     try {
-      return JSON.readTree(Objects.requireNonNullElse(lines.readLine(), ""));
-    } catch (JsonProcessingException e) {
+      return JSON.readTree(TextFile.withoutMark(Objects.requireNonNullElse(lines.readLine(), "")));
+    } catch (JsonProcessingException | CharacterCodingException e) {
       throw new IllegalArgumentException(unreadable(), e);
     }
   }

@@ -2,6 +2,7 @@ package dev.mesh.spring.client;
 
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.TextFile;
 import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.spring.MeshLifecycle;
 import dev.mesh.task.HandlerThreads;
@@ -85,10 +86,11 @@ record ClientProperties(
 
   /** The message leaves the token out, because it goes to the log. */
   private static String token(String text) {
+    String token = TextFile.strip(text);
     Assert.isTrue(
-        text.matches("[ -~]+"),
+        token.matches("[ -~]+"),
         "the token has a line break, or a character beyond ASCII; copy it again");
-    return text;
+    return token;
   }
 
   private static WorkerOptions worker(PropertyReader in) {

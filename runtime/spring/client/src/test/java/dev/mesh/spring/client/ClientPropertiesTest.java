@@ -37,7 +37,7 @@ class ClientPropertiesTest {
                 "mesh.tasks.sticky_cancel", "on",
                 "mesh.readiness", "false",
                 "mesh.keys", "",
-                "mesh.http.token", "secret\n"),
+                "mesh.http.token", "\uFEFFsecret\n"),
             Map.of(
                 "MESH_URL",
                 "http://127.0.0.1:7070",

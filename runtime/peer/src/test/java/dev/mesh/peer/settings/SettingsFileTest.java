@@ -1,4 +1,4 @@
-package dev.mesh.cli.operations;
+package dev.mesh.peer.settings;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
