@@ -245,6 +245,22 @@ class Copies(Case):
             self.result(lambda task: task.step("call", lambda: fail(ValueError())))
         self.assertIn(", in fail\n", caught.exception.stack)
 
+    def test_the_stack_of_a_stuck_saga_keeps_its_first_failure_through_the_runs_of_its_undo(self) -> None:
+        def charge_card() -> None:
+            raise mesh.PermanentFailure("declined")
+
+        def saga(task: mesh.Task) -> None:
+            task.step("reserve", str, undo=lambda was: task.step("release", fail, OSError("closed"), retries=2))
+            task.step("charge", charge_card)
+
+        with self.assertRaises(mesh.NotCompleted) as caught:
+            self.result(saga)
+        later, first = caught.exception.stack.split("\nFirst failure:\n")
+        self.assertIn("OSError: closed", later)
+        self.assertNotIn("PermanentFailure: declined", later)
+        self.assertIn(", in charge_card\n", first)
+        self.assertLessEqual(len(caught.exception.stack.encode()), 4096)
+
     def test_a_caught_exception_has_the_same_traceback_in_each_run(self) -> None:
         def plain(task: mesh.Task) -> None:
             try:

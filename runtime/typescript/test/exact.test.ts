@@ -120,6 +120,24 @@ test("an error that the handler lets out shows its own class and frames", async 
   assert.match(ledger.notes.get("note:stack")!, /^Unlisted: long.*exact\.test\.js/s);
 });
 
+test("the stack of a stuck saga keeps its first failure through the runs of its undo", async () => {
+  const kit = new WorkflowKit();
+  const order = kind("order", { exact: true, retries: 0 });
+  function chargeCard(): never {
+    throw new Error("declined ".repeat(120));
+  }
+  kit.worker.handle(order, async (_, task) => {
+    await task.step("reserve", String, { undo: () => task.step("release", failWith(new Error("closed")), { retries: 2 }) });
+    return task.step("charge", chargeCard);
+  });
+  await assert.rejects(kit.client.run(order, null), ({ taskStack }: { taskStack: string }) => {
+    const [later, first, ...more] = taskStack.split("\nFirst failure:\n");
+    assert.match(later!, /Error: closed/);
+    assert.match(first!, /^Error: declined.*at chargeCard/s);
+    return more.length === 0 && Buffer.byteLength(taskStack) <= 4096;
+  });
+});
+
 test("a task that has begun under a plain kind keeps types, and only warns of a loss", async () => {
   const kit = new WorkflowKit();
   const job = (isExact: boolean) => kind("job", { exact: isExact, result: z.object({ at: z.unknown() }) });

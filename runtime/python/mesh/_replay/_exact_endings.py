@@ -91,6 +91,8 @@ class _ExactEndings(_Endings):
             if flow.failures.has_unknown_outcome(error):
                 await flow.drain()
                 raise flow.steps.get_stuck(f"{text}. Then supply that outcome, or terminate this task", error)
+        if reason.is_failure:
+            flow.steps.stacks.begin_undos(error)
         if end := await self._end_for(reason):
             run.thrown = error
             raise run.leave(end)

@@ -8,7 +8,8 @@ import type { ChosenWait, Endings, HandlerCode, Unwinding } from "../flow/ending
 import type { Flow } from "../flow/flow.js";
 import type { Door } from "../flow/pending.js";
 import { untilRejectionsAreKnown } from "../flow/turns.js";
-import { ChildTask, type Source, type Undo } from "../history/sources.js";
+import { ChildTask, isStep, type Source, type Undo } from "../history/sources.js";
+import { stackOf } from "../history/stacks.js";
 import { CANCEL, CONTINUE_AS_NEW, UNWIND } from "../host/entries.js";
 import { readReason, type Reason, writeReason } from "../host/entry-values.js";
 import { ExactCancellation } from "./exact-cancellation.js";
@@ -115,6 +116,8 @@ export class ExactEndings implements Endings, Unwinding {
     for (const it of flow.notGot().filter((call) => call.isShielded)) await turns.awaitEnd(it);
     if (!history.hasExactMark) return;
     if (unknown) throw flow.stickAtUnknown(unknown, error);
+    const original = failure.sources.filter(isStep).find((it) => it.failure?.error === error)?.failure?.original;
+    history.noteStack(stackOf(original ?? error)); // the undos may take further runs, which have only a copy of the error
     await this.unwind({ cause: "failure", error: errorText(error) });
   }
 

@@ -176,7 +176,7 @@ export class RunReport {
     const isWithdrawn =
       isOwnEnd && !end.wrongVersion && !end.continueAsNew && host.takesNotes && lapse?.lapsed === history.lastCall && history.requests.withdraw(history.lastCall);
     if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.mailbox.taken.keys());
-    if (isError) history.noteStack(isOwnEnd ? stackOf(this.shown) : "");
+    if (isError) history.noteStack(!isOwnEnd ? "" : this.unwoundError === undefined ? history.stackWith(this.shown) : stackOf(this.shown));
     if (isError && !end.wrongVersion) this.noteErrorForAuction(end, isOwnEnd);
     if (end.permanent && history.isReplayed) keyState.save();
     if (isError && this.settled === undefined) steps.leaveOverdue();

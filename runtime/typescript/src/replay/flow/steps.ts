@@ -7,7 +7,6 @@ import { freeze, freezeUnknown, summaryIn, thaw, unknownOutcome } from "../histo
 import type { HandlerValues } from "../history/handler-values.js";
 import type { Entry, History } from "../history/history.js";
 import { type Failure, isStep, type Source, type Step } from "../history/sources.js";
-import { stackOf } from "../history/stacks.js";
 import { unsent } from "../history/unsent-requests.js";
 import { ANNOUNCED, CAUSE, CHILD, ENDED, RETRIED, START, SUPPLIED, UNKNOWN, WINNER } from "../host/entries.js";
 import { writeAnnouncement } from "../host/entry-values.js";
@@ -357,7 +356,7 @@ export class Steps implements TryListener {
       const timerMillis = outcome.error instanceof RetryAfter ? outcome.error.afterMillis : backoffMillis;
       const note = `${step.name}: ${describe(outcome.error)}`.slice(0, 200).replace(/[^ -~]/g, "?");
       step.retried++;
-      history.noteStack(stackOf(outcome.error));
+      history.noteStack(history.stackWith(outcome.error));
       if (!step.isGivenUp) this.host.run.logRetry?.(step.name, outcome.error);
       history.add(unsent(START.of(step.retryTimer()), { name: step.retryTimer(), timerMillis, note }));
       this.enqueue(step);

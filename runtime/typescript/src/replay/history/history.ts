@@ -4,10 +4,11 @@ import {
   ADDITIONS, AFTER, ANNOUNCED, BEGUN, CANCEL, CAUSE, ENDED, EXACT, FAILED, FIRST, HEARD, isAnyOf, isOfCall, isSignalOf, LOST, mustBeMet, NOTE, partOf,
   RETRIED, SENT, SIGNAL, STACK, STANDS, START, STATE, STEP, TAG, TIMER, UNDONE, UNKEPT, UNTAG, UNWIND, UPGRADED, VERSION,
 } from "../host/entries.js";
-import { readWaitNote, writeWaitNote } from "../host/entry-values.js";
+import { readReason, readWaitNote, writeWaitNote } from "../host/entry-values.js";
 import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/history-cache.js";
 import type { Host } from "../host/host.js";
 import type { HistoryPage, WireEntry } from "../host/pages.js";
+import { stackOf, stackOfUndo } from "./stacks.js";
 import { showsSteps, storing, type Unsent, unsent, UnsentRequests } from "./unsent-requests.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
@@ -62,7 +63,7 @@ export class History {
   /** The entry ADDITIONS is not in the copy, so it has no position, and every run has met it. */
   private hasAdditions = false;
   private hasRequestedExact = false;
-  private hasSentStack = false;
+  private sentStack: string | undefined;
   private hasReadCancel = false;
 
   constructor(private readonly host: Host) {
@@ -313,11 +314,17 @@ export class History {
     this.hasAdditions = true;
   }
 
+  /** Describes an error for `noteStack`. While a failure is being undone, its stack stays behind that of the error. */
+  stackWith(error: unknown): string {
+    const reason = readReason(this.text(UNWIND.entry));
+    return reason?.cause === "failure" ? stackOfUndo(error, reason.error, this.sentStack ?? this.text(STACK.entry)) : stackOf(error);
+  }
+
   /** Shows a stack with the task. An empty one removes the last. */
   noteStack(stack: string): void {
-    if (!this.host.isAtLevel3 || !(stack || this.hasSentStack || this.text(STACK.entry))) return;
+    if (!this.host.isAtLevel3 || !(stack || this.sentStack !== undefined || this.text(STACK.entry))) return;
     this.requests.setRider(storing(STACK.entry, stack));
-    this.hasSentStack = true;
+    this.sentStack = stack;
   }
 
   /** The copy lacks a value that is still being checked. */

@@ -3,6 +3,8 @@
 /** The peer sends something every 25 seconds. After a longer silence, the connection counts as broken. */
 const SILENCE_MILLIS = 35_000;
 const ANSWER_MILLIS = 30_000;
+const LOOK_UP_MILLIS = 5000;
+const REUSE_MILLIS = 10_000;
 const DOWNLOAD_MILLIS = 600_000;
 const ROLES = ['read', 'work', 'admin'];
 
@@ -93,6 +95,21 @@ export async function call(method, path, body, ...aborts) {
   const response = await request(path, { method, headers, body: body instanceof Blob ? body : JSON.stringify(body), signal });
   if (method !== 'GET') dispatchEvent(new Event('meshwrite'));
   return response.status === 204 ? undefined : parse(await response.text());
+}
+
+/** Reads a fact that a view can do without. Returns nothing if the peer refuses, or is slow. */
+export const lookUp = path => call('GET', path, undefined, AbortSignal.timeout(LOOK_UP_MILLIS)).catch(() => undefined);
+
+const recent = new Map();
+addEventListener('meshwrite', () => recent.clear());
+
+/** Works like {@link lookUp} for a view that changes often, and reuses each answer for some seconds. */
+export function lookUpRecent(path) {
+  if (!recent.has(path)) {
+    recent.set(path, lookUp(path));
+    setTimeout(() => recent.delete(path), REUSE_MILLIS);
+  }
+  return recent.get(path);
 }
 
 /** Returns the cursor in the header `Link` of a list; undefined at the end of the list. */

@@ -1,6 +1,7 @@
 // The order in which many tasks are cancelled, so that none starts because an earlier one of its key has gone.
 
 import { call } from './api.js';
+import { keyPath } from './taskapi.js';
 
 const PROXY_KIND = 'keyed-child';
 
@@ -40,7 +41,7 @@ async function lastFirst(key, tasks) {
 
 /** Reads the ids of a key's tasks in their order. Until an upgrade from 0.4 is over, only the first ones are known. */
 async function queueOf(key) {
-  const path = `/v1/serial-keys/${encodeURIComponent(key)}`;
+  const path = keyPath(key);
   const ids = [];
   try {
     for (let after = 0; after !== undefined;) {

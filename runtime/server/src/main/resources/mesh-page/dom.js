@@ -109,6 +109,9 @@ export const firstLines = (items, shown = FIRST_LINES) => [
   items.length > shown && el('details', el('summary', `${number(items.length - shown)} more`), lines(items.slice(shown))),
 ];
 
+/** Folds items under a label, if there are any. */
+export const folding = (label, items) => items.length > 0 && el('details.folded', el('summary', label), items);
+
 /** Shows a short text whole, and a long one folded. `tag` is the element for the whole text. */
 export const preview = (tag, text) => text.length <= PREVIEW_CHARS
   ? el(tag, text)
@@ -120,6 +123,8 @@ export function number(value) {
   numbers ??= new Intl.NumberFormat(undefined, { maximumFractionDigits: 2 });
   return value === undefined || value === null ? undefined : numbers.format(value);
 }
+
+export const counted = (count, noun) => `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 export function figure(label, value) {
   const text = el('p', value);

@@ -1,6 +1,6 @@
 // The task groups, with their progress.
 
-import { call } from './api.js';
+import { call, hasRole } from './api.js';
 import { badge, confirmed, el, figure, form, number, table } from './dom.js';
 import { pageLinks, prefixFilter, withQuery } from './paging.js';
 
@@ -57,7 +57,7 @@ export const group = ({ id, live }) => [
       figure('Open', number(it.open)),
       Object.keys(ENDS).map(end => figure(end[0].toUpperCase() + end.slice(1), count(it, end) || '0'))),
     el('p', tasksLink(it, '', 'Show the tasks of this group')),
-    it.open > 0 && form('Cancel the open tasks', () => cancel(id)),
+    it.open > 0 && hasRole('work') && form('Cancel the open tasks', () => cancel(id)),
   ]),
 ];
 

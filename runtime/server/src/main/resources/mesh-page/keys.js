@@ -1,15 +1,14 @@
 // The keys and their space, the blocked ones, and the state, the head and the queue of one key.
 
-import { call, hasRole, isScoped } from './api.js';
+import { call, hasRole, isScoped, lookUp } from './api.js';
 import { badge, confirmed, el, field, figure, form, number, table, time } from './dom.js';
 import { formatted } from './json.js';
 import { pageLinks, prefixFilter, withQuery } from './paging.js';
-import { keyAddress, keyLink, listAddress, retry, skip, taskLink } from './taskapi.js';
+import { keyAddress, keyLink, keyPath, listAddress, retry, skip, taskLink, tasksPath } from './taskapi.js';
 
 const ADDRESS = '#/keys';
 const PAGE_SIZE = 100;
 
-const keyPath = key => `/v1/serial-keys/${encodeURIComponent(key)}`;
 const size = bytes => bytes < 1 << 20 ? `${number(bytes)} bytes` : `${number(bytes / (1 << 20))} MiB`;
 const status = it => it.blocked ? badge('blocked', 'bad') : it.head ? badge('busy', 'busy') : badge('idle');
 
@@ -66,7 +65,7 @@ function list(query, live) {
 export function key({ id, live }) {
   return el('div.task',
     el('h1', `Key ${id}`),
-    live(keyPath(id), it => [summary(it), unblocking(it), state(it), queue(it)]),
+    live(keyPath(id), async it => [summary(it), await unblocking(it), state(it), queue(it)]),
     live(withQuery('/v1/serial-keys', { prefix: id, limit: 1 }), ({ keys: [first] }) => first?.key === id && deleting(first), () => ''),
     el('p', el('a', { href: listAddress({ idPrefix: `${id}~` }) }, 'All tasks of this key')));
 }
@@ -79,20 +78,24 @@ const summary = it => el('div.grid',
   figure('Waiting', number(it.waiting)),
   figure('State expires', time(it.expires)));
 
-function unblocking({ blocked, head }) {
+async function unblocking({ blocked, head }) {
+  const [{ stuck, retryRefusal } = {}] = blocked && await lookUp(tasksPath([head])) || [];
   const confirmSkip = async () => confirmed(`Skip ${head}? It cannot run again afterwards.`) ? await skip(head) && '' : '';
   return el('section', { 'data-key': head }, blocked && el('div.card.alert.is-bad',
     el('p', 'The head has failed, so no later task runs. Fix the cause and run it again, or go on without it.'),
-    el('p.quiet', 'A stuck head cannot be skipped. To go on without it, open the head, and terminate it.'),
-    el('div.row', form('Run again', async () => await retry(head) && ''), form('Skip', confirmSkip))));
+    stuck && el('p.quiet', 'A stuck head cannot be skipped. To go on without it, open the head, and terminate it.'),
+    retryRefusal && el('p.quiet', `The mesh refuses a retry: ${retryRefusal}.`),
+    hasRole('work') && el('div.row',
+      !retryRefusal && form('Run again', async () => await retry(head) && ''),
+      !stuck && form('Skip', confirmSkip))));
 }
 
-function deleting({ key: name, stateVersion }) {
+function deleting({ key: name, head, stateVersion }) {
   async function remove() {
     if (confirmed(`Delete the state of ${name}? It cannot be brought back.`)) await call('DELETE', `${keyPath(name)}/state?version=${stateVersion}`);
     return '';
   }
-  return stateVersion > 0 && hasRole('admin') && el('section', { 'data-key': stateVersion }, form('Delete the state', remove));
+  return stateVersion > 0 && !head && hasRole('admin') && el('section', { 'data-key': stateVersion }, form('Delete the state', remove));
 }
 
 function state({ state: text, stateBase64 }) {

@@ -1,6 +1,6 @@
 // The kinds of tasks and their largest tenants on the overview, from the answers of /v1/activity and /v1/tenants.
 
-import { call, team } from './api.js';
+import { call, hasRole, team } from './api.js';
 import { badge, duration, el, field, figure, fill, firstLines, form, millisOf, number, table } from './dom.js';
 
 const WIDTH = 120;
@@ -75,7 +75,7 @@ function render({ all, paused, kinds: shown, moreKinds }, prefix, agents) {
     quieter.length > 0 && el('details.quieter', el('summary', summaryOf(quieter, paused)), tableOf(quieter)),
     unlisted.length > 0 && [
       el('h2', 'Other paused kinds'),
-      table(unlisted.map(kind => ({ kind })), '', { Kind: it => it.kind, ...!team() && { Action: it => pauseButton(it.kind, true) } }),
+      table(unlisted.map(kind => ({ kind })), '', { Kind: it => it.kind, ...!team() && hasRole('admin') && { Action: it => pauseButton(it.kind, true) } }),
     ],
   ];
 }
@@ -131,7 +131,7 @@ function columns(paused, minutes, agents) {
     Completed: it => rate(it, minutes),
     'Run time': it => runTimes(it.lastHour, minutes),
     Workers: it => workers(it, agents),
-    ...!team() && { Action: it => pauseButton(it.kind, paused.includes(it.kind)) },
+    ...!team() && hasRole('admin') && { Action: it => pauseButton(it.kind, paused.includes(it.kind)) },
   };
 }
 

@@ -2,6 +2,7 @@
 //
 // A view is a function that returns elements. Its argument has `live(path, render)`, which returns an
 // element that is rendered again whenever the answer of that route changes, and `closed`, which aborts when the view is left.
+// A `render` that needs further facts returns a promise.
 
 import { identify, isScoped, pause, readEvents, useToken } from './api.js';
 import { badge, el, field, fill, form, number } from './dom.js';
@@ -13,12 +14,12 @@ import { badge, el, field, fill, form, number } from './dom.js';
  */
 const SECTIONS = {
   Work: [
-    { name: '', label: 'Overview', file: 'overview', uses: ['failures', 'kinds', 'peers', 'replication'] },
+    { name: '', label: 'Overview', file: 'overview', uses: ['alerts', 'causes', 'failures', 'kinds', 'peers', 'replication'] },
     {
       name: 'tasks', label: 'Tasks', file: 'tasks', one: 'task',
       uses: [
-        'attempts', 'bars', 'bulk', 'cancels', 'graph', 'history', 'json', 'loops', 'output', 'paging', 'repairs', 'spans', 'stream',
-        'task', 'taskapi', 'timeline', 'values', 'votes',
+        'attempts', 'bars', 'bulk', 'cancels', 'causes', 'graph', 'history', 'json', 'loops', 'output', 'paging', 'repairs', 'spans',
+        'stacks', 'stream', 'task', 'taskapi', 'timeline', 'values', 'votes',
       ],
     },
     { name: 'workers', label: 'Workers', file: 'workers', ofMesh: true },
@@ -51,6 +52,7 @@ let parts = new Map();
 let stream;
 let visit;
 let refreshTimer;
+let turns = 0;
 
 async function show() {
   // Without a group's name, #/groups is the earlier address of the replication.
@@ -137,14 +139,18 @@ async function connect() {
   }
 }
 
-function update(part, { status, body, more, after }) {
+async function update(part, { status, body, more, after }) {
+  const turn = ++turns;
+  document.body.classList.remove('stale');
   try {
-    fill(part.element, status === 200 ? part.render(body, more, after) : part.renderProblem(body.message));
+    const content = await (status === 200 ? part.render(body, more, after) : part.renderProblem(body.message));
+    if (part.shownTurn > turn) return; // a later answer was quicker
+    part.shownTurn = turn;
+    fill(part.element, content);
   } catch (failure) {
     reportError(failure); // the other parts go on
     fill(part.element, problem(`This part cannot be shown (${failure.message}). Reload the page.`));
   }
-  document.body.classList.remove('stale');
 }
 
 function askForToken() {

@@ -1,8 +1,9 @@
 // The overview: what needs attention, whether the work gets done, and the peers.
 
+import { alerts } from './alerts.js';
 import { onlyKinds, team } from './api.js';
 import { badge, el, figure, number, toneOf } from './dom.js';
-import { alerts, failures } from './failures.js';
+import { failures } from './failures.js';
 import { kinds, tenants } from './kinds.js';
 import { graph } from './peers.js';
 
@@ -14,7 +15,11 @@ export function overview({ query, live }) {
     el('h1', team() ? `Overview of ${team()}` : 'Overview'),
     live('/v1/health', health => health.status !== 'ok' &&
       el('div.card.verdict', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
-    team() ? live('/v1/overview', alerts) : live('/v1/status', verdict),
+    team() ? live('/v1/overview', alerts) : [
+      live('/v1/status', verdict),
+      live('/v1/status', alerts, () => ''),
+      live('/v1/status', status => status.warnings.map(finding('warn')), () => ''),
+    ],
     kinds(live, query.get('prefix') ?? '', unreadable('The kinds of tasks')),
     live('/v1/tenants', tenants, unreadable('The tenants')),
     live('/v1/failures', body => failures(body), unreadable('The failed tasks')),
@@ -43,15 +48,14 @@ function headline({ verdict: state, alerts: found = [] }) {
   }[state] ?? 'The mesh cannot take writes', toneOf(state));
 }
 
+const finding = tone => it =>
+  el(`div.card.alert.is-${tone}`, el('p.what', badge(it.what, tone)), el('p.remedy', 'What to do: ', it.remedy));
+
 function verdict(status) {
-  const finding = tone => it =>
-    el(`div.card.alert.is-${tone}`, el('p.what', badge(it.what, tone)), el('p.remedy', 'What to do: ', it.remedy));
   return [
     el('div.card.verdict',
       el('p.large', headline(status)),
       el('p', status.safeToStopOne ? 'It is safe to stop one peer.' : `Do not stop a peer: ${status.notSafeBecause}.`)),
     status.problems.filter(it => !status.alerts?.some(alert => alert.what === it.what)).map(finding('bad')),
-    alerts(status),
-    status.warnings.map(finding('warn')),
   ];
 }

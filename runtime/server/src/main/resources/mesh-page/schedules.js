@@ -1,6 +1,6 @@
 // The schedules, with their last runs.
 
-import { call } from './api.js';
+import { call, hasRole } from './api.js';
 import { ago, badge, el, figure, fill, form, table, time } from './dom.js';
 import { withoutNotes } from './json.js';
 import { pageLinks, withQuery } from './paging.js';
@@ -75,7 +75,7 @@ function actions({ name, paused }) {
   // The label alone changes, so that the button keeps the focus.
   const pause = form(paused ? 'Resume' : 'Pause', toggle);
   pause.ariaLabel = `Pause or resume ${name}`;
-  return el('div.actions', pause, form('Run now', async () => taskLink((await post('run')).task, 'started')));
+  return hasRole('work') && el('div.actions', pause, form('Run now', async () => taskLink((await post('run')).task, 'started')));
 }
 
 /**

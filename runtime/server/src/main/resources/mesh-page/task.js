@@ -1,16 +1,19 @@
 // The page of one task.
 
-import { call, exactJson, hasRole } from './api.js';
-import { showCall } from './calls.js';
+import { call, exactJson, hasRole, lookUp } from './api.js';
+import { EXACT, showCall } from './calls.js';
+import { firstFailureOf } from './causes.js';
 import { badge, confirmed, el, elapsed, field, fill, fineDuration, form, time } from './dom.js';
 import { followRelatives, graph } from './graph.js';
 import { history } from './history.js';
 import { formatted } from './json.js';
 import { error, output, result, terminal } from './output.js';
 import { repairButton, supplyForm } from './repairs.js';
+import { frames } from './stacks.js';
 import { followStream } from './stream.js';
 import {
-  attemptOf, cancel, holderOf, isOpen, keyLink, listAddress, retry, signal, stateWord, tagLinks, taskLink, taskPath,
+  attemptOf, cancel, holderOf, isOpen, keyLink, listAddress, retry, retryRefusalOf, signal, stateWord, stepOf, tagLinks, taskLink, taskPath,
+  withPlaceAtKey,
 } from './taskapi.js';
 import { followTimeline } from './timeline.js';
 import { unreadSignals } from './unread.js';
@@ -22,6 +25,7 @@ export function task({ id, query, live, closed }) {
   const votes = el('section');
   const stream = el('section.stream');
   const values = el('div');
+  const causes = el('div.causes');
   const links = el('div');
   const events = el('section');
   const facts = el('div');
@@ -45,16 +49,18 @@ export function task({ id, query, live, closed }) {
     relatives = found;
     showRelated();
   });
-  function show(it) {
+  async function show(it) {
     latest = it;
     onChange(it);
     showRelated();
+    fill(causes, failures(it));
     fill(values, contents(it));
     followers ??= [followVotes(votes, () => latest, closed), followStream(stream, () => latest, closed)];
-    return hasRole('work') && actions(it);
+    return hasRole('work') && actions(await withPlaceAtKey(it, lookUp));
   }
   function showProblem(message) {
     latest = undefined;
+    fill(causes);
     fill(values);
     showRelated();
     return el('p.card', badge(message, 'bad'));
@@ -62,6 +68,7 @@ export function task({ id, query, live, closed }) {
   return el('div.task',
     el('h1', `Task ${id}`),
     facts,
+    causes,
     live(taskPath(id), show, showProblem),
     votes,
     stream,
@@ -74,15 +81,15 @@ export function task({ id, query, live, closed }) {
 const fact = (label, value) => value && el('div', el('dt.quiet.small', label), el('dd', value));
 
 function summary(it, peers) {
-  const realTask = it.steps?.find(step => step.name === 'call:')?.preview;
-  const skipped = it.steps?.find(step => step.name === 'terminated:')?.preview;
+  const realTask = stepOf(it, 'call:')?.preview;
+  const skipped = stepOf(it, 'terminated:')?.preview;
   return el('div.card',
     el('p.large', badge(stateWord(it))),
     it.why && el('p', el('strong', 'Why it waits: '), output(it.why)),
     it.stopping && el('p', 'It ends when its work has stopped and is undone.'),
     it.stuck && el('p', 'Its work is neither finished nor undone. Fix the cause and run it again, supply an outcome, or terminate it.'),
     skipped && el('p', el('strong', 'Terminated, and not undone: '), skipped.split(' ').map(showCall).join(', ')),
-    it.permanent && !it.stuck && el('p', 'Its handler has said that a retry cannot help.'),
+    it.permanent && !it.stuck && !it.retryRefusal && el('p', 'Its handler has said that a retry cannot help.'),
     it.retryRefusal && el('p', el('strong', 'The mesh refuses a retry: '), output(it.retryRefusal)),
     it.progress && el('p', el('strong', 'Progress: '), output(it.progress)),
     el('dl.facts',
@@ -127,19 +134,22 @@ function actions(it) {
     if (!confirmed(`Cancel ${it.id}? It cannot run again afterwards.`)) return '';
     return await cancel(it.id) ? '' : 'The task has nothing to clean up.';
   };
-  const has = name => it.steps?.some(step => step.name === name);
+  const has = name => Boolean(stepOf(it, name));
   const isProxy = has('call:');
   const hasUndone = has('unwind:') || (has('cancelled:') && !it.stuck);
+  const isTerminated = has('terminated:');
+  const mayRetry = it.status === 'failed' && !retryRefusalOf(it) && !it.payloadDropped;
+  const mayCleanUp = it.status === 'failed' && it.steps?.length > 0 && !it.payloadDropped && !(it.hasPassedKey && has(EXACT));
   return el('div.row.spread',
     isOpen(it) && !it.stopping && form('Cancel', async () => confirmed(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
     isOpen(it) && it.kind !== VOTE_KIND && !isProxy && form('Send signal', send,
       field('Signal', { name: 'name', value: it.awaitedSignals?.[0], required: true }),
       field('Value', { name: 'value', placeholder: 'text or JSON' })),
-    it.status === 'failed' && it.steps?.length > 0 && !hasUndone && !isProxy && form('Cancel and clean up', undo),
-    it.status === 'failed' && !it.retryRefusal && form('Run again', async () => await retry(it.id) && ''),
-    it.stuck && supplyForm(it.id),
-    (isOpen(it) || it.stuck) && !isProxy && repairButton('Terminate…', it.id, 'terminate'),
-    !isOpen(it) && !it.stuck && repairButton('Delete…', it.id, 'delete'));
+    mayCleanUp && !hasUndone && !isProxy && form('Cancel and clean up', undo),
+    mayRetry && form('Run again', async () => await retry(it.id) && ''),
+    it.stuck && mayRetry && supplyForm(it.id),
+    (isOpen(it) || it.stuck) && !isProxy && !isTerminated && repairButton('Terminate…', it.id, 'terminate'),
+    !isOpen(it) && !it.stuck && !it.blocksKey && repairButton('Delete…', it.id, 'delete'));
 }
 
 /** A long text scrolls in its box, so the keyboard must reach the box. */
@@ -147,10 +157,21 @@ const block = (title, content) =>
   el('section', content && [el('h2', title), el('div.card.text', { tabindex: content.localName !== 'form' && 0 }, content)]);
 const verbatim = text => text && el('pre', text);
 
+/** Shows the failures in the order in which they happened. */
+function failures(it) {
+  const first = firstFailureOf(it);
+  const message = !it.supersededBy && it.error;
+  const stack = first ? first.laterStack : it.stack;
+  const fields = Object.keys(it.failure?.fields ?? {}).length > 0 && JSON.stringify(it.failure.fields);
+  const title = it.stuck ? 'Why it is stuck' : it.status === 'failed' ? 'Error' : 'Error of an earlier attempt';
+  return [
+    block('First failure', first && [error(first.message), frames(first.stack)]),
+    block(message ? title : 'Latest exception', (message || stack) && [message && error(message), frames(stack)]),
+    block(`Exception ${it.failure?.type}`, fields && formatted(fields)),
+  ];
+}
+
 const contents = it => [
-  block(it.status === 'failed' ? 'Error' : 'Error of an earlier attempt', it.error && !it.supersededBy && error(it.error)),
-  block(`Exception ${it.failure?.type}`, it.failure && formatted(JSON.stringify(it.failure.fields))),
-  block('Latest exception', verbatim(it.stack)),
   block('Warnings', verbatim(it.warnings?.join('\n'))),
   unreadSignals(it),
   block('Payload', it.payloadDropped
@@ -159,7 +180,7 @@ const contents = it => [
   block('Payload, in Base64', verbatim(it.payloadBase64)),
   block('Result', it.result && (download(it.id, 'result', it.result) ?? result(it.result, it.kind))),
   block('Result, in Base64', verbatim(it.resultBase64)),
-  block('Published state', formatted(exactJson(it, 'state') ?? it.steps?.find(step => step.name === 'state:')?.preview)),
+  block('Published state', formatted(exactJson(it, 'state') ?? stepOf(it, 'state:')?.preview)),
 ];
 
 const handler = ({ output: text, stack }) => [

@@ -13,6 +13,8 @@ const search = filter => new URLSearchParams(Object.entries(filter)
 export const isOfAnyOwner = ({ kind, withoutChildren }) => Boolean(team() && kind?.startsWith(`${team()}.`) && !withoutChildren);
 export const listPath = filter => `/v1/tasks?${search({ ...filter, anyOwner: isOfAnyOwner(filter) })}`;
 export const taskPath = id => `/v1/tasks/${encodeURIComponent(id)}`;
+export const tasksPath = ids => `/v1/tasks?${search({ ids: ids.join() })}`;
+export const keyPath = key => `/v1/serial-keys/${encodeURIComponent(key)}`;
 export const listAddress = filter => `#/tasks?${search(filter)}`;
 export const taskAddress = id => `#/tasks/${id}`;
 export const taskLink = (id, label = id) => el('a', { href: taskAddress(id) }, label);
@@ -46,11 +48,26 @@ export function stateWord({ status, attempt, stopping, stuck }) {
 export const holderOf = (name, peers) => `${peers.includes(name) ? 'peer' : 'worker'} ${name}`;
 
 export const isOpen = task => OPEN.includes(task.status);
+export const stepOf = (task, name) => task.steps?.find(it => it.name === name);
 export const list = filter => call('GET', listPath(filter));
 export const describe = id => call('GET', taskPath(id));
 export const cancel = id => call('DELETE', taskPath(id)).then(it => it.status === 'cancelled' || isOpen(it));
 export const retry = async id => Boolean(await call('POST', `${taskPath(id)}/retry`));
 export const skip = async id => Boolean(await call('POST', `${taskPath(id)}/skip`));
+
+/**
+ * Adds to a failed task whether it `blocksKey`, or `hasPassedKey` on. The task has neither if it has no key, or if
+ * `lookUp` has no answer.
+ */
+export async function withPlaceAtKey(task, lookUp) {
+  const key = task.status === 'failed' && task.serialKey && await lookUp(keyPath(task.serialKey));
+  return key ? { ...task, blocksKey: key.head === task.id, hasPassedKey: key.head !== task.id && task.attempt > 0 } : task;
+}
+
+/** Returns why the mesh would refuse to retry a task from {@link withPlaceAtKey}; nothing if it would not. */
+export function retryRefusalOf({ id, serialKey, retryRefusal, hasPassedKey }) {
+  return retryRefusal ?? (hasPassedKey ? `task '${id}' has passed the key '${serialKey}' on, and cannot run out of order` : undefined);
+}
 
 /** Reads the whole history of a task. */
 export async function entriesOf(id) {

@@ -1,6 +1,6 @@
 // The list of tasks. Its filter and its page are in the address.
 
-import { call, exactJson, team } from './api.js';
+import { call, exactJson, hasRole, team } from './api.js';
 import { forFilter, forSelection } from './bulk.js';
 import { ago, badge, el, field, fill, form, number, preview, table, time } from './dom.js';
 import { headline } from './output.js';
@@ -28,21 +28,25 @@ export function tasks({ query, live }) {
     tabs(filter, live),
     filters(filter),
     tagsAndSwitches(filter),
-    el('div.row.actions', rows.actions, forFilter(filter)),
+    hasRole('work') && el('div.row.actions', rows.actions, forFilter(filter)),
     rows.element,
     live(listPath({ ...filter, newestFirst: !isOrderedById(filter), after, limit: PAGE }), rows.update),
-    el('h2', 'Submit a task'),
-    form('Submit', async values => location.assign(taskAddress((await call('POST', '/v1/tasks', values)).id)),
-      field('Kind', { name: 'kind', value: 'echo', required: true }),
-      field('Payload', { name: 'payload' })),
+    hasRole('work') && submitForm(),
   ];
 }
+
+const submitForm = () => [
+  el('h2', 'Submit a task'),
+  form('Submit', async values => location.assign(taskAddress((await call('POST', '/v1/tasks', values)).id)),
+    field('Kind', { name: 'kind', value: 'echo', required: true }),
+    field('Payload', { name: 'payload' })),
+];
 
 function stuckTasks(after, live) {
   const rows = selectableRows({ stuck: true }, after);
   return [
     el('h1', 'Stuck tasks'),
-    el('div.row.actions', rows.actions),
+    hasRole('work') && el('div.row.actions', rows.actions),
     rows.element,
     live(listPath({ stuck: true, after, limit: PAGE }), rows.update),
   ];

@@ -8,8 +8,8 @@ import { isOpen } from './taskapi.js';
 export function unreadSignals(task) {
   const { id, unread = [], unreadCount = 0, unreadDropped = 0 } = task;
   const mayRepair = hasRole('admin') && (isOpen(task) || task.status === 'failed');
-  const repairs = ({ entry }) => el('div.actions',
-    repairButton('Deliver again…', id, 'redeliver', entry),
+  const repairs = ({ entry, reason }) => el('div.actions',
+    (task.status === 'queued' || task.status === 'failed' && reason !== undefined) && repairButton('Deliver again…', id, 'redeliver', entry),
     repairButton('Drop…', id, 'dropSignal', entry));
   return el('section', unreadCount + unreadDropped > 0 && [
     el('h2', 'Unread signals'),

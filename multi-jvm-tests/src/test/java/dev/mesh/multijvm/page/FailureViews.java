@@ -32,6 +32,7 @@ final class FailureViews extends Views {
         "to see an input: mesh task ",
         "The handler says that a retry cannot help.",
         "Failures by error",
+        "Run again",
         "<b>no template</b> at /srv/");
 
     isMended = true;

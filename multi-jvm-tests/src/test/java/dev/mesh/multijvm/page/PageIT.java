@@ -105,6 +105,11 @@ class PageIT {
   }
 
   @Test
+  void causes() throws Exception {
+    check(new CauseViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
   void keys() throws Exception {
     check(new KeyViews(browser, shared.mesh().orElseThrow(), shared.url()));
   }
@@ -202,8 +207,8 @@ class PageIT {
       browser.awaitText("needs a valid token");
       browser.enter("token", token);
       browser.awaitText("No task matches");
-      browser.enter("payload", "forbidden");
-      browser.awaitText("role");
+      assertFalse(browser.text().contains("Submit a task"));
+      assertFalse(browser.text().contains("Cancel all"));
       MeshClient reader =
           new MeshClient(
               List.of(URI.create(node.url())),

@@ -70,7 +70,7 @@ final class StuckViews extends Views {
   private void openStuck(String id) {
     mesh.workflows().start(RENT.task(null).id(id));
     browser.open(page + "tasks/" + id);
-    browser.awaitText(id, "neither finished nor undone");
+    browser.awaitText(id, "neither finished nor undone", "Terminate…");
   }
 
   private void assertLacks(String words) {

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
@@ -32,6 +33,7 @@ public final class FakeMemory implements Memory {
   private final String namespace;
   private final TreeMap<String, KeyValue> entries = new TreeMap<>();
   private long revision;
+  private volatile Optional<CountDownLatch> heldReads = Optional.empty();
   private Optional<MemoryException> refusal = Optional.empty();
 
   public FakeMemory(String namespace) {
@@ -64,8 +66,18 @@ public final class FakeMemory implements Memory {
         });
   }
 
+  /** Makes reads of keys never complete. Returns a latch that opens when so many have started. */
+  public CountDownLatch holdReads(int count) {
+    heldReads = Optional.of(new CountDownLatch(count));
+    return heldReads.orElseThrow();
+  }
+
   @Override
   public CompletionStage<Optional<KeyValue>> get(String key, Consistency consistency) {
+    if (heldReads.isPresent()) {
+      heldReads.get().countDown();
+      return new CompletableFuture<>();
+    }
     return done(() -> Optional.ofNullable(entries.get(key)));
   }
 

@@ -3,13 +3,17 @@ package dev.mesh.http.body;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.JsonFields;
 import java.io.ByteArrayOutputStream;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Writes server-sent events: a name, an optional id, and JSON as data. */
 public final class ServerSentEvents {
+  public static final String TYPE = "text/event-stream";
+
   private static final byte[] EMPTY_COMMENT = ":\n\n".getBytes(UTF_8);
   private static final byte[] END_OF_EVENT = "\n\n".getBytes(UTF_8);
 
@@ -24,12 +28,17 @@ public final class ServerSentEvents {
    */
   public static Response response(Response.Producer producer) {
     return Response.stream(
-        "text/event-stream",
+        TYPE,
         out -> {
           out.keepAliveWith(EMPTY_COMMENT);
           out.reportFailureAs(problem -> event("error", Optional.empty(), problem.json()));
           producer.start(out);
         });
+  }
+
+  /** Returns a stream without events, after which an {@code EventSource} connects again. */
+  public static Response reconnectAfter(Duration pause) {
+    return Response.of(200, TYPE, Bytes.utf8("retry: " + pause.toMillis() + "\n\n"));
   }
 
   /** Returns a stage that completes when the stream may send more events. */

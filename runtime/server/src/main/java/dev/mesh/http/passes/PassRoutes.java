@@ -33,7 +33,7 @@ import java.util.function.BiFunction;
  * certificate, and so any origin may read their answers.
  */
 public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
-  static final String PATH = "/v1/passes/";
+  public static final String PATH = "/v1/passes/";
 
   private static final String TEMPLATE = PATH + "{pass}";
   private static final int PASS_ID_CHARS = 16;
@@ -41,8 +41,6 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
 
   /** A body up to this size passes even if the server's memory for requests is used up. */
   private static final int SMALL_BODY_BYTES = 4 * 1024;
-
-  private static final Bytes RECONNECT = Bytes.utf8("retry: 1000\n\n");
 
   /** The answer to a signal. {@code reply} is present if the caller has waited for it. */
   private record Sent(boolean sent, Optional<Bytes> reply) {}
@@ -144,11 +142,8 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     }
   }
 
-  /** An {@code EventSource} gives up at any error status, and comes back after an empty stream. */
   private static Response refuse(Call call, Problem problem) {
-    if (accepts(call, "text/event-stream") && problem.retryAfterSeconds().isPresent()) {
-      return Response.of(200, "text/event-stream", RECONNECT);
-    } else if (!accepts(call, "text/html")) {
+    if (!accepts(call, "text/html")) {
       throw problem;
     }
     call.audit().ended(JsonResponses.reported(problem));

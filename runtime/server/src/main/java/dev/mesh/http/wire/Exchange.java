@@ -3,6 +3,7 @@ package dev.mesh.http.wire;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.persistence.Errors;
 import dev.mesh.protocols.Bytes;
 import io.netty.buffer.ByteBuf;
@@ -180,10 +181,19 @@ public final class Exchange {
             stream.fail(failure);
           } else if (!hasResponse) {
             failureListener.accept(failure);
-            respond(JsonResponses.problem(failure));
+            respond(answerTo(failure));
             abandoned.complete(null);
           }
         });
+  }
+
+  private Response answerTo(Throwable failure) {
+    Optional<Integer> pause = Problem.of(failure).retryAfterSeconds();
+    if (pause.isEmpty() || !connection.service.isEventSource().test(this)) {
+      return JsonResponses.problem(failure);
+    }
+    allowAnyOrigin(); // no route may have seen the request, and this answer reveals nothing
+    return ServerSentEvents.reconnectAfter(Duration.ofSeconds(pause.get()));
   }
 
   /** Sets the listener for a failure that takes the place of the response. */

@@ -63,6 +63,7 @@ public final class Listener {
    * @param tls creates the TLS engine of a connection; empty for plain HTTP
    * @param handler answers a request; it runs on an event loop, and must not block
    * @param isProbe says which requests are answered even at the limit of connections
+   * @param isEventSource says which requests get an empty stream in place of a temporary error
    * @throws IOException if the address cannot be bound
    */
   public Listener(
@@ -70,9 +71,9 @@ public final class Listener {
       Optional<Supplier<SSLEngine>> tls,
       Limits limits,
       Function<Exchange, CompletionStage<Response>> handler,
-      Predicate<Exchange> isProbe)
+      Predicate<Exchange> isProbe, Predicate<Exchange> isEventSource)
       throws IOException {
-    this.service = Service.of(handler, isProbe, limits);
+    this.service = Service.of(handler, isProbe, isEventSource, limits);
     this.tls = tls;
     int threads = Runtime.getRuntime().availableProcessors() / PROCESSORS_PER_THREAD;
     this.loops =

@@ -51,6 +51,7 @@ public final class ConnectionFuzzer {
               return answer(exchange);
             },
             exchange -> false,
+            exchange -> false,
             LIMITS);
     EmbeddedChannel channel = new EmbeddedChannel();
     var unused = new Connection(channel, service, Optional.empty());

@@ -238,6 +238,34 @@ class ExactRunsTest extends KitFixture {
     assertContains("ExactRunsTest.decline(", kit.view("t").stack().orElseThrow());
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void theStackKeepsTheFirstFailureThroughTheRunsOfItsUndo(int failingTries) {
+    AtomicInteger tries = new AtomicInteger();
+    Step<Void> release =
+        Step.of(
+                "release",
+                () -> {
+                  if (tries.incrementAndGet() <= failingTries) {
+                    throw new IOException("closed");
+                  }
+                })
+            .retries(2);
+    start(
+        EXACT.retries(0),
+        (it, steps) -> {
+          steps.step(Step.of("reserve", () -> {}).undo(was -> steps.step(release)));
+          return steps.step("pay", String.class, ExactRunsTest::decline);
+        });
+
+    error("t");
+    String[] stacks = kit.view("t").stack().orElseThrow().split("\nFirst failure:\n", -1);
+    boolean isStuck = failingTries == 3;
+    assertEquals(isStuck ? 2 : 1, stacks.length);
+    assertEquals(isStuck, stacks[0].startsWith("java.io.IOException: closed"));
+    assertContains("ExactRunsTest.decline(", stacks[stacks.length - 1]);
+  }
+
   @Test
   void anExceptionWithoutAUsableCopyKeepsItsMessage() {
     start(

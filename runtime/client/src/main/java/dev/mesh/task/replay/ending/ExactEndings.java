@@ -108,6 +108,7 @@ public final class ExactEndings implements Endings {
     String error = parts.report().errorOf(thrown);
     parts.report().keepStack(thrown);
     parts.report().tally(thrown, error);
+    parts.report().beginEnding(thrown);
     settleAndUndo(Reason.ofFailure(error));
     return storedReason().isPresent()
         ? parts.report().ofUnwound(thrown, error)
@@ -132,6 +133,8 @@ public final class ExactEndings implements Endings {
           .end()
           .wrongVersion(
               "the handler has returned in an earlier run, but does not return now; let older tasks take their old way, and retry this task");
+    } else if (reason.isFailure()) {
+      parts.report().beginEnding(thrown);
     }
     settleAndUndo(reason);
     if (reason.equals(Reason.CANCEL)) {

@@ -184,6 +184,7 @@ public final class RunReport {
 
   public RunOutput ofUnwound(Throwable failure, String error) {
     verdict = Verdict.UNWOUND;
+    log.endUndos();
     return logged(
         report(Outcome.PERMANENT_FAILURE, Bytes.utf8(error), Optional.of(failure)),
         Optional.of(failure));
@@ -259,6 +260,11 @@ public final class RunReport {
   /** Returns whether a failure is permanent, or would come again in each retry. */
   public boolean failsForGood(Throwable failure) {
     return !isWrongVersion(failure) && (isPermanent(failure) || holdsForGood(failure));
+  }
+
+  /** Keeps the stack of a failure behind the stacks of its undos. */
+  void beginEnding(Throwable failure) {
+    log.beginEnding(failures.originalOf(failure));
   }
 
   /** Keeps the stack of a failure whose ending may take further runs. */

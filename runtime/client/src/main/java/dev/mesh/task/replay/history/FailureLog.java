@@ -12,14 +12,15 @@ import java.util.function.Supplier;
 
 /**
  * Tells the developer of a run's failures: in the worker's log, and with the stack on the task.
- * Used by one thread at a time.
+ * While a failure is being undone, its stack stays behind that of an undo. Used by one thread at a time.
  */
 public final class FailureLog {
   private final RunHost host;
   private final Supplier<HandlerRules> rules;
   private final RunHistory history;
   private final UnsentRequests unsent;
-  private boolean hasNoted;
+  private Optional<String> noted = Optional.empty();
+  private Optional<Throwable> undone = Optional.empty();
 
   public FailureLog(
       RunHost host, RunHistory history, UnsentRequests unsent, Supplier<HandlerRules> rules) {
@@ -49,8 +50,22 @@ public final class FailureLog {
   }
 
   public boolean hasStack() {
-    return hasNoted
-        || history.find(EntryKind.STACK).filter(it -> !it.value().isEmpty()).isPresent();
+    return noted.isPresent() || !stack().isEmpty();
+  }
+
+  private String stack() {
+    return noted.or(() -> history.find(EntryKind.STACK).map(it -> it.value().asUtf8())).orElse("");
+  }
+
+  /** Says that an ending for this failure begins, or goes on. */
+  public void beginEnding(Throwable failure) {
+    undone = Optional.of(failure);
+  }
+
+  /** Says that all is undone, so that the task shows only its first failure again. */
+  public void endUndos() {
+    undone = Optional.empty();
+    StackText.firstFailureIn(stack()).ifPresent(this::send);
   }
 
   /** Lets the next report replace the task's stack, or remove it. */
@@ -59,9 +74,27 @@ public final class FailureLog {
     if (host.isForApplication()
         && Behaviour.STACKS.isAt(host.level())
         && (failure.isPresent() || hasStack())) {
-      hasNoted = true;
-      String stack = failure.map(it -> StackText.of(it, EntryKind.STACK.maxNoteBytes())).orElse("");
-      unsent.addRider(UnsentRequests.store(EntryKind.STACK.entry(), Bytes.utf8(stack)));
+      send(failure.map(this::textOf).orElse(""));
     }
+  }
+
+  private String textOf(Throwable failure) {
+    int maxBytes = EntryKind.STACK.maxNoteBytes();
+    return undone
+        .filter(any -> history.has(EntryKind.UNWIND.entry()))
+        .flatMap(this::stackOf)
+        .map(first -> StackText.ofUndo(failure, first, maxBytes))
+        .orElseGet(() -> StackText.of(failure, maxBytes));
+  }
+
+  /** An older worker may have replaced the stack of the first failure with that of an undo. */
+  private Optional<String> stackOf(Throwable first) {
+    return StackText.firstFailureIn(stack())
+        .or(() -> Optional.of(stack()).filter(it -> StackText.isOf(first, it)));
+  }
+
+  private void send(String stack) {
+    noted = Optional.of(stack);
+    unsent.addRider(UnsentRequests.store(EntryKind.STACK.entry(), Bytes.utf8(stack)));
   }
 }
