@@ -42,7 +42,8 @@ final class CauseViews extends Views {
               steps.step(Step.of("reserve", () -> {}).undo(was -> steps.step(release)));
               return steps.step("charge", String.class, CauseViews::chargeCard);
             });
-    List.of("shelf-1", "shelf-2").forEach(key -> mesh.workflows().start(ORDER.task(true).key(key).id("a")));
+    List.of("shelf-1", "shelf-2")
+        .forEach(key -> mesh.workflows().start(ORDER.task(true).key(key).id("a")));
     showsTheFirstFailureFirst();
     groupsTheAlerts();
     offersNoRetryOfAnUndoneSaga();
@@ -69,8 +70,14 @@ final class CauseViews extends Views {
   private void showsTheFirstFailureFirst() throws IOException {
     look("tasks/shelf-1~a", "stuck-saga", "Why it is stuck", "Timeline");
     assertInOrder(
-        "First failure", "the card is declined", "CauseViews.chargeCard(", "frames of the library",
-        "Why it is stuck", "the depot is closed", "CauseViews.releaseStock(", "Timeline");
+        "First failure",
+        "the card is declined",
+        "CauseViews.chargeCard(",
+        "frames of the library",
+        "Why it is stuck",
+        "the depot is closed",
+        "CauseViews.releaseStock(",
+        "Timeline");
     assertFalse(browser.text().contains("dev.mesh.task.replay"), browser::text);
     browser.run("document.querySelector('.frames summary').click()");
     browser.awaitText("dev.mesh.task.replay");
@@ -102,7 +109,8 @@ final class CauseViews extends Views {
     browser.open(page + "keys/shelf-1");
     assertButtons("Run again", ".task", "cannot be skipped");
 
-    mesh.tasks().handle("count-till", task -> CompletableFuture.failedStage(new IOException("jammed")));
+    mesh.tasks()
+        .handle("count-till", task -> CompletableFuture.failedStage(new IOException("jammed")));
     join(mesh.tasks().enqueue(Task.of("count-till").key("till").id("a").retries(0)));
     browser.open(page + "tasks/till~a");
     assertButtons("Run again", ".task", "failed");
@@ -156,7 +164,8 @@ final class CauseViews extends Views {
         alerts({ alerts: [
           { type: 'failures', subject: 'pay', what: 'failed', remedy: 'retry' },
           { type: 'eclipse', subject: 'pay', what: 'dark', remedy: 'wait' }] })""";
-    assertTrue(shown("alerts", alerts).matches("(?s).*failed.*dark\\s+What to do: wait"), browser::text);
+    assertTrue(
+        shown("alerts", alerts).matches("(?s).*failed.*dark\\s+What to do: wait"), browser::text);
   }
 
   /** Draws what a function of the page returns, and returns its visible text. */
@@ -183,6 +192,7 @@ final class CauseViews extends Views {
     browser.awaitText(text);
     await()
         .pollInSameThread()
-        .untilAsserted(() -> assertEquals(labels, browser.evaluate(BUTTONS.formatted(selector, text))));
+        .untilAsserted(
+            () -> assertEquals(labels, browser.evaluate(BUTTONS.formatted(selector, text))));
   }
 }

@@ -61,7 +61,10 @@ final class ClusterViews extends Views {
   /** The page follows the stream in its own way, and an application's page by an EventSource. */
   private void streamsOutliveTheLossOfTheMajority() throws IOException {
     client.submit(TestClient.task("talk", "talk", ""));
-    long token = post("/v1/work", "{'worker':'w','task':'talk','wait':'30s','lease':'10m'}").at("/0/token").asLong();
+    long token =
+        post("/v1/work", "{'worker':'w','task':'talk','wait':'30s','lease':'10m'}")
+            .at("/0/token")
+            .asLong();
     browser.run(FOLLOW.formatted("pass", post("/v1/tasks/talk/passes", "{}").get("path").asText()));
     browser.run(FOLLOW.formatted("route", "/v1/tasks/talk/stream"));
     emit(token, 1);
@@ -74,7 +77,9 @@ final class ClusterViews extends Views {
       await(name + " has asked again without a majority")
           .atMost(TestPeer.TIMEOUT)
           .pollInSameThread()
-          .until(() -> browser.evaluate("return window.%sBreaks >= 2".formatted(name)), "true"::equals);
+          .until(
+              () -> browser.evaluate("return window.%sBreaks >= 2".formatted(name)),
+              "true"::equals);
     }
 
     cluster.restart(1);

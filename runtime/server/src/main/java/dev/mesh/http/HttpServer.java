@@ -72,7 +72,9 @@ public final class HttpServer {
     try {
       var address = new InetSocketAddress(InetAddress.getByName(settings.host()), settings.port());
       var tls = settings.keys().<Supplier<SSLEngine>>map(keys -> () -> newEngine(keys));
-      Listener listener = new Listener(address, tls, limits, routes::answer, MeshRoutes::isProbe, EventSources::hasSent);
+      Listener listener =
+          new Listener(
+              address, tls, limits, routes::answer, MeshRoutes::isProbe, EventSources::hasSent);
       listener.releaseLongReadsWhile(mesh::isCutOff);
       return new HttpServer(settings, listener, cleanUp);
     } catch (IOException e) {

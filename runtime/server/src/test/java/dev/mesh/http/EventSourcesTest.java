@@ -16,7 +16,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A temporary problem lets an {@code EventSource} come back, and stays an error for programs. */
 class EventSourcesTest extends RouteTest {
   private static final String EVENTS = "Accept: text/event-stream";
-  private static final String[] BROWSER = {EVENTS, "User-Agent: Mozilla/5.0 (X11)", "Cache-Control: no-cache"};
+  private static final String[] BROWSER = {
+    EVENTS, "User-Agent: Mozilla/5.0 (X11)", "Cache-Control: no-cache"
+  };
   private static final String WATCH = "GET /v1/memory/flags?watch=true";
   private static final String PASS = "GET /v1/passes/a";
   private static final int CONNECTIONS = 8;

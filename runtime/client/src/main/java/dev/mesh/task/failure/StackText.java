@@ -39,11 +39,14 @@ public final class StackText {
     return text.toString().stripTrailing();
   }
 
-  /** Writes the failure of an undo, and then the first failure, which gets up to half of the bytes. */
+  /**
+   * Writes the failure of an undo, and then the first failure, which gets up to half of the bytes.
+   */
   public static String ofUndo(Throwable failure, String first, int maxBytes) {
     String kept = first;
     for (int frames = MAX_FIRST_FRAMES; frames > 0 && bytesOf(kept) > maxBytes / 2; frames /= 2) {
-      kept = first.replaceAll("((?:\n\tat .*){" + frames + "})(?:\n\t(?:at |\\.{3}).*)+", "$1\n\t...");
+      kept =
+          first.replaceAll("((?:\n\tat .*){" + frames + "})(?:\n\t(?:at |\\.{3}).*)+", "$1\n\t...");
     }
     String end = FIRST_FAILURE + cut(kept, maxBytes / 2);
     return of(failure, maxBytes - bytesOf(end)) + end;
@@ -56,7 +59,9 @@ public final class StackText {
         .map(it -> stack.substring(it + FIRST_FAILURE.length()));
   }
 
-  /** Returns whether a text begins with the class of a failure, and with the start of its message. */
+  /**
+   * Returns whether a text begins with the class of a failure, and with the start of its message.
+   */
   public static boolean isOf(Throwable failure, String stack) {
     String head = headOf(failure);
     return stack.startsWith(head.substring(0, Math.min(head.length(), COMPARED_CHARS)).strip());
@@ -68,8 +73,7 @@ public final class StackText {
   }
 
   private static String partOf(String prefix, Throwable failure, int maxBytes) {
-    StringBuilder part =
-        new StringBuilder(cut(prefix + headOf(failure), maxBytes / 2));
+    StringBuilder part = new StringBuilder(cut(prefix + headOf(failure), maxBytes / 2));
     int left = maxBytes - bytesOf(part.append('\n').toString()) - CUT.length();
     for (StackTraceElement frame : failure.getStackTrace()) {
       String line = "\tat " + frame + "\n";

@@ -71,7 +71,8 @@ public final class Listener {
       Optional<Supplier<SSLEngine>> tls,
       Limits limits,
       Function<Exchange, CompletionStage<Response>> handler,
-      Predicate<Exchange> isProbe, Predicate<Exchange> isEventSource)
+      Predicate<Exchange> isProbe,
+      Predicate<Exchange> isEventSource)
       throws IOException {
     this.service = Service.of(handler, isProbe, isEventSource, limits);
     this.tls = tls;

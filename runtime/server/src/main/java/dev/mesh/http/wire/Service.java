@@ -28,6 +28,11 @@ record Service(
       Predicate<Exchange> isEventSource,
       Limits limits) {
     return new Service(
-        handler, isProbe, isEventSource, limits, new Quota(limits.memoryBytes()), new Quota(limits.streams()));
+        handler,
+        isProbe,
+        isEventSource,
+        limits,
+        new Quota(limits.memoryBytes()),
+        new Quota(limits.streams()));
   }
 }

@@ -42,7 +42,12 @@ class ListenerTest {
       var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
       listener =
           new Listener(
-              address, Optional.empty(), limits, this::answer, it -> it.target().equals("/probe"), it -> false);
+              address,
+              Optional.empty(),
+              limits,
+              this::answer,
+              it -> it.target().equals("/probe"),
+              it -> false);
     }
     clients.add(new RawClient(listener.address().getPort()));
     return clients.get(clients.size() - 1);

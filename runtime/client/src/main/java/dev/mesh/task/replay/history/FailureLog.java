@@ -12,7 +12,8 @@ import java.util.function.Supplier;
 
 /**
  * Tells the developer of a run's failures: in the worker's log, and with the stack on the task.
- * While a failure is being undone, its stack stays behind that of an undo. Used by one thread at a time.
+ * While a failure is being undone, its stack stays behind that of an undo. Used by one thread at a
+ * time.
  */
 public final class FailureLog {
   private final RunHost host;
