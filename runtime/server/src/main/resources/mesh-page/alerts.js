@@ -11,6 +11,7 @@ const SHOWN = 3;
 
 const waiting = { label: 'Show the waiting tasks', href: kind => listAddress({ status: 'queued', kind }), about: kind => `Waiting tasks of kind ${kind}` };
 const ofTask = { label: 'Show the task', href: taskAddress, about: id => `Task ${id}` };
+const ended = { label: 'Show the kept tasks', href: kind => listAddress({ status: 'completed', kind }), about: kind => `Ended tasks of kind ${kind}` };
 const failedOf = kind => kind && `Failed tasks of kind ${kind}`;
 const likeTask = (subject, task) => failedOf(task?.kind);
 
@@ -26,6 +27,8 @@ const TYPES = {
   'blocked-key': { tone: 'bad', topic: 'blocked keys', label: 'Show the key', href: keyAddress, about: likeTask },
   'waiting-for-fix': { tone: 'warn', topic: 'tasks that wait for a fix', ...waiting },
   'key-space': { tone: 'warn', topic: 'the space of keys', label: 'Show the keys', href: () => '#/keys?largestFirst=true' },
+  'deleted-early': { tone: 'warn', topic: 'tasks that were deleted early', ...ended },
+  'retention-at-risk': { tone: 'warn', topic: 'the space for retentions', ...ended },
   'long-history': { tone: 'warn', topic: 'long histories', ...ofTask },
   'slow-stop': { tone: 'warn', topic: 'slow stops', ...ofTask },
   'failing-worker': { tone: 'warn', topic: 'failing workers', label: 'Show the workers', href: () => '#/workers' },
