@@ -7,10 +7,12 @@ import contextlib
 import socketserver
 import threading
 import unittest
+import uuid
 from typing import Any
 
 import mesh
-from test_client import done, following
+from test_client import URL, done, following, listed
+from timing import PATIENCE
 
 CHUNKED = b"HTTP/1.1 200 OK\r\ntransfer-ENCODING: chunked\r\n\r\n"
 
@@ -19,8 +21,17 @@ def answer(status: int, body: bytes) -> bytes:
     return b"HTTP/1.1 %d X\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (status, len(body), body)
 
 
-def events(*listed: str) -> bytes:
-    return answer(200, "".join("event: %s\ndata: {%s}\n\n" % tuple(it.split(" ", 1)) for it in listed).encode())
+def events(*parts: str) -> bytes:
+    return answer(200, "".join("event: %s\ndata: {%s}\n\n" % tuple(it.split(" ", 1)) for it in parts).encode())
+
+
+def marked(whole: bytes) -> bytes:
+    return whole.replace(b"\r\n", b"\r\nMesh-Stale: true\r\n", 1)
+
+
+PAID = answer(200, b'{"id":"a","kind":"pay","status":"completed","result":"7"}')
+OLD_FAILURE = marked(answer(200, b'{"id":"a","kind":"pay","status":"failed"}'))
+OLD_OPEN = marked(answer(200, b'{"id":"a","kind":"pay","status":"queued"}'))
 
 
 class Plain(unittest.IsolatedAsyncioTestCase):
@@ -85,9 +96,9 @@ class Plain(unittest.IsolatedAsyncioTestCase):
 
     async def test_a_watch_tries_the_peers_in_turn_while_they_are_cut_off(self) -> None:
         stale = answer(200, b": stale\n\n")
-        listed = answer(200, b'event: ready\ndata: {"revision":3}\n\n: stale\n\n')
+        ready = answer(200, b'event: ready\ndata: {"revision":3}\n\n: stale\n\n')
         watch = self.client_of_both(
-            self.client_for(listed, stale),
+            self.client_for(ready, stale),
             self.client_for(stale, events('put "key":"a","version":4,"revision":4')),
         ).memory().watch()
         with self.assertLogs("mesh", "WARNING") as log:
@@ -95,13 +106,51 @@ class Plain(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(1, len(log.output))
         self.assertEqual(["3", "3"], [it.partition("since=")[2] for it in self.lines])
 
-    async def test_only_a_wait_leaves_a_peer_for_a_stale_answer(self) -> None:
-        stale = answer(200, b'{"id":"a","status":"queued"}').replace(b"\r\n", b"\r\nMesh-Stale: true\r\n", 1)
-        client = self.client_of_both(self.client_for(stale, stale, answer(400, b"{}")),
-                                     self.client_for(answer(200, b'{"id":"a","status":"completed","result":"7"}')))
-        await done(client.request("GET", "/v1/tasks/a"))
-        with self.assertLogs("mesh", "WARNING"):
-            self.assertEqual(7, await done(client.result("a")))
+    async def test_a_read_finds_the_fresh_answer_and_stays_with_its_peer(self) -> None:
+        for old in (OLD_FAILURE, marked(answer(410, b'{"error":"gone"}'))):
+            client = self.client_of_both(self.client_for(old), self.client_for(PAID, PAID))
+            with self.assertLogs("mesh", "WARNING"):
+                self.assertEqual(7, await done(client.result("a")))
+            self.assertEqual("completed", (await done(client.get("a")))["status"])
+
+    async def test_a_fresh_refusal_beats_a_stale_answer(self) -> None:
+        client = self.client_of_both(self.client_for(OLD_FAILURE), self.client_for(answer(410, b'{"error":"gone"}')))
+        with self.assertLogs("mesh", "WARNING"), self.assertRaisesRegex(mesh.MeshError, "410"):
+            await done(client.get("a"))
+
+    async def test_a_stale_answer_is_the_last_resort(self) -> None:
+        for no_more in (OLD_OPEN, b"", answer(503, b"{}"), answer(404, b"<html>")):
+            client = self.client_of_both(self.client_for(OLD_FAILURE), self.client_for(no_more))
+            with self.assertLogs("mesh", "WARNING"):
+                self.assertEqual("failed", (await done(client.get("a")))["status"])
+            self.assertEqual(1, len(self.lines))
+
+    async def test_a_read_that_asks_for_a_stale_answer_stays(self) -> None:
+        client = self.client_of_both(self.client_for(marked(answer(200, b'{"entries":[]}'))), self.client_for())
+        self.assertEqual([], await listed(client.memory().entries(stale=True)))
+        self.assertEqual([], self.lines)
+
+    @unittest.skipUnless(URL, "needs a peer in MESH_URL")
+    async def test_a_step_gets_a_fresh_answer_or_an_error(self) -> None:
+        mixed = self.client_of_both(self.client_for(OLD_FAILURE), self.client_for(PAID))
+        cut_off = self.client_of_both(self.client_for(*[OLD_FAILURE] * 2), self.client_for(*[OLD_OPEN] * 2))
+        healing = self.client_of_both(self.client_for(PAID, OLD_OPEN, PAID), self.client_for(OLD_OPEN))
+
+        async def read() -> list[Any]:
+            with self.assertRaises(mesh.MeshError) as refusal:
+                await done(cut_off.get("a"))
+            return [(await done(mixed.get("a")))["status"], refusal.exception.code, await done(healing.result("a"))]
+
+        async def handler(task: Any, payload: None) -> Any:
+            return await task.step("read", read)
+
+        client, kind = mesh.Client(URL), "c" + uuid.uuid4().hex
+        self.addCleanup(client.close)
+        worker = mesh.Worker(client, lease_process=False)
+        worker.handle(kind)(handler)
+        with self.assertLogs("mesh", "WARNING"), worker:
+            seen = await asyncio.to_thread(client.run, kind, wait=PATIENCE, retries=0)
+        self.assertEqual(["completed", "read-only", 7], seen)
 
     async def test_bad_input_is_not_sent(self) -> None:
         client = self.client_for()

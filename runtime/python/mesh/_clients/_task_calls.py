@@ -156,6 +156,9 @@ class _TaskCalls(_Peers):
         why = f" ({task['why']})" if "why" in task else ""
         raise TimeoutError(f"task '{task_id}' is still {status}{why}; wait again, or cancel it")
 
+    def _is_called_by_handler(self) -> bool:
+        return _own_worker.get() is not None
+
     def _limit_runs(self, timeout: Seconds | None) -> ContextManager[None]:
         """Lets the test kit, whose handlers run inside a wait, learn the time-out of that wait."""
         return contextlib.nullcontext()
@@ -365,7 +368,7 @@ def _not_completed(task: Json) -> NotCompleted:
 
 def _long_poll(method: str, path: str, wait: float, **parameters: Any) -> _Call:
     return _Call(method, path + _query(wait=_duration_text(wait), **parameters), timeout=wait + 15,
-                 is_long_poll=wait > 0)
+                 is_long_poll=True)
 
 
 def _name_in(named: str | Kind[Any, Any] | Signal[Any]) -> str:

@@ -33,6 +33,9 @@ _MAX_HANDSHAKES = 16
 _URGENT_SECONDS = 5  # a call with so short a time-out, like a renewal, waits for no other handshake
 _STALE_PAUSE_SECONDS = 0.2
 _STALE_WARNING_SECONDS = 60
+_ASKS_FOR_STALE = re.compile(r"[?&]consistency=stale(&|$)")
+_FINAL_REFUSALS = ("not-found", "gone", "unauthorized", "forbidden")  # these beat a stale answer
+_OPEN = ("queued", "awarded", "running")
 _REQUEST_LINE = re.compile(r"[!-~]+ [!-~]*")
 
 
@@ -96,6 +99,11 @@ async def _read_answer(call: _Call, connection: _Connection) -> _Answer:
 
 def _problem_in(answer: _Answer) -> Json:
     return answer.value if isinstance(answer.value, dict) else {}
+
+
+def _is_stale(answer: _Answer, call: _Call) -> bool:
+    """Returns whether a peer without a majority has answered from its own copy, and was not asked to."""
+    return "mesh-stale" in answer.headers and call.method == "GET" and not _ASKS_FOR_STALE.search(call.path)
 
 
 def _error_in(answer: _Answer, call: _Call, url: str) -> MeshError:
@@ -221,9 +229,8 @@ class _Peers:
         peer = self._peers[index]
         try:
             answer = await self._exchange_safely(index, call)
-            if call.is_long_poll and "mesh-stale" in answer.headers:  # it comes at once, and the caller asks again
-                self._leave_stale(index)
-                await self._pause(_STALE_PAUSE_SECONDS)
+            if _is_stale(answer, call):
+                answer = await self._fresher_than(answer, index, call)
             if answer.status < 300 or (error := _error_in(answer, call, peer.geturl())).code in call.refusals:
                 return answer
             is_known = answer.status < 500 or _problem_in(answer).get("outcomeKnown", False)
@@ -238,6 +245,31 @@ class _Peers:
         raise OutcomeUnknown(f"{call.method} {call.path} may have taken effect or not ({error});"
                              " read before you try again", error.status, error.code)
 
+    async def _fresher_than(self, stale: _Answer, index: int, call: _Call) -> _Answer:
+        """Asks each other peer once, and stays with one that has a fresh answer. The stale one is the last resort.
+
+        A handler may learn from a stale answer only that its wait for a task goes on.
+        """
+        self._leave_stale(index)
+        if self._is_called_by_handler() and not (call.is_long_poll and _problem_in(stale).get("status") in _OPEN):
+            raise MeshError(f"{self._peers[index].geturl()} reaches no majority, and a handler must not act on its"
+                            " stale answer; try again later, or name more peers", 503, "read-only")
+        for other in [*range(index + 1, len(self._peers)), *range(index)]:
+            try:
+                answer = await self._exchange_safely(other, call)
+                is_final = answer.status < 300 or _problem_in(answer).get("error") in _FINAL_REFUSALS
+                if is_final and not _is_stale(answer, call):
+                    return answer
+            except (OSError, MeshError):
+                self._close_idle(other)
+            self._move_on(other)
+        if call.is_long_poll:  # the stale answer has come at once, and its caller asks again
+            await self._pause(_STALE_PAUSE_SECONDS)
+        return stale
+
+    def _is_called_by_handler(self) -> bool:
+        raise NotImplementedError
+
     def _move_on(self, failed: int) -> None:
         if self._current == failed:
             self._current = (failed + 1) % len(self._peers)
@@ -246,7 +278,7 @@ class _Peers:
         """Turns away from a peer that is cut off."""
         if time.monotonic() >= self._next_stale_warning:
             self._next_stale_warning = time.monotonic() + _STALE_WARNING_SECONDS
-            _log.warning("%s may lack the latest changes; watches and waits look for a peer with a majority",
+            _log.warning("%s may lack the latest changes; reads look for a peer with a majority",
                          self._peers[index].geturl())
         self._move_on(index)
 

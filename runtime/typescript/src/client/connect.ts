@@ -8,6 +8,7 @@ import { InvalidValue, messageOf } from "../values/errors.js";
 import { pemOf } from "../values/text-files.js";
 import { type Interceptor, Interceptors } from "../workflow/interceptors.js";
 import { checkOptions } from "../workflow/kinds.js";
+import { callingRun } from "./blocking.js";
 
 const CERTIFICATE = "-----BEGIN CERTIFICATE-----";
 
@@ -34,20 +35,21 @@ export function connect(given: ClientOptions | URL | string | readonly string[])
   checkOptions("a client", options, ["urls", "token", "ca", "patience", "log", "interceptors", "transport"]);
   const { log = toConsole } = options;
   if (typeof log !== "function") throw new InvalidValue("the option log is no function; pass one like (message) => logger.warn(message)");
-  const transport = options.transport ?? peersOf(options);
+  const transport = options.transport ?? peersOf(options, log);
   const token = transport instanceof Peers ? transport.access.token : undefined;
   return new Api(transport, log, Interceptors.of(options.interceptors), teamPrefixOf(token));
 }
 
-function peersOf({ urls, token = process.env.MESH_HTTP_TOKEN, ca = process.env.MESH_KEYS, patience = "60s" }: ClientOptions): Peers {
+function peersOf({ urls, token = process.env.MESH_HTTP_TOKEN, ca = process.env.MESH_KEYS, patience = "60s" }: ClientOptions, warn: Log): Peers {
   const listed = String(urls ?? (process.env.MESH_URL || `${ca ? "https" : "http"}://127.0.0.1:7070`));
   if (token && /[^ -~]/.test(token.trim())) throw new InvalidValue("the token has a line break or is not ASCII; pass what `mesh token add` has printed");
-  return new Peers({
+  const access = {
     urls: listed.split(",").map((it) => it.trim()),
     token: token?.trim(),
     ca: ca ? readCertificate(Buffer.from(ca)) : undefined,
     patienceMillis: millis(patience),
-  });
+  };
+  return new Peers(access, { warn, isHandler: () => callingRun.getStore() !== undefined });
 }
 
 function readCertificate(ca: Buffer): string {

@@ -7,7 +7,6 @@ import type { Schema } from "../values/schema.js";
 import { chosenCompat } from "../workflow/compat.js";
 import { MeshError } from "../workflow/errors.js";
 import type { Interceptors } from "../workflow/interceptors.js";
-import { pause } from "./peers.js";
 import { query, route } from "./routes.js";
 import { type Answer, type Call, refusalOf, type Transport, unless } from "./transport.js";
 import { joinTypeFields } from "./type-fields.js";
@@ -21,9 +20,6 @@ export const BRIEFLY = { prefer: "return=minimal" };
 /** A large value waits for its turn at the peer. */
 const TRANSFER_MILLIS = 120_000;
 
-const STALE_PAUSE_MILLIS = 200;
-const STALE_WARNING_MILLIS = 60_000;
-
 /** The subject of a message about a run, for a structured log. */
 export interface LogFields {
   readonly task: string;
@@ -36,7 +32,6 @@ export type Log = (message: string, error?: unknown, fields?: LogFields) => void
 /** What all routes share: refusals, JSON, warnings, pages and large values. */
 export class Api {
   readonly isAs04 = chosenCompat() === "0.4";
-  #nextStaleWarning = 0;
 
   constructor(readonly transport: Transport, readonly warn: Log, public interceptors?: Interceptors, readonly teamPrefix = "") {}
 
@@ -52,22 +47,9 @@ export class Api {
     return this.json({ method: "GET", path, signal });
   }
 
-  /** Makes one request of a wait. A peer that is cut off answers at once from its own copy, so the next request goes elsewhere. */
-  async poll<T>(path: string, signal?: AbortSignal): Promise<T> {
-    const answer = await this.transport.send({ method: "GET", path, signal, timeoutMillis: POLL.timeoutMillis });
-    if (answer.headers["mesh-stale"]) {
-      this.leaveStale(answer);
-      await pause(STALE_PAUSE_MILLIS, signal);
-    }
-    return this.read(answer);
-  }
-
-  /** Turns away from the peer of an answer, because that peer is cut off. */
-  leaveStale(answer: Answer): void {
-    const peer = answer.leavePeer?.() ?? "the peer";
-    if (performance.now() < this.#nextStaleWarning) return;
-    this.#nextStaleWarning = performance.now() + STALE_WARNING_MILLIS;
-    this.warn(`${peer} may lack the latest changes; watches and waits look for a peer with a majority`);
+  /** Makes one request of a wait. */
+  poll<T>(path: string, signal?: AbortSignal): Promise<T> {
+    return this.json({ method: "GET", path, signal, timeoutMillis: POLL.timeoutMillis, isWait: true });
   }
 
   /** Returns the JSON of an answer, and shows its warning. Throws a refusal. */

@@ -1,7 +1,21 @@
 import { setTimeout } from "node:timers/promises";
 import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import { type Credentials, Peer } from "./peer.js";
-import { type Answer, type Call, refusalOf, type Transport } from "./transport.js";
+import { type Answer, type Call, problemOf, refusalOf, type Transport } from "./transport.js";
+
+const STALE_PAUSE_MILLIS = 200;
+const STALE_WARNING_MILLIS = 60_000;
+const OPEN = ["queued", "awarded", "running"];
+
+/** The codes of the refusals that beat a stale answer. */
+const FINAL_REFUSALS = ["not-found", "gone", "unauthorized", "forbidden"];
+
+/** What the rules for stale answers need from the client. */
+export interface Caller {
+  warn(message: string): void;
+  /** Returns whether a handler or a step makes the present call. */
+  isHandler(): boolean;
+}
 
 /** All that another thread needs to reach the same mesh. */
 export interface Access extends Credentials {
@@ -13,10 +27,13 @@ export interface Access extends Credentials {
 export class Peers implements Transport {
   readonly #access: Access;
   readonly #peers: Peer[];
+  readonly #caller: Caller;
   #current = 0;
+  #nextStaleWarning = 0;
 
-  constructor(access: Access) {
+  constructor(access: Access, caller: Caller) {
     this.#access = access;
+    this.#caller = caller;
     this.#peers = access.urls.map((url) => new Peer(url, access));
   }
 
@@ -30,7 +47,8 @@ export class Peers implements Transport {
     let end: number | undefined;
     let isRepeated = false;
     for (let tries = 1, index = this.#current; ; tries++, index = (index + 1) % count) {
-      const outcome = await this.#try(index, call);
+      let outcome = await this.#try(index, call);
+      if (!(outcome instanceof MeshError) && isStale(outcome, call)) outcome = await this.#fresherThan(outcome, index, call);
       if (!(outcome instanceof MeshError)) return isRepeated ? { ...outcome, isRepeated } : outcome;
       this.#leave(index);
       failures[index] = outcome;
@@ -42,9 +60,37 @@ export class Peers implements Transport {
     }
   }
 
-  #leave(index: number): string {
+  /**
+   * Asks each other peer once, and stays with one that has a fresh answer. The stale one is the last resort.
+   * A handler may learn from a stale answer only that its wait for a task goes on.
+   */
+  async #fresherThan(stale: Answer, index: number, call: Call): Promise<Answer | MeshError> {
+    this.#leaveStale(index);
+    if (this.#caller.isHandler() && !(call.isWait && OPEN.includes(problemOf(stale).status ?? ""))) {
+      const why = "reaches no majority, and a handler must not act on its stale answer; try again later, or name more peers";
+      return new MeshError(`${this.#access.urls[index]} ${why}`, 503, "read-only");
+    }
+    for (let step = 1; step < this.#peers.length; step++) {
+      const other = (index + step) % this.#peers.length;
+      const answer = await this.#try(other, call);
+      if (!(answer instanceof MeshError) && !isStale(answer, call)) {
+        if (answer.status < 300 || FINAL_REFUSALS.includes(problemOf(answer).error ?? "")) return answer;
+      }
+      this.#leave(other);
+    }
+    if (call.isWait) await pause(STALE_PAUSE_MILLIS, call.signal); // the stale answer has come at once, and its caller asks again
+    return stale;
+  }
+
+  #leave(index: number): void {
     if (this.#current === index) this.#current = (index + 1) % this.#peers.length;
-    return this.#access.urls[index]!;
+  }
+
+  #leaveStale(index: number): void {
+    this.#leave(index);
+    if (performance.now() < this.#nextStaleWarning) return;
+    this.#nextStaleWarning = performance.now() + STALE_WARNING_MILLIS;
+    this.#caller.warn(`${this.#access.urls[index]} may lack the latest changes; reads look for a peer with a majority`);
   }
 
   /** Returns a final answer, or a failure that another peer may not have. */
@@ -54,13 +100,18 @@ export class Peers implements Transport {
       const answer = await this.#peers[index]!.send(call);
       const refusal = answer.status >= 400 ? refusalOf(answer) : undefined;
       if (refusal?.isPassing) return refusal;
-      return answer.pieces || answer.headers["mesh-stale"] ? { ...answer, leavePeer: () => this.#leave(index) } : answer;
+      return answer.pieces ? { ...answer, leaveStalePeer: () => this.#leaveStale(index) } : answer;
     } catch (error) {
       call.signal?.throwIfAborted();
       if (error instanceof MeshError) return error;
       throw error;
     }
   }
+}
+
+/** Returns whether a peer without a majority has answered from its own copy, and was not asked to. */
+function isStale(answer: Answer, call: Call): boolean {
+  return "mesh-stale" in answer.headers && call.method === "GET" && !/[?&]consistency=stale(&|$)/.test(call.path);
 }
 
 function combine(failures: MeshError[], last: MeshError, mayHaveEffect: boolean): MeshError {

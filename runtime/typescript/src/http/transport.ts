@@ -14,6 +14,8 @@ export interface Call {
   readonly patienceMillis?: number;
   /** Whether the request would count twice, and so is repeated only if it surely had no effect. */
   readonly once?: boolean;
+  /** Whether the request is a long poll, which its caller repeats until something has happened. */
+  readonly isWait?: boolean;
   /** Whether a successful answer comes in `pieces`. */
   readonly streamed?: boolean;
 }
@@ -26,8 +28,8 @@ export interface Answer {
   readonly pieces?: AsyncIterable<string>;
   /** Whether an earlier try may have taken effect. */
   readonly isRepeated?: boolean;
-  /** Of a stream or a stale answer: turns later calls to the next peer, and returns the address of this one. */
-  readonly leavePeer?: () => string;
+  /** Of a stream: turns later calls to the next peer, because this one is cut off. */
+  readonly leaveStalePeer?: () => void;
 }
 
 /** The way to a mesh. A final refusal is an answer, too. */

@@ -37,6 +37,9 @@ class RemoteClientTest {
   class Waits extends WaitCases {}
 
   @Nested
+  class StaleReads extends StaleReadCases {}
+
+  @Nested
   class RoundTrip extends RoundTripCases {}
 
   @Nested

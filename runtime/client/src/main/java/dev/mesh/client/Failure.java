@@ -125,6 +125,12 @@ record Failure(
         reason, item.message(), item.outcomeKnown().orElse(true), isTemporary, item.error(), "");
   }
 
+  /** Explains a stale answer that the caller must not get, whatever its status. */
+  static Failure stale(URI peer, Refusal why) {
+    return new Failure(
+        peer, Reason.UNAVAILABLE, why.message(), "", true, why.error(), "", Optional.empty());
+  }
+
   static Failure timeout(URI peer, HttpTimeoutException e) {
     return e instanceof HttpConnectTimeoutException
         ? unreachable(peer, e)

@@ -48,7 +48,7 @@ import org.apiguardian.api.API;
 /**
  * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unavailable,
  * the client tries the next peer. It keeps trying until the retry time-out ({@code retryTimeout})
- * expires.
+ * expires. A stale answer to a read is the last resort, see {@link StaleAnswers}.
  *
  * <p>Requests must therefore be safe to repeat. Submitting a task is safe to repeat, because the
  * client chooses the id. For other writes use {@link #write}. Failures are {@link ClientException}s
@@ -85,7 +85,7 @@ public final class MeshClient {
   private final HttpClient http;
   private final SafeForms forms;
   private final TypeForms types;
-  private final StaleWarnings warnings;
+  private final StaleAnswers stale;
   private final Interceptors interceptors;
 
   /**
@@ -116,7 +116,7 @@ public final class MeshClient {
     this.http = builder.build();
     this.forms = new SafeForms();
     this.types = new TypeForms();
-    this.warnings = new StaleWarnings();
+    this.stale = new StaleAnswers();
     this.interceptors = new Interceptors();
     this.answerTimeout = answerTimeout;
     this.peers = Urls.ofPeers(peers);
@@ -149,7 +149,7 @@ public final class MeshClient {
     this.http = other.http;
     this.forms = other.forms;
     this.types = other.types;
-    this.warnings = other.warnings;
+    this.stale = other.stale;
     this.interceptors = other.interceptors;
     this.peers = other.peers;
     this.token = other.token;
@@ -413,16 +413,8 @@ public final class MeshClient {
   }
 
   private void leaveStale(int peer) {
-    warnings.warn(peers.get(peer));
+    stale.warn(peers.get(peer));
     leave(peer);
-  }
-
-  /** A peer that is cut off answers a wait at once, from its own copy. Its caller asks again. */
-  private void leaveIfStale(int peer, Call call, HttpResponse<?> response) {
-    if (!call.maxWait().isZero() && response.headers().firstValue("Mesh-Stale").isPresent()) {
-      leaveStale(peer);
-      pause();
-    }
   }
 
   /** Returns the JSON of an answer, with each value as the mesh stores it. */
@@ -459,11 +451,10 @@ public final class MeshClient {
       int peer = current.get();
       Failure failure;
       try {
-        Answer<T> answer = ask(peers.get(peer), call, handler.apply(peer), content);
+        Answer<T> answer = askForFresh(peer, call, handler, content);
         HttpResponse<T> response = answer.response();
         if (answer.refusal().isEmpty()) {
           reached.set(true);
-          leaveIfStale(peer, call, response);
           return response;
         }
         if (isFirst && !call.maxWait().isZero()) {
@@ -473,7 +464,10 @@ public final class MeshClient {
         if (!Failure.isOfGateway(response, problem)) {
           reached.set(true);
         }
-        failure = Failure.refusal(peers.get(peer), response, problem);
+        failure =
+            problem.equals(StaleAnswers.REFUSAL)
+                ? Failure.stale(peers.get(peer), problem)
+                : Failure.refusal(peers.get(peer), response, problem);
         outcomeKnown &= call.isRead() || response.statusCode() < 500 || hadNoEffect(problem);
         if (failure.isTemporary()) {
           leave(peer);
@@ -504,6 +498,51 @@ public final class MeshClient {
   }
 
   private record Answer<T>(HttpResponse<T> response, Optional<Refusal> refusal) {}
+
+  /**
+   * Asks a peer, and after a stale answer each other peer once. Later calls go to the peer with the
+   * fresh answer. A stale answer that the caller must not get becomes a refusal.
+   */
+  private <T> Answer<T> askForFresh(
+      int peer, Call call, IntFunction<BodyHandler<T>> handler, Function<T, byte[]> content)
+      throws IOException, InterruptedException {
+    Answer<T> first = ask(peers.get(peer), call, handler.apply(peer), content);
+    if (!call.isRead() || !StaleAnswers.isStale(call.path(), first.response())) {
+      return first;
+    }
+    leaveStale(peer);
+    if (!StaleAnswers.isLastResort(
+        call.maxWait(), () -> problem(content.apply(first.response().body())))) {
+      return new Answer<>(first.response(), Optional.of(StaleAnswers.REFUSAL));
+    }
+    for (int step = 1; step < peers.size(); step++) {
+      int other = (peer + step) % peers.size();
+      Optional<Answer<T>> fresh = freshAnswerOf(other, call, handler.apply(other), content);
+      if (fresh.isPresent()) {
+        return fresh.get();
+      }
+      leave(other);
+    }
+    if (!call.maxWait().isZero()) {
+      pause(); // the stale answer has come at once, and its caller asks again
+    }
+    return first;
+  }
+
+  /** Returns a peer's answer, or its final refusal; empty if that peer knows no more. */
+  private <T> Optional<Answer<T>> freshAnswerOf(
+      int peer, Call call, BodyHandler<T> handler, Function<T, byte[]> content)
+      throws InterruptedException {
+    try {
+      Answer<T> answer = ask(peers.get(peer), call, handler, content);
+      boolean isFinal =
+          answer.refusal().map(it -> StaleAnswers.FINAL.contains(it.error())).orElse(true);
+      return Optional.of(answer)
+          .filter(it -> isFinal && !StaleAnswers.isStale(call.path(), it.response()));
+    } catch (IOException unreachable) {
+      return Optional.empty();
+    }
+  }
 
   /** Asks a peer in the safe form, and if need be in the plain one. */
   private <T> Answer<T> ask(

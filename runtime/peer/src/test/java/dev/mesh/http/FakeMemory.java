@@ -34,6 +34,7 @@ public final class FakeMemory implements Memory {
   private final TreeMap<String, KeyValue> entries = new TreeMap<>();
   private long revision;
   private volatile Optional<CountDownLatch> heldReads = Optional.empty();
+  private int lists;
   private Optional<MemoryException> refusal = Optional.empty();
 
   public FakeMemory(String namespace) {
@@ -42,6 +43,11 @@ public final class FakeMemory implements Memory {
 
   synchronized Set<String> keys() {
     return Set.copyOf(entries.keySet());
+  }
+
+  /** Returns how many pages were listed. */
+  public synchronized int lists() {
+    return lists;
   }
 
   /** Makes all following calls fail. */
@@ -119,6 +125,7 @@ public final class FakeMemory implements Memory {
   public CompletionStage<Listing> list(Listing.Query query) {
     return done(
         () -> {
+          lists++;
           List<Listing.Keyed> found =
               entries.tailMap(query.after(), false).entrySet().stream()
                   .filter(entry -> entry.getKey().startsWith(query.prefix()))

@@ -423,7 +423,7 @@ final class TaskLines implements Exchange.BodyReader {
         ? CompletableFuture.completedStage(TaskJson.brief(accepted))
         : CompletableFuture.completedStage(accepted.id())
             .thenCompose(id -> tasks.await(id, wait.get()))
-            .exceptionally(failure -> accepted)
+            .handle((view, failure) -> failure != null || view.stale() ? accepted : view)
             .thenApply(view -> TaskJson.write(view).without("history"));
   }
 

@@ -246,7 +246,7 @@ final class TaskRoutes {
 
   /**
    * Answers with 200 if the task ends in time, and otherwise with 202. A wait that fails is no
-   * error, because the mesh has the task.
+   * error, because the mesh has the task. A stale copy may show an earlier task with the id.
    */
   private CompletionStage<Response> await(
       Call call, Tasks tasks, Submission.Accepted sent, Duration wait) {
@@ -257,7 +257,7 @@ final class TaskRoutes {
     }
     return tasks
         .await(accepted.id(), wait)
-        .exceptionally(failure -> accepted)
+        .handle((view, failure) -> failure != null || view.stale() ? accepted : view)
         .thenCompose(view -> awaited(call, sent, view));
   }
 
@@ -285,7 +285,17 @@ final class TaskRoutes {
             json ->
                 inliner
                     .answer(call, 200, json)
-                    .thenApply(it -> JsonResponses.markStale(json.has("stale"), it)));
+                    .thenApply(it -> JsonResponses.markStale(json.has("stale"), it)))
+        .exceptionally(this::staleIfGone);
+  }
+
+  /** Marks a 410 from this peer's own copy, because the id may have a new task by now. */
+  private Response staleIfGone(Throwable failure) {
+    Problem problem = Problem.of(failure);
+    if (problem.status() != 410 || !isReadOnly()) {
+      throw problem;
+    }
+    return JsonResponses.markStale(true, JsonResponses.problem(problem));
   }
 
   private static CompletionStage<TaskView> find(Tasks tasks, String id, Optional<Duration> wait) {
@@ -334,8 +344,12 @@ final class TaskRoutes {
                             own ->
                                 isBrief ? BriefReads.glance(tasks, own) : find(tasks, own, wait))))
         .thenCompose(
-            all -> inliner.answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(all)))
-        .thenApply(it -> JsonResponses.markStale(isReadOnly(), it));
+            all -> {
+              boolean isStale = isReadOnly() || all.stream().anyMatch(it -> it.has("stale"));
+              return inliner
+                  .answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(all))
+                  .thenApply(it -> JsonResponses.markStale(isStale, it));
+            });
   }
 
   /** Workers check their leases in one call, which a task that has gone must not fail. */

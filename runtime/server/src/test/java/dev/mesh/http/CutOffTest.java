@@ -1,5 +1,7 @@
 package dev.mesh.http;
 
+import java.util.function.Supplier;
+import dev.mesh.task.TasksException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -74,16 +76,28 @@ class CutOffTest extends RouteTest {
   }
 
   @Test
-  void onlyAWaitLeavesAPeerForAStaleAnswer() throws Exception {
+  void readsLeaveAPeerForAStaleAnswer() throws Exception {
     try (FakePeer majority = FakePeer.start(Map.of("later", Task::payload))) {
       RemoteMesh.at(majority.url()).client().post("/v1/tasks", parse(TASK));
       send("POST", "/v1/tasks", TASK);
       peer.fakeTasks().answerStale();
-      RemoteMesh mesh = RemoteMesh.at(peer.url(), majority.url());
+      Supplier<RemoteMesh> both = () -> RemoteMesh.at(peer.url(), majority.url());
 
-      assertTrue(mesh.task("a").stale());
-      assertTrue(mesh.task("a").stale());
-      assertEquals(TaskStatus.COMPLETED, mesh.await("a", Duration.ofSeconds(30)).status());
+      assertTrue(RemoteMesh.at(peer.url()).task("a").stale());
+      assertFalse(both.get().task("a").stale());
+      assertEquals(TaskStatus.COMPLETED, both.get().await("a", Duration.ofSeconds(30)).status());
+      assertFalse(both.get().client().get("/v1/tasks?ids=a").path(0).has("stale"));
     }
+  }
+
+  @Test
+  void marksATaskThatIsGoneFromThePeersOwnCopy() throws Exception {
+    peer.fakeTasks().failWith(new TasksException(TasksException.Code.GONE, "deleted"));
+    assertEquals(List.of(), send("GET", "/v1/tasks/a", "").headers().allValues("Mesh-Stale"));
+
+    peer.become(PeerMode.READ_ONLY);
+    HttpResponse<String> gone = send("GET", "/v1/tasks/a", "");
+    assertEquals(410, gone.statusCode());
+    assertEquals(List.of("true"), gone.headers().allValues("Mesh-Stale"));
   }
 }

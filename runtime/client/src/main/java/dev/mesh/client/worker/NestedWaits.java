@@ -122,7 +122,8 @@ final class NestedWaits {
   private Optional<String> kindIfQueued(String id) {
     JsonNode task = client.get("/v1/tasks?ids=" + id).path(0);
     return Optional.of(task.path("kind").asText())
-        .filter(any -> task.path("status").asText().equals("queued"));
+        .filter(any -> task.path("status").asText().equals("queued"))
+        .filter(any -> !task.path("stale").asBoolean());
   }
 
   /** Returns the runs that fill the workers of a kind in this JVM. */

@@ -1,5 +1,6 @@
 package dev.mesh.client.worker;
 
+import dev.mesh.task.usercode.HandlerCalls;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
@@ -298,7 +299,7 @@ record RemoteDoor(
           }
         };
     try {
-      return CompletableFuture.supplyAsync(translated, threads);
+      return CompletableFuture.supplyAsync(translated, HandlerCalls.carriedTo(threads));
     } catch (RejectedExecutionException full) {
       return CompletableFuture.failedStage(
           new TasksException(

@@ -1,5 +1,6 @@
 package dev.mesh.client.worker;
 
+import dev.mesh.task.usercode.HandlerCalls;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
@@ -230,12 +231,14 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     threads.add(Thread.currentThread());
     locks.enter();
     waits.enter();
+    HandlerCalls.enter();
     return this::leaveThread;
   }
 
   private void leaveThread() {
     locks.leave();
     waits.leave();
+    HandlerCalls.leave();
     threads.remove(Thread.currentThread());
     slots.threadLeft(this);
     if (isStopReported && threads.isEmpty()) {

@@ -32,6 +32,8 @@ public final class LedgerClient {
   /** The releases, by the feature levels that they have brought. */
   private static final List<String> RELEASES = List.of("0.2", "0.3", "0.4", "0.5", "0.6", "0.7");
 
+  private static final Duration MAJORITY_CHECK_PAUSE = Duration.ofMillis(500);
+
   private final int count;
   private final Supplier<Optional<String>> readOnly;
   private final Supplier<FeatureLevels> levels;
@@ -111,9 +113,30 @@ public final class LedgerClient {
    * writes.
    */
   public Optional<TasksException> refusal() {
-    return readOnly
-        .get()
-        .map(why -> new TasksException(Code.READ_ONLY, why + "; try another peer, or again later"));
+    return readOnly.get().map(LedgerClient::readOnlyRefusal);
+  }
+
+  public static TasksException readOnlyRefusal(String why) {
+    return new TasksException(Code.READ_ONLY, why + "; try another peer, or again later");
+  }
+
+  /**
+   * Waits until this peer reaches a majority, and returns the rest of the wait. The stage fails
+   * with the {@link #refusal} if the wait ends first.
+   */
+  public CompletionStage<Duration> awaitMajority(Duration wait) {
+    long startNanos = System.nanoTime();
+    return calls
+        .repeat(MAJORITY_CHECK_PAUSE)
+        .within(bounded(wait))
+        .until(Optional::isEmpty, () -> CompletableFuture.completedStage(readOnly.get()))
+        .thenApply(
+            why -> {
+              if (why.isPresent()) {
+                throw readOnlyRefusal(why.get());
+              }
+              return bounded(wait.minusNanos(System.nanoTime() - startNanos));
+            });
   }
 
   /** Returns a caller's wait in the range that the ledger takes. */

@@ -1,5 +1,6 @@
 package dev.mesh.task.calls;
 
+import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
@@ -40,6 +41,7 @@ import java.util.stream.Collectors;
 /**
  * Reads and lists tasks. The leaders of the ledgers answer. While this peer reaches no majority,
  * the nearest replicas answer instead; they may lag behind, so their tasks are marked as stale.
+ * A handler or a step gets no stale answer: its read fails, and its wait goes on.
  */
 final class TaskReads {
   private final LedgerClient ledgers;
@@ -89,17 +91,22 @@ final class TaskReads {
   private <T> CompletionStage<T> find(
       String id, Duration wait, boolean withPayload, BiFunction<Answer.Found, Boolean, T> convert) {
     int ledger = ledgers.ledgerOf(Task.checkId(id));
+    Function<Duration, CompletionStage<T>> fresh =
+        rest ->
+            ledgers
+                .open(
+                    ledger,
+                    number -> new Call.Get(number, id, rest.toMillis(), withPayload),
+                    Optional.of(rest.plus(LedgerClient.ANSWER_TIMEOUT)))
+                .thenApply(it -> convert.apply((Answer.Found) LedgerRefusals.accepted(it), false));
     Optional<String> readOnly = ledgers.readOnly();
-    if (readOnly.isPresent()) {
-      return getStale(ledger, new Call.Get(0, id, 0, withPayload), readOnly.get())
-          .thenApply(task -> convert.apply(task, true));
+    if (readOnly.isEmpty()) {
+      return fresh.apply(wait);
     }
-    return ledgers
-        .open(
-            ledger,
-            number -> new Call.Get(number, id, wait.toMillis(), withPayload),
-            Optional.of(wait.plus(LedgerClient.ANSWER_TIMEOUT)))
-        .thenApply(it -> convert.apply((Answer.Found) LedgerRefusals.accepted(it), false));
+    return AwaitedTasks.isCallOfRun()
+        ? ledgers.awaitMajority(wait).thenCompose(fresh)
+        : getStale(ledger, new Call.Get(0, id, 0, withPayload), readOnly.get())
+            .thenApply(task -> convert.apply(task, true));
   }
 
   /** Reads a task from the nearest replica. A task that the replica lacks may still exist. */
@@ -153,7 +160,7 @@ final class TaskReads {
     ListCall.Filter filter =
         new ListCall.Filter(
             query.status().map(TaskViews::phase), query.limit(), query.after(), query.group());
-    return list(filter, ListCall.ListTasks::new, new ArrayList<>())
+    return list(filter, ListCall.ListTasks::new)
         .thenApply(
             found ->
                 found.stream()
@@ -178,7 +185,7 @@ final class TaskReads {
     return pageOf(
         search,
         Behaviour.ENDINGS.isAt(ledgers.level())
-            ? list(filter, ListCall.ListStuck::new, new ArrayList<>())
+            ? list(filter, ListCall.ListStuck::new)
             : CompletableFuture.completedStage(List.of()));
   }
 
@@ -197,7 +204,7 @@ final class TaskReads {
 
   private CompletionStage<List<TaskDetails>> list(TaskSearch search, ListCall.Filter first) {
     return search.tags().isEmpty() && !search.hasState()
-        ? list(first, ListCall.ListTasks::new, new ArrayList<>())
+        ? list(first, ListCall.ListTasks::new)
         : ledgers.needing(
             Behaviour.TAGS,
             "lists by tags or with states",
@@ -205,17 +212,26 @@ final class TaskReads {
                 list(
                     first,
                     (number, filter) ->
-                        new ListCall.FindTasks(number, filter, search.tags(), search.hasState()),
-                    new ArrayList<>()));
+                        new ListCall.FindTasks(number, filter, search.tags(), search.hasState())));
+  }
+
+  private CompletionStage<List<TaskDetails>> list(
+      ListCall.Filter first, BiFunction<Long, ListCall.Filter, Call> make) {
+    return list(first, make, !AwaitedTasks.isCallOfRun(), new ArrayList<>());
   }
 
   /** Adds the next tasks to {@code found}. A long list takes several answers. */
   private CompletionStage<List<TaskDetails>> list(
       ListCall.Filter filter,
       BiFunction<Long, ListCall.Filter, Call> make,
+      boolean mayBeStale,
       List<TaskDetails> found) {
-    boolean isStale = ledgers.readOnly().isPresent();
-    return askAll(number -> make.apply(number, filter))
+    Optional<String> readOnly = ledgers.readOnly();
+    boolean isStale = readOnly.isPresent();
+    if (isStale && !mayBeStale) {
+      return CompletableFuture.failedStage(LedgerClient.readOnlyRefusal(readOnly.get()));
+    }
+    return askAll(number -> make.apply(number, filter), readOnly)
         .thenApply(
             parts ->
                 Answer.Listed.merge(parts.stream().map(Answer.Listed.class::cast).toList(), filter))
@@ -227,7 +243,7 @@ final class TaskReads {
               }
               int rest = filter.limit() - part.tasks().size();
               return part.isCut()
-                  ? list(filter.following(part.cutAfter().orElseThrow(), rest), make, found)
+                  ? list(filter.following(part.cutAfter().orElseThrow(), rest), make, mayBeStale, found)
                   : CompletableFuture.completedStage(found);
             });
   }
@@ -237,8 +253,7 @@ final class TaskReads {
   }
 
   /** Sends a call that changes nothing to every ledger. Fails unless all of them answer. */
-  private CompletionStage<List<Answer>> askAll(Function<Long, Call> make) {
-    Optional<String> readOnly = ledgers.readOnly();
+  private CompletionStage<List<Answer>> askAll(Function<Long, Call> make, Optional<String> readOnly) {
     if (readOnly.isEmpty()) {
       return ledgers.callAll(make);
     }

@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.task.usercode.HandlerCalls;
 import dev.mesh.callbacks.Callbacks;
 import dev.mesh.task.PermanentFailure;
 import java.util.LinkedHashSet;
@@ -23,10 +24,17 @@ public final class AwaitedTasks {
   /** Takes the calls of this thread as the run's from now on. */
   void enter() {
     Callbacks.CONTEXT.set(this);
+    HandlerCalls.enter();
   }
 
   void leave() {
     Callbacks.CONTEXT.set(null);
+    HandlerCalls.leave();
+  }
+
+  /** Returns whether a call on this thread belongs to some run, also to that of a remote worker. */
+  public static boolean isCallOfRun() {
+    return HandlerCalls.isOnThisThread() || Callbacks.CONTEXT.get() instanceof AwaitedTasks;
   }
 
   /** Returns the stage for a caller that waits for the end of a task. */

@@ -1,5 +1,9 @@
 package dev.mesh.task.calls;
 
+import dev.mesh.task.actor.LedgerClient;
+import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -444,34 +448,61 @@ class MeshTasksTest {
   @Test
   void readsAreStaleAndWritesRefusedWithoutAMajority() throws Exception {
     get(tasks.submit(Task.of("echo").id("seen")));
-    Directory directory = Peer.get(app.system()).state().directory();
-    TaskActors.Environment minority =
-        new TaskActors.Environment(
-            null,
-            null,
-            () -> directory,
-            null,
-            null,
-            () -> Optional.of("this peer is read-only"),
-            null,
-            null,
-            null,
-            null);
-    TaskSettings settings = TaskSettings.of(app.system().settings().config());
-    ReplicatedLog log = ReplicatedLogExtension.get(app.system()).log();
-    Tasks there =
-        new MeshTasks(
-            new TaskActors(minority, settings)
-                .createClient(OpenCalls.get(app.system()), SealGate.get(app.system())),
-            (ledger, query) -> log.query(directory.ledgers().get(ledger), 0, query),
-            Peer.get(app.system()).locks(),
-            new Handlers(() -> {}, new Interceptors()),
-            settings);
+    Tasks there = tasksOfPeerThat(() -> Optional.of("this peer is read-only"));
     assertEquals(Code.READ_ONLY, refusal(there.enqueue(Task.of("echo"))).code());
     assertEquals(Code.READ_ONLY, refusal(there.cancel("seen")).code());
     assertTrue(get(there.get("seen")).stale());
     TasksException unseen = refusal(there.get("unseen"));
     assertEquals(Code.READ_ONLY, unseen.code());
     assertTrue(unseen.getMessage().contains("unseen"), unseen.getMessage());
+  }
+
+  @Test
+  void aHandlerGetsNoStaleAnswer() throws Exception {
+    get(tasks.submit(Task.of("echo").id("paid")));
+    Tasks there = tasksOfPeerThat(() -> Optional.of("this peer is read-only"));
+    Tasks.Query all = new Tasks.Query(Optional.empty(), 1, Optional.empty());
+    tasks.handle(
+        "reader",
+        task ->
+            CompletableFuture.completedStage(Stream.of(there.get("paid"), there.await("paid", Duration.ofMillis(1)), there.list(all))
+                .map(it -> refusal(it).code().name())
+                .collect(Collectors.joining(" "))
+                .getBytes(StandardCharsets.UTF_8)));
+
+    assertEquals(
+        Bytes.utf8("READ_ONLY READ_ONLY READ_ONLY"), get(tasks.submit(Task.of("reader"))).value());
+    assertTrue(get(there.list(all)).get(0).stale());
+  }
+
+  @Test
+  void aHandlersWaitGoesOnUntilTheMajorityIsBack() throws Exception {
+    get(tasks.submit(Task.of("echo").id("later")));
+    AtomicReference<String> why = new AtomicReference<>("this peer is read-only");
+    Directory directory = Peer.get(app.system()).state().directory();
+    LedgerClient ledgers = ledgersOfPeerThat(() -> Optional.ofNullable(why.get()), directory);
+    CompletionStage<Duration> rest = ledgers.awaitMajority(Duration.ofHours(1));
+    assertFalse(rest.toCompletableFuture().isDone());
+
+    why.set(null);
+    assertEquals(59, get(rest).toMinutes());
+  }
+
+  private Tasks tasksOfPeerThat(Supplier<Optional<String>> isReadOnly) {
+    Directory directory = Peer.get(app.system()).state().directory();
+    ReplicatedLog log = ReplicatedLogExtension.get(app.system()).log();
+    return new MeshTasks(
+        ledgersOfPeerThat(isReadOnly, directory),
+        (ledger, query) -> log.query(directory.ledgers().get(ledger), 0, query),
+        Peer.get(app.system()).locks(),
+        new Handlers(() -> {}, new Interceptors()),
+        TaskSettings.of(app.system().settings().config()));
+  }
+
+  private LedgerClient ledgersOfPeerThat(Supplier<Optional<String>> isReadOnly, Directory directory) {
+    TaskActors.Environment minority =
+        new TaskActors.Environment(null, null, () -> directory, null, null, isReadOnly, null, null, null, null);
+    return new TaskActors(minority, TaskSettings.of(app.system().settings().config()))
+        .createClient(OpenCalls.get(app.system()), SealGate.get(app.system()));
   }
 }

@@ -83,12 +83,24 @@ public final class AccessControl {
   }
 
   private void endIfRevoked(Exchange request, String token) {
-    request.checkBeforeEachPiece(
-        () ->
-            tokens.orElseThrow().isListed(token)
-                ? Optional.empty()
-                : Optional.of(unauthorized(REVOKED)));
+    request.checkBeforeEachPiece(() -> refusalByCopy(token));
     recheck(request, () -> owner(token, REVOKED));
+  }
+
+  private Optional<Problem> refusalByCopy(String token) {
+    try {
+      return tokens.orElseThrow().isListed(token)
+          ? Optional.empty()
+          : Optional.of(unauthorized(REVOKED));
+    } catch (Problem unknown) {
+      return Optional.of(ofOpenRequest(unknown));
+    }
+  }
+
+  /** Keeps a client from repeating a write after a 503, because the open request may have run. */
+  private static Problem ofOpenRequest(Throwable refusal) {
+    Problem problem = Problem.of(refusal);
+    return problem.status() == 503 ? Problem.outcomeUnknown(problem.getMessage()) : problem;
   }
 
   /** Repeats a check every second while a request is open, and ends the request at a failure. */
@@ -99,7 +111,7 @@ public final class AccessControl {
                 .get()
                 .exceptionally(
                     refusal -> {
-                      request.fail(refusal);
+                      request.fail(ofOpenRequest(refusal));
                       return null;
                     });
     Future<?> checks =

@@ -28,7 +28,8 @@ import java.util.function.Function;
  * second, and expires after five seconds. A request with an unknown token waits for the next
  * refresh, because the token may be new. Even a flood of wrong tokens causes at most ten refreshes
  * a second. Without a majority, the peer reads from a replica that may be stale; if that read fails
- * too, the peer keeps its cached copy. Thread-safe.
+ * too, the peer keeps its cached copy. Such a copy may lack new tokens, so an unknown token then gets
+ * 503, and its client asks another peer. Thread-safe.
  */
 public final class Tokens {
   private static final int SECRET_BYTES = 32;
@@ -38,8 +39,12 @@ public final class Tokens {
   private static final long READ_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long READ_TIMEOUT_MILLIS = 2_000;
 
-  /** The cached copy, and the time of its read. */
-  private record Copy(TokenTable table, long readNanos) {
+  /**
+   * The cached copy, and the time of its read.
+   *
+   * @param isComplete whether a majority has confirmed that the copy had all tokens at that time
+   */
+  private record Copy(TokenTable table, long readNanos, boolean isComplete) {
     boolean isOlderThan(long nanos) {
       return System.nanoTime() - readNanos > nanos;
     }
@@ -78,11 +83,11 @@ public final class Tokens {
 
   /**
    * Returns the owner of a secret; empty if the secret is wrong or revoked. The stage fails if the
-   * secret has expired.
+   * secret has expired, or if this peer cannot know it.
    */
   CompletionStage<Optional<Caller>> find(String secret) {
     String hash = hash(secret);
-    return lookUp(table -> table.ofSecret(hash)).thenApply(it -> it.map(this::checkedOwner));
+    return lookUp(hash, table -> table.ofSecret(hash)).thenApply(it -> it.map(this::checkedOwner));
   }
 
   private Caller checkedOwner(Access access) {
@@ -99,28 +104,44 @@ public final class Tokens {
 
   /** Returns the caller with a {@link Caller#tokenHash}, unless its token has ended. */
   public CompletionStage<Optional<Caller>> findByHash(String id) {
-    return lookUp(table -> table.ofId(id))
+    return lookUp(id, table -> table.ofId(id))
         .thenApply(it -> it.filter(this::isValid).map(Access::owner));
   }
 
   /** Reads again before a refusal, because the token may just have been made or rotated. */
-  private CompletionStage<Optional<Access>> lookUp(Function<TokenTable, Optional<Access>> find) {
+  private CompletionStage<Optional<Access>> lookUp(String hash, Function<TokenTable, Optional<Access>> find) {
     latest.filter(copy -> copy.isOlderThan(REFRESH_NANOS)).ifPresent(old -> nextRead());
     Optional<Access> known =
         latest.filter(copy -> !copy.isOlderThan(MAX_AGE_NANOS)).map(Copy::table).flatMap(find);
     return known.filter(this::isValid).isPresent()
         ? CompletableFuture.completedStage(known)
-        : nextRead().thenApply(Copy::table).thenApply(find);
+        : nextRead().thenApply(copy -> find.apply(copy.table()).or(() -> absent(hash, copy)));
+  }
+
+  /** Returns empty for a token that a copy lacks. Throws if the token may exist all the same. */
+  private Optional<Access> absent(String hash, Copy copy) {
+    if (!copy.isComplete() && !isRevoked(hash)) {
+      throw new Problem(
+          503,
+          "unavailable",
+          "this peer is starting, read-only or without a majority, and cannot tell whether the token is new or wrong; ask another peer, or try again later");
+    }
+    return Optional.empty();
+  }
+
+  private synchronized boolean isRevoked(String id) {
+    return revoked.contains(id);
   }
 
   private boolean isValid(Access access) {
     return access.isValid(mesh::now);
   }
 
-  /** Returns whether a secret is valid by the cached copy. */
+  /** Returns whether a secret is valid by the cached copy. Throws if that copy cannot tell. */
   boolean isListed(String secret) {
+    String hash = hash(secret);
     return latest
-        .flatMap(it -> it.table().ofSecret(hash(secret)))
+        .flatMap(copy -> copy.table().ofSecret(hash).or(() -> absent(hash, copy)))
         .filter(this::isValid)
         .isPresent();
   }
@@ -148,16 +169,14 @@ public final class Tokens {
   private synchronized CompletionStage<Copy> read() {
     hasLastReadBegun = true;
     begunNanos = System.nanoTime();
-    CompletionStage<List<StoredToken>> tokens =
-        mesh.mode() == PeerMode.NORMAL
-            ? read(Consistency.LINEARIZABLE)
-                .thenApply(this::noteRevoked)
-                .exceptionallyCompose(failure -> readWithoutMajority())
-            : readWithoutMajority();
-    return tokens.thenApply(this::keep);
+    return mesh.mode() == PeerMode.NORMAL
+        ? read(Consistency.LINEARIZABLE)
+            .thenApply(all -> keep(noteRevoked(all), true))
+            .exceptionallyCompose(failure -> readWithoutMajority())
+        : readWithoutMajority();
   }
 
-  private CompletionStage<List<StoredToken>> readWithoutMajority() {
+  private CompletionStage<Copy> readWithoutMajority() {
     return read(Consistency.STALE)
         .thenApply(
             all -> latest.map(it -> all.stream().map(it.table()::latestOf).toList()).orElse(all))
@@ -170,7 +189,8 @@ public final class Tokens {
                             new Problem(
                                 503,
                                 "starting",
-                                "this peer cannot check tokens yet; try again soon, or ask another peer")));
+                                "this peer cannot check tokens yet; try again soon, or ask another peer")))
+        .thenApply(all -> keep(all, false));
   }
 
   private synchronized List<StoredToken> noteRevoked(List<StoredToken> valid) {
@@ -182,9 +202,9 @@ public final class Tokens {
     return valid;
   }
 
-  private synchronized Copy keep(List<StoredToken> tokens) {
+  private synchronized Copy keep(List<StoredToken> tokens, boolean isComplete) {
     List<StoredToken> valid = tokens.stream().filter(it -> !revoked.contains(it.id())).toList();
-    latest = Optional.of(new Copy(new TokenTable(valid), System.nanoTime()));
+    latest = Optional.of(new Copy(new TokenTable(valid), System.nanoTime(), isComplete));
     return latest.get();
   }
 
