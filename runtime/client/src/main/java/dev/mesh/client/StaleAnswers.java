@@ -1,13 +1,13 @@
 package dev.mesh.client;
 
-import java.util.Optional;
-import dev.mesh.wire.Refusal;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.task.usercode.HandlerCalls;
+import dev.mesh.wire.Refusal;
 import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

@@ -57,8 +57,8 @@ public interface Tasks extends HandlerRegistry {
   /**
    * Returns a task. Fails with {@code GONE} if the task has ended and is no longer kept, and with
    * {@code NOT_FOUND} if the mesh does not know it. A peer that reaches no majority returns its own
-   * copy of the task, marked as stale, or fails with {@code READ_ONLY}. A handler or a step gets
-   * no such copy.
+   * copy of the task, marked as stale, or fails with {@code READ_ONLY}. A handler or a step gets no
+   * such copy.
    */
   CompletionStage<TaskView> get(String id);
 

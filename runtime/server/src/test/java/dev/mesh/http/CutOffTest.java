@@ -1,7 +1,5 @@
 package dev.mesh.http;
 
-import java.util.function.Supplier;
-import dev.mesh.task.TasksException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +10,7 @@ import dev.mesh.client.Watch;
 import dev.mesh.events.PeerMode;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TasksException;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 

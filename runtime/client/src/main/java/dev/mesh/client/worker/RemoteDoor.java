@@ -1,6 +1,5 @@
 package dev.mesh.client.worker;
 
-import dev.mesh.task.usercode.HandlerCalls;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
@@ -24,6 +23,7 @@ import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.telemetry.TraceHeaders;
+import dev.mesh.task.usercode.HandlerCalls;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
 import dev.mesh.workflow.Door;

@@ -1,6 +1,5 @@
 package dev.mesh.client.worker;
 
-import dev.mesh.task.usercode.HandlerCalls;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
@@ -32,6 +31,7 @@ import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.telemetry.TaskSpans;
 import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.task.transfer.RunRoom;
+import dev.mesh.task.usercode.HandlerCalls;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;

@@ -1,6 +1,5 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
@@ -28,6 +27,7 @@ import dev.mesh.task.data.StreamItem;
 import dev.mesh.task.ledger.LedgerRefusals;
 import dev.mesh.task.ledger.ListCursor;
 import dev.mesh.task.ledger.TaskViews;
+import dev.mesh.task.service.AwaitedTasks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +40,8 @@ import java.util.stream.Collectors;
 
 /**
  * Reads and lists tasks. The leaders of the ledgers answer. While this peer reaches no majority,
- * the nearest replicas answer instead; they may lag behind, so their tasks are marked as stale.
- * A handler or a step gets no stale answer: its read fails, and its wait goes on.
+ * the nearest replicas answer instead; they may lag behind, so their tasks are marked as stale. A
+ * handler or a step gets no stale answer: its read fails, and its wait goes on.
  */
 final class TaskReads {
   private final LedgerClient ledgers;
@@ -243,7 +243,11 @@ final class TaskReads {
               }
               int rest = filter.limit() - part.tasks().size();
               return part.isCut()
-                  ? list(filter.following(part.cutAfter().orElseThrow(), rest), make, mayBeStale, found)
+                  ? list(
+                      filter.following(part.cutAfter().orElseThrow(), rest),
+                      make,
+                      mayBeStale,
+                      found)
                   : CompletableFuture.completedStage(found);
             });
   }
@@ -253,7 +257,8 @@ final class TaskReads {
   }
 
   /** Sends a call that changes nothing to every ledger. Fails unless all of them answer. */
-  private CompletionStage<List<Answer>> askAll(Function<Long, Call> make, Optional<String> readOnly) {
+  private CompletionStage<List<Answer>> askAll(
+      Function<Long, Call> make, Optional<String> readOnly) {
     if (readOnly.isEmpty()) {
       return ledgers.callAll(make);
     }

@@ -1,8 +1,8 @@
 package dev.mesh.task.service;
 
-import dev.mesh.task.usercode.HandlerCalls;
 import dev.mesh.callbacks.Callbacks;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.usercode.HandlerCalls;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,5 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.task.actor.LedgerClient;
-import java.util.function.Supplier;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import static dev.mesh.testing.Patience.SOON;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -35,6 +31,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.actor.TaskActors;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.TaskSettings;
@@ -58,6 +55,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -465,10 +465,14 @@ class MeshTasksTest {
     tasks.handle(
         "reader",
         task ->
-            CompletableFuture.completedStage(Stream.of(there.get("paid"), there.await("paid", Duration.ofMillis(1)), there.list(all))
-                .map(it -> refusal(it).code().name())
-                .collect(Collectors.joining(" "))
-                .getBytes(StandardCharsets.UTF_8)));
+            CompletableFuture.completedStage(
+                Stream.of(
+                        there.get("paid"),
+                        there.await("paid", Duration.ofMillis(1)),
+                        there.list(all))
+                    .map(it -> refusal(it).code().name())
+                    .collect(Collectors.joining(" "))
+                    .getBytes(StandardCharsets.UTF_8)));
 
     assertEquals(
         Bytes.utf8("READ_ONLY READ_ONLY READ_ONLY"), get(tasks.submit(Task.of("reader"))).value());
@@ -499,9 +503,11 @@ class MeshTasksTest {
         TaskSettings.of(app.system().settings().config()));
   }
 
-  private LedgerClient ledgersOfPeerThat(Supplier<Optional<String>> isReadOnly, Directory directory) {
+  private LedgerClient ledgersOfPeerThat(
+      Supplier<Optional<String>> isReadOnly, Directory directory) {
     TaskActors.Environment minority =
-        new TaskActors.Environment(null, null, () -> directory, null, null, isReadOnly, null, null, null, null);
+        new TaskActors.Environment(
+            null, null, () -> directory, null, null, isReadOnly, null, null, null, null);
     return new TaskActors(minority, TaskSettings.of(app.system().settings().config()))
         .createClient(OpenCalls.get(app.system()), SealGate.get(app.system()));
   }

@@ -28,8 +28,8 @@ import java.util.function.Function;
  * second, and expires after five seconds. A request with an unknown token waits for the next
  * refresh, because the token may be new. Even a flood of wrong tokens causes at most ten refreshes
  * a second. Without a majority, the peer reads from a replica that may be stale; if that read fails
- * too, the peer keeps its cached copy. Such a copy may lack new tokens, so an unknown token then gets
- * 503, and its client asks another peer. Thread-safe.
+ * too, the peer keeps its cached copy. Such a copy may lack new tokens, so an unknown token then
+ * gets 503, and its client asks another peer. Thread-safe.
  */
 public final class Tokens {
   private static final int SECRET_BYTES = 32;
@@ -109,7 +109,8 @@ public final class Tokens {
   }
 
   /** Reads again before a refusal, because the token may just have been made or rotated. */
-  private CompletionStage<Optional<Access>> lookUp(String hash, Function<TokenTable, Optional<Access>> find) {
+  private CompletionStage<Optional<Access>> lookUp(
+      String hash, Function<TokenTable, Optional<Access>> find) {
     latest.filter(copy -> copy.isOlderThan(REFRESH_NANOS)).ifPresent(old -> nextRead());
     Optional<Access> known =
         latest.filter(copy -> !copy.isOlderThan(MAX_AGE_NANOS)).map(Copy::table).flatMap(find);

@@ -1,7 +1,5 @@
 package dev.mesh.http.access;
 
-import dev.mesh.persistence.machine.memory.MemoryLimits;
-import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,6 +9,8 @@ import dev.mesh.events.PeerMode;
 import dev.mesh.http.FakePeer;
 import dev.mesh.http.api.Problem;
 import dev.mesh.memory.MemoryException;
+import dev.mesh.persistence.machine.memory.MemoryLimits;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
