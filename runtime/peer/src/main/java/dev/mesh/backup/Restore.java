@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Turns a backup into the data folder of a single peer that founds a new mesh. The peer and the
@@ -63,20 +64,28 @@ public final class Restore {
    * complete. A backup of an older data format is migrated on the way, and stays as it is.
    */
   public static PeerId into(Path dataFolder, String peerName, Path backup) throws IOException {
-    return into(dataFolder, peerName, backup, LedgerChoice.ANY);
+    return into(dataFolder, peerName, backup, LedgerChoice.ANY, line -> {});
   }
 
   /**
    * Works like the other method, and shares out the tasks among a number of ledgers.
    *
    * @param ledgers that number, or {@link LedgerChoice#ANY} for as many as the backup has
+   * @param progress gets lines for the operator while the tasks are shared out
    */
-  public static PeerId into(Path dataFolder, String peerName, Path backup, int ledgers)
+  public static PeerId into(
+      Path dataFolder, String peerName, Path backup, int ledgers, Consumer<String> progress)
       throws IOException {
-    return into(dataFolder, peerName, backup, ledgers, Migrator.installed());
+    return into(dataFolder, peerName, backup, ledgers, progress, Migrator.installed());
   }
 
-  static PeerId into(Path dataFolder, String peerName, Path backup, int ledgers, Migrator migrator)
+  static PeerId into(
+      Path dataFolder,
+      String peerName,
+      Path backup,
+      int ledgers,
+      Consumer<String> progress,
+      Migrator migrator)
       throws IOException {
     if (Files.exists(dataFolder.resolve(Store.FILES))) {
       throw new IOException(
@@ -90,7 +99,8 @@ public final class Restore {
     BackupFolder.deleteUnfinished(PrivateFiles.createFolder(dataFolder));
     Path draft = Files.createTempDirectory(dataFolder, BackupFolder.UNFINISHED);
     try {
-      PeerId founder = new Restore(backup, manifest, draft, migrator).write(peerName, ledgers);
+      PeerId founder =
+          new Restore(backup, manifest, draft, migrator).write(peerName, ledgers, progress);
       FileTrees.publish(draft.resolve(Store.FILES), dataFolder.resolve(Store.FILES));
       return founder;
     } finally {
@@ -98,7 +108,7 @@ public final class Restore {
     }
   }
 
-  private PeerId write(String peerName, int ledgers) throws IOException {
+  private PeerId write(String peerName, int ledgers, Consumer<String> progress) throws IOException {
     try (Store store = openStore(draft)) {
       PeerMetadata metadata = PeerMetadata.in(store);
       PeerId founder = metadata.self(peerName);
@@ -110,7 +120,7 @@ public final class Restore {
         copyGroups(store, founder, directory, Optional.empty());
       } else {
         try (Store scratch = openStore(Files.createTempDirectory(draft, "ledgers"))) {
-          LedgerRestore tasks = new LedgerRestore(scratch);
+          LedgerRestore tasks = new LedgerRestore(scratch, progress);
           copyGroups(store, founder, directory, Optional.of(tasks));
           tasks.writeTo(store, founder, directory.ledgers(), floor.value());
         }

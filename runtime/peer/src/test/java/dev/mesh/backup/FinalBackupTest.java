@@ -241,7 +241,7 @@ class FinalBackupTest {
   }
 
   private Mesh assertRestores(FinalBackup backup, List<Writer> writers) throws Exception {
-    Restore.into(folder.resolve("new"), "new", backup.path(), 3);
+    Restore.into(folder.resolve("new"), "new", backup.path(), 3, line -> {});
     Mesh restored = start("new", "");
     writers.forEach(it -> assertEquals(List.of(), it.missingIn(restored)));
     assertEquals(3, directory().ledgers().size());

@@ -125,7 +125,7 @@ class RestoreTest {
   }
 
   private String restoredValue(Path backup, String folder, Migrator build) throws IOException {
-    Restore.into(temp.resolve(folder), "b", backup, LedgerChoice.ANY, build);
+    Restore.into(temp.resolve(folder), "b", backup, LedgerChoice.ANY, line -> {}, build);
     try (Store store = open(temp.resolve(folder), build)) {
       return GroupStore.open(store, GROUP, NEW_ROW).get(KEY).asUtf8();
     }

@@ -13,11 +13,21 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Redistribution;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Fills empty ledgers with tasks from elsewhere. All methods block. */
 public final class TaskImport {
   /** The log index of the imported state. */
   public static final long INDEX = 1;
+
+  /**
+   * How far {@link #redistribute} has come.
+   *
+   * @param ledger the new ledger that is being filled
+   * @param copied the tasks in all new ledgers so far
+   * @param total the tasks in all old ledgers
+   */
+  public record Progress(LedgerId ledger, long copied, long total) {}
 
   private TaskImport() {}
 
@@ -63,16 +73,29 @@ public final class TaskImport {
    *
    * @param groups the groups of the new ledgers, in the order of their numbers
    * @param tokenFloor all new fencing tokens are higher than this, and than all old ones
+   * @param progress is called after each write to the store
    */
   public static void redistribute(
-      List<TaskMachine> sources, Store store, List<GroupId> groups, long tokenFloor) {
+      List<TaskMachine> sources,
+      Store store,
+      List<GroupId> groups,
+      long tokenFloor,
+      Consumer<Progress> progress) {
     List<LedgerState> old = sources.stream().map(TaskMachine::state).toList();
+    long total = old.stream().mapToLong(it -> it.kinds().allTasks()).sum();
+    long copied = 0;
     for (int number = 0; number < groups.size(); number++) {
       LedgerRows rows = new LedgerRows(store, groups.get(number));
       LedgerState state = new LedgerState(rows);
       LedgerId ledger = new LedgerId(number, groups.size());
-      new Redistribution(old, state, ledger, () -> rows.writeNow(state, INDEX, List.of()))
-          .run(tokenFloor);
+      long before = copied;
+      Runnable checkpoint =
+          () -> {
+            rows.writeNow(state, INDEX, List.of());
+            progress.accept(new Progress(ledger, before + state.kinds().allTasks(), total));
+          };
+      new Redistribution(old, state, ledger, checkpoint).run(tokenFloor);
+      copied += state.kinds().allTasks();
     }
   }
 }

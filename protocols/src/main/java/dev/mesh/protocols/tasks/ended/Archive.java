@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The ended tasks that are kept whole, each in a row of its own. A large record is a second row,
@@ -74,7 +75,27 @@ public final class Archive {
 
   /** Visits all tasks. This reads the whole table. */
   public void forEach(Consumer<Entry> visitor) {
-    rows.forEach(Table.ARCHIVE.key(), (key, row) -> visitor.accept(whole(decode(row))));
+    forEach(id -> true, visitor);
+  }
+
+  /** Visits the tasks with some ids, and decodes no other. */
+  public void forEach(Predicate<String> isWanted, Consumer<Entry> visitor) {
+    rows.forEach(
+        Table.ARCHIVE.key(),
+        (key, row) -> {
+          if (isWanted.test(idIn(key))) {
+            visitor.accept(whole(decode(row)));
+          }
+        });
+  }
+
+  /** Visits the ids of all tasks. */
+  public void forEachId(Consumer<String> visitor) {
+    rows.forEach(Table.ARCHIVE.key(), (key, row) -> visitor.accept(idIn(key)));
+  }
+
+  private static String idIn(Key key) {
+    return key.endingAfter(Table.ARCHIVE.key(), 0);
   }
 
   public void add(Entry it) {

@@ -34,6 +34,11 @@ final class EndedIndex {
     return page == REMOVED ? UNKNOWN : Math.abs(page);
   }
 
+  /** Returns the slot of an id, or a free slot. The next change may move the id. */
+  int slotOf(IdHash id) {
+    return slot(id.high(), id.low());
+  }
+
   void remove(IdHash id) {
     if (get(id) != UNKNOWN) {
       insert(id.high(), id.low(), REMOVED);

@@ -318,6 +318,11 @@ public final class EndedTasks {
         freed -> {});
   }
 
+  /** Returns an empty subset of the ids on the pages. */
+  public IdMarks newMarks() {
+    return new IdMarks(index);
+  }
+
   private Bytes hashesOf(int page) {
     return new BinaryReader(rows.get(infoKey(page)).orElseThrow()).bytes();
   }

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ended.IdMarks;
 import dev.mesh.protocols.tasks.history.SignalBacklog;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
@@ -23,9 +24,12 @@ import java.util.function.UnaryOperator;
  * Fills one of several new ledgers with its share of the tasks of other ledgers. Everything between
  * ledgers (watches, tickets, letters) is made again from the tasks, so the old ledgers need not be
  * from the same instant. Held tasks wait again, because their workers belong to the old mesh.
+ *
+ * <p>Rows are copied one by one, and stored in lots. So the heap needs little more than the indexes
+ * of the pages, which peers have too. Collect nothing for each task here.
  */
 public final class Redistribution {
-  private record OldPage(LedgerState ledger, int number, long lastEnd) {}
+  private record OldPage(LedgerState ledger, int number, long lastEnd, IdMarks archived) {}
 
   private final List<LedgerState> sources;
   private final LedgerState state;
@@ -104,24 +108,26 @@ public final class Redistribution {
   private void addId(IdHash id, boolean completed, long endedAt) {
     state.ended.addId(id, completed, endedAt);
     state.ended.endPageIfFull();
+    target.storeIfDue();
   }
 
   private void copyPages() {
     List<OldPage> pages = new ArrayList<>();
+    List<IdMarks> marks = new ArrayList<>();
     for (LedgerState source : sources) {
       long offset = source.stamp().offset();
+      IdMarks archived = source.ended.newMarks();
+      marks.add(archived);
       source
           .ended
           .keptPages()
-          .forEach((n, it) -> pages.add(new OldPage(source, n, it.lastEnd() + offset)));
+          .forEach((n, it) -> pages.add(new OldPage(source, n, it.lastEnd() + offset, archived)));
     }
     pages.sort(Comparator.comparingLong(OldPage::lastEnd));
-    Set<IdHash> archived = new LinkedHashSet<>();
-    sources.forEach(
-        it -> it.ended.archive().forEach(task -> archived.add(IdHash.of(task.record().id()))));
+    sources.forEach(it -> it.ended.archive().forEachId(id -> mark(IdHash.of(id), marks)));
     for (OldPage page : pages) {
       List<TaskRecord> records = page.ledger().ended.page(page.number()).tasks();
-      copyIdsWithoutRecords(page, records, archived);
+      copyIdsWithoutRecords(page, records);
       for (TaskRecord task : records) {
         if (ledger.keeps(task.id())) {
           target.addEnded(task, page.lastEnd());
@@ -133,8 +139,13 @@ public final class Redistribution {
     }
   }
 
+  /** An earlier restore may have left an id on the pages of every ledger. */
+  private static void mark(IdHash id, List<IdMarks> ledgers) {
+    ledgers.forEach(it -> it.mark(id));
+  }
+
   /** A page also has the ids of tasks that have failed, or whose own retention is over. */
-  private void copyIdsWithoutRecords(OldPage page, List<TaskRecord> records, Set<IdHash> archived) {
+  private void copyIdsWithoutRecords(OldPage page, List<TaskRecord> records) {
     Set<IdHash> recorded = new LinkedHashSet<>();
     records.forEach(task -> recorded.add(IdHash.of(task.id())));
     page.ledger()
@@ -142,7 +153,7 @@ public final class Redistribution {
         .forEachIdOn(
             page.number(),
             (id, completed) -> {
-              if (!recorded.contains(id) && !archived.contains(id)) {
+              if (!recorded.contains(id) && !page.archived().isMarked(id)) {
                 addId(id, completed, page.lastEnd());
               }
             });

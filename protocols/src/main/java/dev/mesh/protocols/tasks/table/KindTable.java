@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.activity.LastHour;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -17,6 +18,7 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The {@link Counts} and the {@link LastHour} of each kind of which the ledger keeps a task. */
 public final class KindTable {
@@ -72,6 +74,11 @@ public final class KindTable {
 
   public long openTasks() {
     return total(Counter.WAITING) + total(Counter.HELD);
+  }
+
+  /** Returns the number of all tasks that are open or kept. */
+  public long allTasks() {
+    return openTasks() + Stream.of(Status.values()).map(Counter::of).mapToLong(this::total).sum();
   }
 
   /** Returns the kinds in alphabetical order. */

@@ -296,17 +296,16 @@ public final class KeptTasks {
   public void copy(KeptTasks source, long offset, Runnable afterEach) {
     retentions.copy(source.retentions);
     source.archive.forEach(
+        entry.ledger()::keeps,
         it -> {
           TaskRecord task = it.record().withWaitsMoved(offset);
-          if (entry.ledger().keeps(task.id())) {
-            attachments.copy(task, source.attachments, afterEach);
-            int page = it.isOnPage() ? endedTasks.pageOf(task.id()) : EndedTasks.UNKNOWN;
-            add(new Archive.Entry(task, it.at() + offset, page, it.isOnPage(), task.bytes()));
-            if (!it.isOnPage()) {
-              kinds.add(task.content().readKind(), task);
-            }
-            afterEach.run();
+          attachments.copy(task, source.attachments, afterEach);
+          int page = it.isOnPage() ? endedTasks.pageOf(task.id()) : EndedTasks.UNKNOWN;
+          add(new Archive.Entry(task, it.at() + offset, page, it.isOnPage(), task.bytes()));
+          if (!it.isOnPage()) {
+            kinds.add(task.content().readKind(), task);
           }
+          afterEach.run();
         });
   }
 

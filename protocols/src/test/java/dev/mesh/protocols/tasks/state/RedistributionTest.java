@@ -192,6 +192,28 @@ class RedistributionTest {
   }
 
   @Test
+  void onlyItsOwnLedgerKnowsAnArchivedTask() {
+    apply(
+        it ->
+            it.add(
+                new Change.SetRetention(
+                    new KindRetention("work", KindRetention.Source.CODE, 1_000))));
+    for (int i = 0; i < TASKS; i++) {
+      submitAndEnd("t" + i, Status.COMPLETED);
+    }
+
+    List<LedgerState> three = copy(List.of(old), 3);
+
+    for (int i = 0; i < TASKS; i++) {
+      String id = "t" + i;
+      assertEquals(
+          List.of(three.get(LedgerId.numberOf(id, 3))),
+          three.stream().filter(it -> it.isKnown(id)).toList());
+    }
+    assertEquals(TASKS, three.stream().mapToLong(it -> it.kinds().allTasks()).sum());
+  }
+
+  @Test
   void anIdStaysKnownAfterTheRetentionOfItsKind() {
     apply(
         it ->

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -69,10 +70,9 @@ public final class RestoreCommand implements Callable<Integer> {
                         "%s has no backup; name the folder that 'mesh backup' wrote"
                             .formatted(folder)));
     Optional<Path> pbft = BackupFolder.pbftFileOf(backup).map(Path::toAbsolutePath);
-    print(backup, Restore.into(data, name, backup, ledgers.orElse(LedgerChoice.ANY)), pbft);
-    BackupFolder.manifestOf(backup)
-        .warning()
-        .ifPresent(it -> Console.of(spec).report("mesh: " + it));
+    Consumer<String> report = line -> Console.of(spec).report("mesh: " + line);
+    print(backup, Restore.into(data, name, backup, ledgers.orElse(LedgerChoice.ANY), report), pbft);
+    BackupFolder.manifestOf(backup).warning().ifPresent(report);
     return ExitCode.DONE;
   }
 

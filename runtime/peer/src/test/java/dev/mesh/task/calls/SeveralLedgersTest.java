@@ -242,7 +242,12 @@ class SeveralLedgersTest extends WorkflowCases {
     await(PEERS.get(0).mesh().session());
     Path backup = PEERS.get(0).mesh().backUp(folder.resolve("backups"));
 
-    Restore.into(folder.resolve("restored"), "peer", backup, 3);
+    List<String> progress = new CopyOnWriteArrayList<>();
+    Restore.into(folder.resolve("restored"), "peer", backup, 3, progress::add);
+    assertEquals("reading ledger " + LEDGERS + " of the backup", progress.get(LEDGERS - 1));
+    assertTrue(
+        progress.get(LEDGERS).matches("writing ledger 1 of 3; \\d+ of [1-9]\\d* tasks are copied"),
+        progress.toString());
     try (MeshOfOne peer =
         MeshOfOne.start(folder.resolve("restored"), "mesh.replication.groups = 1")) {
       Tasks tasks = await(peer.mesh().ready()).tasks();
