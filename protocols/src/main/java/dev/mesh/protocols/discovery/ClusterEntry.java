@@ -28,10 +28,12 @@ import java.util.TreeSet;
  *   <li><b>Form</b>: if no peer is in a cluster, all vote for the registered peer with the lowest
  *       id on the majority side. A peer forms the cluster when a majority has voted for it. A peer
  *       that changes its vote abstains first, until other peers no longer count the old vote. By
- *       then, the abstaining peer has heard of any cluster that was formed with the old vote.
+ *       then, the abstaining peer has heard of any cluster that was formed with the old vote. A
+ *       peer does not vote while a member that it was joining is late with its hellos, but is still
+ *       on the majority side.
  *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better (usually
  *       larger) cluster exists without this peer, the actor system is replaced. The new system
- *       joins the better cluster.
+ *       joins the better cluster. A new member first gives the others time to learn of it.
  *   <li><b>Follow</b>: a follower ({@link DiscoverySettings#isFollower}) forms no cluster. Without
  *       a majority, it leaves for any other cluster, and draws no other peer to its own.
  * </ul>
@@ -41,6 +43,9 @@ final class ClusterEntry {
 
   /** Each further attempt to join gets this much more time than the one before. */
   private static final long FIRST_JOIN_RETRY_MILLIS = 1_000;
+
+  /** How many contact time-outs the hellos of a live peer may lag, if it lacks processor time. */
+  private static final int LAG_TIMEOUTS = 10;
 
   private final long contactTimeoutMillis;
   private final boolean isFollower;
@@ -62,6 +67,15 @@ final class ClusterEntry {
    * none.
    */
   private OptionalLong outdoneSinceMillis = OptionalLong.empty();
+
+  /** The cluster members that this peer last heard from outside. */
+  private List<PeerId> lastMembers = List.of();
+
+  /** Until when the hellos of {@link #lastMembers} may only be lagging. */
+  private long mayLagUntilMillis = Long.MIN_VALUE;
+
+  /** The registered peers that have named this actor system as a member of their cluster. */
+  private final Set<PeerId> confirmedBy = new HashSet<>();
 
   private Optional<PeerId> vote = Optional.empty();
   private long abstainsUntilMillis = Long.MIN_VALUE;
@@ -202,8 +216,11 @@ final class ClusterEntry {
     boolean trying =
         triedAtMillis.isPresent()
             && nowMillis - triedAtMillis.getAsLong() < DiscoverySettings.JOIN_RETRY_MILLIS;
-    List<String> members = addressesOfClusterMembers();
-    if (!members.isEmpty()) {
+    List<Contact> clustered = clusterMembers();
+    if (!clustered.isEmpty()) {
+      List<String> members = clustered.stream().map(Contact::address).toList();
+      lastMembers = clustered.stream().map(Contact::peer).toList();
+      mayLagUntilMillis = nowMillis + LAG_TIMEOUTS * contactTimeoutMillis;
       changeVote(Optional.empty(), nowMillis);
       // The cluster turns a restarted peer away until it has removed the peer's earlier life.
       long pause = Math.min(DiscoverySettings.JOIN_RETRY_MILLIS, joins * FIRST_JOIN_RETRY_MILLIS);
@@ -217,7 +234,7 @@ final class ClusterEntry {
     }
     if (isFollower) {
       status = "waiting until the application has formed its cluster";
-    } else if (!trying && mayForm(nowMillis)) {
+    } else if (!trying && !awaitsLaggingMember(nowMillis) && mayForm(nowMillis)) {
       triedAtMillis = OptionalLong.of(nowMillis);
       status = "forming the cluster";
       return List.of(new Effect.FormCluster());
@@ -225,14 +242,17 @@ final class ClusterEntry {
     return List.of();
   }
 
-  /**
-   * Returns the addresses of the peers that are in a cluster, those in the largest cluster first.
-   */
-  private List<String> addressesOfClusterMembers() {
+  private boolean awaitsLaggingMember(long nowMillis) {
+    return nowMillis < mayLagUntilMillis
+        && lastMembers.stream().anyMatch(it -> side.contains(it) && !contacts.isHeard(it));
+  }
+
+  /** Returns the peers that are in a cluster, those in the largest cluster first. */
+  private List<Contact> clusterMembers() {
     return hellosOfMesh().stream()
         .filter(hello -> hello.cluster().clustered())
         .sorted(Comparator.comparing(hello -> -hello.cluster().registered().size()))
-        .map(hello -> hello.sender().address())
+        .map(Hello::sender)
         .toList();
   }
 
@@ -280,6 +300,10 @@ final class ClusterEntry {
 
   private List<Effect> stayOrLeave(long nowMillis) {
     triedAtMillis = OptionalLong.empty();
+    hellosOfMesh().stream()
+        .filter(hello -> hello.cluster().includesReceiver())
+        .forEach(hello -> confirmedBy.add(hello.sender().peer()));
+    confirmedBy.retainAll(registeredPeers());
     List<PeerId> own = clusterMates();
     if (isMajority(own)) {
       status = "entering the cluster";
@@ -291,6 +315,7 @@ final class ClusterEntry {
     Optional<Hello> better =
         hellosOfMesh().stream()
             .filter(this::isInOtherCluster)
+            .filter(hello -> !mayNotKnowYet(hello.sender().peer(), nowMillis))
             .filter(hello -> isFollower || isBetterThan(hello.cluster().registered(), own))
             .findFirst();
     if (better.isEmpty()) {
@@ -304,6 +329,15 @@ final class ClusterEntry {
         ? List.of()
         : restart(
             "the cluster of %s goes on without this peer".formatted(better.get().sender().peer()));
+  }
+
+  /**
+   * Returns whether a member of the cluster that this peer has just joined may not know of that.
+   */
+  private boolean mayNotKnowYet(PeerId peer, long nowMillis) {
+    return nowMillis < mayLagUntilMillis
+        && cluster.members().contains(peer)
+        && !confirmedBy.contains(peer);
   }
 
   private boolean isInOtherCluster(Hello hello) {

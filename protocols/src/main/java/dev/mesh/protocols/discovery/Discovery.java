@@ -4,7 +4,9 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.partition.Verdict;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -154,6 +156,9 @@ public final class Discovery {
 
   private long seedsGreetedAtMillis;
 
+  /** The hellos of the latest {@link #greetAll}, by address. */
+  private final Map<String, Hello> greeted = new HashMap<>();
+
   /**
    * Creates the discovery of one run of a peer.
    *
@@ -293,21 +298,38 @@ public final class Discovery {
   }
 
   private void greetAll() {
-    random.sample(contacts.addresses(), MAX_HELLOS).forEach(address -> greet(address, true));
+    greeted.clear();
+    for (String address : random.sample(contacts.addresses(), MAX_HELLOS)) {
+      greeted.put(address, greet(address, true));
+    }
   }
 
-  private void greet(String address, boolean wantsAnswer) {
-    effects.add(
-        new Effect.SendHello(
-            address,
-            new Hello(
-                settings.meshName(),
-                protocolVersion,
-                self,
-                wantsAnswer,
-                announcement,
-                entry.report(contacts.peerAt(address)),
-                random.sample(contacts.known(), Hello.MAX_CONTACTS))));
+  private Hello greet(String address, boolean wantsAnswer) {
+    Hello hello =
+        new Hello(
+            settings.meshName(),
+            protocolVersion,
+            self,
+            wantsAnswer,
+            announcement,
+            entry.report(contacts.peerAt(address)),
+            random.sample(contacts.known(), Hello.MAX_CONTACTS));
+    effects.add(new Effect.SendHello(address, hello));
+    return hello;
+  }
+
+  /**
+   * Returns whether an answer would only repeat what this peer says at each tick. Such answers
+   * would double the hellos of a start, which is more than peers with little processor time can
+   * read.
+   */
+  private boolean hasJustTold(Contact other) {
+    Hello last = greeted.get(other.address());
+    return last != null
+        && !entry.isSettled()
+        && last.contacts().contains(other)
+        && last.contacts().size() == contacts.known().size()
+        && last.cluster().equals(entry.report(Optional.of(other.peer())));
   }
 
   private void receive(Hello hello, long nowMillis) {
@@ -317,6 +339,7 @@ public final class Discovery {
     if (hello.meshName().equals(settings.meshName())) {
       otherReleases.receive(hello, nowMillis);
     }
+    boolean wasHeard = contacts.isHeard(hello.sender().peer());
     Optional<String> refusal = rules.findRefusal(hello, announcement.mesh());
     if (refusal.isPresent()) {
       refuse(hello, refusal.get());
@@ -334,7 +357,8 @@ public final class Discovery {
         enterCluster(nowMillis);
       }
     }
-    if (hello.wantsAnswer()) { // also if refused: the sender then learns the reason from our hello
+    // A refused sender gets an answer, too, and learns the reason from it.
+    if (hello.wantsAnswer() && !(wasHeard && hasJustTold(hello.sender()))) {
       greet(hello.sender().address(), false);
     }
   }

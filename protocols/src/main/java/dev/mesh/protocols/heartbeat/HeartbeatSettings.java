@@ -28,6 +28,11 @@ public record HeartbeatSettings(Duration interval, Duration timeout) {
   /** How long processor load alone may silence a peer, whatever the time-out is. */
   static final Duration BUSY_SILENCE = Duration.ofSeconds(5);
 
+  /**
+   * The same for a peer whose answers were already slow, see {@link ObservedPeer#patienceNanos}.
+   */
+  static final Duration MAX_BUSY_SILENCE = Duration.ofSeconds(30);
+
   public HeartbeatSettings {
     if (interval.toMillis() < TICKS || timeout.compareTo(interval) <= 0) {
       throw new IllegalArgumentException(

@@ -10,8 +10,11 @@ final class ObservedPeer {
   /** The weight of a new value in the mean latency, as in TCP's round-trip time (RFC 6298). */
   private static final double NEW_VALUE_WEIGHT = 1.0 / 8;
 
-  /** Probes count for this long after the peer's last message. */
-  private static final long PROBES_COUNT_NANOS = HeartbeatSettings.BUSY_SILENCE.toNanos();
+  private static final long BUSY_NANOS = HeartbeatSettings.BUSY_SILENCE.toNanos();
+  private static final long MAX_BUSY_NANOS = HeartbeatSettings.MAX_BUSY_SILENCE.toNanos();
+
+  /** A slow peer may be silent for this many of its slowest recent round trips. */
+  private static final int BUSY_ROUND_TRIPS = 20;
 
   private static final long NEVER = Long.MIN_VALUE / 2;
 
@@ -30,6 +33,9 @@ final class ObservedPeer {
   private long answeredPingAt = Long.MIN_VALUE;
 
   private OptionalDouble latency = OptionalDouble.empty();
+
+  /** The slowest recent round trip. It fades with each faster answer. */
+  private double slowestNanos;
 
   /**
    * The observers that find the peer silent, and when they said so; empty unless the peer is
@@ -82,7 +88,25 @@ final class ObservedPeer {
   }
 
   private boolean mayBeBusy(long nowNanos) {
-    return messageAt > nowNanos - PROBES_COUNT_NANOS;
+    return messageAt > nowNanos - patienceNanos();
+  }
+
+  /**
+   * Returns how long probes count after the peer's last message. A starved peer answers late before
+   * it falls silent, and gets more time. A crashed or frozen peer answers no probe, so it gains
+   * nothing.
+   */
+  private long patienceNanos() {
+    return Math.max(BUSY_NANOS, Math.min(MAX_BUSY_NANOS, (long) (BUSY_ROUND_TRIPS * slowestNanos)));
+  }
+
+  /**
+   * Returns whether to replace the connections now. A slow peer keeps them while it shows signs of
+   * life, because new ones would cost it handshakes, and lose what it has yet to read.
+   */
+  boolean tickReconnect(long nowNanos) {
+    return reconnects.tick(
+        nowNanos, hasSentMessageWithin(BUSY_NANOS, nowNanos) ? patienceNanos() : 0);
   }
 
   void markPinged(long nowNanos) {
@@ -96,6 +120,7 @@ final class ObservedPeer {
     lateness.markAnswer(pingSentAtNanos, nowNanos);
     long nanos = nowNanos - pingSentAtNanos;
     answeredPingAt = Math.max(answeredPingAt, pingSentAtNanos);
+    slowestNanos = Math.max((double) nanos, (1 - NEW_VALUE_WEIGHT) * slowestNanos);
     latency =
         OptionalDouble.of(
             latency.isEmpty()
@@ -112,10 +137,6 @@ final class ObservedPeer {
     reconnects.excusePause(pauseNanos, nowNanos);
     lateness.excusePause();
     confirmations.clear();
-  }
-
-  ReconnectTimer reconnects() {
-    return reconnects;
   }
 
   Lateness lateness() {

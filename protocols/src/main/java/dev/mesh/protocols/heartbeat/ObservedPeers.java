@@ -74,7 +74,7 @@ final class ObservedPeers {
     List<PeerId> due = new ArrayList<>();
     peers.forEach(
         (id, peer) -> {
-          if (peer.reconnects().tick(nowNanos)) {
+          if (peer.tickReconnect(nowNanos)) {
             due.add(id);
           }
         });

@@ -41,9 +41,14 @@ final class ReconnectTimer {
         since -> sinceNanos = OptionalLong.of(Math.min(nowNanos, since + pauseNanos)));
   }
 
-  /** Returns whether to replace the connections now, and begins the next pause if so. */
-  boolean tick(long nowNanos) {
-    if (nowNanos - sinceNanos.orElse(nowNanos) < PAUSES.after(round).toNanos()) {
+  /**
+   * Returns whether to replace the connections now, and begins the next pause if so.
+   *
+   * @param minPauseNanos prolongs the current pause to this time
+   */
+  boolean tick(long nowNanos, long minPauseNanos) {
+    long pauseNanos = Math.max(minPauseNanos, PAUSES.after(round).toNanos());
+    if (nowNanos - sinceNanos.orElse(nowNanos) < pauseNanos) {
       return false;
     }
     round++;

@@ -61,6 +61,67 @@ class DiscoveryTest {
   }
 
   @Test
+  void formsNoSecondClusterWhileTheHellosOfALiveMemberLag() {
+    Discovery core = joining();
+    assertEquals(Optional.empty(), voteBesideC(core, 20_000));
+    assertEquals(Optional.of(peer("a")), voteBesideC(core, 10 * TIMEOUT_MILLIS));
+  }
+
+  @Test
+  void votesAtOnceWhenTheOnlyMemberIsLost() {
+    Discovery core = joining();
+    core.handle(new Input.PartitionJudged(0, Verdict.WRITABLE, Set.copyOf(peers("a", "c"))));
+    assertEquals(Optional.of(peer("a")), voteBesideC(core, 20_000));
+  }
+
+  @Test
+  void aNewMemberGivesTheOthersTimeToLearnOfIt() {
+    Discovery core = joining();
+    core.handle(clusterChanged(peers("a", "b"), peers("a", "b")));
+    Hello stale = hello("b", ABC, clusterOf(false, "b", "c"));
+    for (long millis : List.of(100, 20_000, 10 * (int) TIMEOUT_MILLIS)) {
+      assertEquals(0, restarts(core.handle(new Input.HelloReceived(millis, stale))));
+    }
+    assertEquals(1, restarts(core.handle(new Input.HelloReceived(11 * TIMEOUT_MILLIS, stale))));
+  }
+
+  @Test
+  void aNewMemberLeavesSoonIfItWasKnownAndIsRemoved() {
+    Discovery core = joining();
+    core.handle(clusterChanged(peers("a", "b"), peers("a", "b")));
+    core.handle(new Input.HelloReceived(50, hello("b", ABC, clusterOf(true, "a", "b"))));
+    Hello without = hello("b", ABC, clusterOf(false, "b", "c"));
+    core.handle(new Input.HelloReceived(100, without));
+    assertEquals(1, restarts(core.handle(new Input.HelloReceived(5_100, without))));
+  }
+
+  @Test
+  void answersOnlyWithNewsWhileItGreetsAtEachTick() {
+    Discovery core = discovery("a", ABC);
+    Input question = new Input.HelloReceived(1, asking("b", "mesh", Hello.PROTOCOL_VERSION));
+    assertEquals(1, hellos(core.handle(question)));
+    core.handle(new Input.Tick(1));
+    assertEquals(0, hellos(core.handle(question)));
+    core.handle(clusterChanged(peers("a"), peers("a")));
+    assertEquals(1, hellos(core.handle(question)));
+  }
+
+  /** Returns a peer that has just begun to join the cluster of "b". */
+  private static Discovery joining() {
+    Discovery core = discovery("a", ABC);
+    core.handle(judged(Verdict.WRITABLE));
+    Hello member = hello("b", ABC, clusterOf(false, "b"));
+    assertEquals(1, joins(core.handle(new Input.HelloReceived(0, member))));
+    return core;
+  }
+
+  private static Optional<PeerId> voteBesideC(Discovery core, long nowMillis) {
+    core.handle(new Input.HelloReceived(nowMillis, hello("c", ABC, OUTSIDE)));
+    core.handle(new Input.Tick(nowMillis));
+    return vote(core.handle(new Input.Tick(nowMillis)));
+  }
+
+  @Test
   void staysWhileTheOtherClusterStillIncludesIt() {
     Discovery core = discovery("a", ABC);
     core.handle(clusterChanged(peers("a", "b", "c"), peers("a")));

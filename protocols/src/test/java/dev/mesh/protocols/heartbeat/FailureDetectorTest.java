@@ -46,6 +46,34 @@ class FailureDetectorTest extends DetectorFixture {
   }
 
   @Test
+  void waitsLongerForASlowPeerThatAnswersProbes() {
+    answersProbes = by -> true;
+    silenceAfterASlowAnswer();
+    run(29);
+    assertEquals(Set.of(), core.unheard().get(peer(0)));
+    assertEquals(List.of(), reconnects);
+    run(5);
+    assertEquals(Health.SUSPECT, healthOf(4));
+    assertEquals(1, reconnects.size());
+  }
+
+  @Test
+  void waitsNoLongerForASlowPeerThatHasCrashed() {
+    silenceAfterASlowAnswer();
+    run(3);
+    assertEquals(Health.SUSPECT, healthOf(4));
+    run(4);
+    assertEquals(1, reconnects.size());
+  }
+
+  private void silenceAfterASlowAnswer() {
+    mesh(5);
+    run(3);
+    answering.remove(peer(4));
+    receive(new Heartbeat.Pong(peer(4), FIRST, nowNanos - 2 * SECOND, List.of(), List.of()));
+  }
+
+  @Test
   void replacesTheConnectionsToASilentPeerEverMoreRarely() {
     mesh(3);
     answering.remove(peer(2));
