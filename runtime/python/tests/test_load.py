@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import tempfile
 import unittest
 from pathlib import Path
@@ -30,16 +31,15 @@ class Load(unittest.TestCase):
                                      (2, 110, 90, ", cpu=40"), (63, 999, 90, "")):
             self.assertEqual("slots=8" + cpu, self.header_at(now, "proc/stat", f"cpu  {used} 0 0 {idle} 0 0 0 0 0 0"))
 
-    def test_is_the_share_of_a_quota_in_cgroup_v2(self) -> None:
-        self.write("sys/fs/cgroup/cpu.max", "50000 100000")
-        self.header_at(0, "sys/fs/cgroup/cpu.stat", "usage_usec 0")
-        self.assertEqual("slots=8, cpu=90", self.header_at(1, "sys/fs/cgroup/cpu.stat", "usage_usec 450000"))
-
-    def test_is_the_share_of_a_quota_in_cgroup_v1(self) -> None:
-        self.write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "200000")
-        self.write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000")
-        self.header_at(0, "sys/fs/cgroup/cpuacct/cpuacct.usage", "0")
-        self.assertEqual("slots=8, cpu=25", self.header_at(1, "sys/fs/cgroup/cpuacct/cpuacct.usage", "500000000"))
+    def test_is_the_used_share_of_the_lowest_quota(self) -> None:
+        for case in json.loads((Path(__file__).parents[2] / "conformance/loads.json").read_text()):
+            self.setUp()
+            for files in (case["files"], case["afterOneSecond"]):
+                self.now += 1
+                for path, text in files.items():
+                    self.write(path, text)
+                header = self.load.header(8)
+            self.assertEqual(f"slots=8, cpu={case['percent']}", header, case["name"])
 
     def test_is_left_out_if_the_platform_has_none(self) -> None:
         self.assertEqual(["slots=8"] * 2, [self.header_at(now, "proc/stat", "") for now in (0, 1)])

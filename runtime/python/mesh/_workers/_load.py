@@ -17,20 +17,38 @@ class _ProcessorTimes(NamedTuple):
     processors: float = 1  # how much may be used for each unit that elapses
 
 
+def _cgroups_from_top(root: str, controller: str) -> list[str]:
+    """Returns the paths from the top down to this process's cgroup. In cgroups v2, the controller is ""."""
+    groups = [""]
+    with contextlib.suppress(OSError, ValueError), open(os.path.join(root, "proc/self/cgroup"), "rb") as file:
+        for line in os.fsdecode(file.read()).splitlines():
+            _, controllers, path = line.split(":", 2)
+            if controller in controllers.split(","):
+                for name in filter(None, path.split("/")):
+                    groups.append(f"{groups[-1]}/{name}")
+    return groups
+
+
 def _processor_times(now: float, root: str = "/") -> _ProcessorTimes | None:
-    """Reads the container's counters if it has a quota, or else the machine's. Only Linux has these files."""
+    """Reads the counters of the cgroup with the lowest quota, or else the machine's. Only Linux has these files."""
     def words(path: str) -> list[bytes]:
         with open(os.path.join(root, path), "rb") as file:
             return file.readline().split()
 
     unreadable = contextlib.suppress(OSError, ValueError, IndexError, ZeroDivisionError)
-    with unreadable:  # cgroup v2, where "max" stands for no quota
-        quota, period = map(int, words("sys/fs/cgroup/cpu.max"))
-        return _ProcessorTimes(int(words("sys/fs/cgroup/cpu.stat")[1]) / 1e6, now, quota / period)
-    with unreadable:  # cgroup v1
-        if (quota := int(words("sys/fs/cgroup/cpu/cpu.cfs_quota_us")[0])) > 0:
-            period = int(words("sys/fs/cgroup/cpu/cpu.cfs_period_us")[0])
-            return _ProcessorTimes(int(words("sys/fs/cgroup/cpuacct/cpuacct.usage")[0]) / 1e9, now, quota / period)
+    limited = []
+    for group in _cgroups_from_top(root, ""):
+        with unreadable:  # "max" stands for no quota
+            quota, period = map(int, words(f"sys/fs/cgroup{group}/cpu.max"))
+            limited.append(_ProcessorTimes(int(words(f"sys/fs/cgroup{group}/cpu.stat")[1]) / 1e6, now, quota / period))
+    for group in _cgroups_from_top(root, "cpu"):
+        with unreadable:
+            if (quota := int(words(f"sys/fs/cgroup/cpu{group}/cpu.cfs_quota_us")[0])) > 0:
+                period = int(words(f"sys/fs/cgroup/cpu{group}/cpu.cfs_period_us")[0])
+                used = int(words(f"sys/fs/cgroup/cpuacct{group}/cpuacct.usage")[0]) / 1e9
+                limited.append(_ProcessorTimes(used, now, quota / period))
+    if limited:
+        return min(limited, key=lambda it: it.processors)  # of equal quotas the outer one, which counts more work
     with unreadable:
         ticks = [int(it) for it in words("proc/stat")[1:9]]
         idle, waiting_for_disks = ticks[3:5]

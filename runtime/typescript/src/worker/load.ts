@@ -19,22 +19,42 @@ interface ProcessorTimes {
   readonly processors: number;
 }
 
-/** Returns the words of a file's first line as numbers; none if it cannot be read. */
-function numbersIn(path: string): number[] {
+/** Returns no lines if the file cannot be read. */
+function linesIn(path: string): string[] {
   try {
-    return readFileSync(path, "latin1").split("\n", 1)[0]!.split(/ +/).map(Number);
+    return readFileSync(path, "utf8").split("\n");
   } catch {
     return [];
   }
 }
 
-/** Reads cgroup v2 or v1. Returns undefined without a quota. */
-function containerTimes(elapsed: number, folder: string): ProcessorTimes | undefined {
-  const read = (file: string, index = 0): number => numbersIn(`${folder}/${file}`)[index] ?? NaN;
-  const [quota = NaN, period = NaN] = numbersIn(`${folder}/cpu.max`);
-  if (quota > 0) return { used: read("cpu.stat", 1) / 1e3, elapsed, processors: quota / period };
-  const processors = read("cpu/cpu.cfs_quota_us") / read("cpu/cpu.cfs_period_us");
-  return processors > 0 ? { used: read("cpuacct/cpuacct.usage") / 1e6, elapsed, processors } : undefined;
+/** Returns the words of a file's first line as numbers. */
+function numbersIn(path: string): number[] {
+  return linesIn(path)[0]?.split(/ +/).map(Number) ?? [];
+}
+
+/** Returns the paths from the top down to this process's cgroup. In cgroups v2, the controller is "". */
+function cgroupsFromTop(memberships: readonly string[], controller: string): string[] {
+  const own = memberships.map((line) => line.split(":")).find((fields) => fields[1]?.split(",").includes(controller));
+  const names = (own ?? []).slice(2).join(":").split("/").filter((it) => it !== "");
+  return ["", ...names.map((_, last) => `/${names.slice(0, last + 1).join("/")}`)];
+}
+
+/** Reads the cgroup with the lowest quota, in v2 or v1. Returns undefined without a quota. */
+function quotaTimes(elapsed: number, root: string): ProcessorTimes | undefined {
+  const read = (file: string, index = 0): number => numbersIn(`${root}/sys/fs/cgroup${file}`)[index] ?? NaN;
+  const memberships = linesIn(`${root}/proc/self/cgroup`);
+  const v2 = cgroupsFromTop(memberships, "").map((group) => ({
+    processors: read(`${group}/cpu.max`) / read(`${group}/cpu.max`, 1),
+    used: () => read(`${group}/cpu.stat`, 1) / 1e3,
+  }));
+  const v1 = cgroupsFromTop(memberships, "cpu").map((group) => ({
+    processors: read(`/cpu${group}/cpu.cfs_quota_us`) / read(`/cpu${group}/cpu.cfs_period_us`),
+    used: () => read(`/cpuacct${group}/cpuacct.usage`) / 1e6,
+  }));
+  // Of equal quotas the outer one stays first. It counts more work.
+  const [lowest] = [...v2, ...v1].filter((it) => it.processors > 0).sort((a, b) => a.processors - b.processors);
+  return lowest && { used: lowest.used(), elapsed, processors: lowest.processors };
 }
 
 /** Spares `cpus()` on Linux, where it blocks the event loop to ask each processor for its speed. */
@@ -55,9 +75,9 @@ function portableTimes(): ProcessorTimes | undefined {
   }
 }
 
-/** Reads the container's counters if it has a quota, or else the machine's. */
+/** Reads the counters of the cgroup with the lowest quota, or else the machine's. */
 export function processorTimes(nowMillis: number, root = ""): ProcessorTimes | undefined {
-  return containerTimes(nowMillis, `${root}/sys/fs/cgroup`) ?? linuxTimes(`${root}/proc/stat`) ?? portableTimes();
+  return quotaTimes(nowMillis, root) ?? linuxTimes(`${root}/proc/stat`) ?? portableTimes();
 }
 
 /** The recent load of the processors. It has no timer, and measures when it is asked. */

@@ -3,17 +3,18 @@ package dev.mesh.task.telemetry;
 import com.sun.management.OperatingSystemMXBean;
 import dev.mesh.protocols.placement.Heat;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The recent load of the machine's processors, or of the container's quota. It has no thread, and
- * measures when it is asked. Thread-safe.
+ * The recent load of the machine's processors, or of a {@linkplain QuotaLoad quota}. It has no
+ * thread, and measures when it is asked. Thread-safe.
  */
 public final class ProcessorLoad {
   /** All peers and workers share this one, because each reading restarts the JVM's measurement. */
   public static final ProcessorLoad OF_JVM =
-      new ProcessorLoad(ProcessorLoad::readPlatform, () -> System.nanoTime() / 1_000_000);
+      new ProcessorLoad(ofPlatform(), () -> System.nanoTime() / 1_000_000);
 
   private static final long SHORTEST_MILLIS = 1_000;
 
@@ -61,7 +62,12 @@ public final class ProcessorLoad {
     return latest;
   }
 
-  private static double readPlatform() {
+  private static DoubleSupplier ofPlatform() {
+    QuotaLoad quota = new QuotaLoad(Path.of("/"), System::nanoTime);
+    return () -> quota.measure().orElseGet(ProcessorLoad::readMachine);
+  }
+
+  private static double readMachine() {
     try {
       return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getCpuLoad();
     } catch (RuntimeException | LinkageError | InternalError e) {
