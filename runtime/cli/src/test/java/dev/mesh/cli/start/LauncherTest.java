@@ -18,12 +18,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks which archive and collector the launcher chooses, with a JVM that only prints its options.
+ * Checks which archive, collector and limits the launcher chooses, with made-up cgroups and a JVM
+ * that only prints its options.
  */
 class LauncherTest {
   private static final String ASKED = "-Dmesh.archive=";
   private static final String READ = "-XX:SharedArchiveFile=";
   private static final String WRITTEN = "-XX:ArchiveClassesAtExit=";
+  private static final String PROCESSORS = "-XX:ActiveProcessorCount=";
+  private static final String MEMORY = "-XX:MaxRAM=";
 
   @TempDir Path folder;
   private final Map<String, String> variables = new HashMap<>();
@@ -38,8 +41,11 @@ class LauncherTest {
     Files.createFile(Files.createDirectories(jdk.resolve("lib/server")).resolve("classes.jsa"));
     variables.put("JAVA_HOME", jdk.toString());
     Path home = folder.resolve("my mesh");
-    Files.copy(
-        Path.of("../bin/mesh"), Files.createDirectories(home.resolve("bin")).resolve("mesh"));
+    Files.writeString(
+        Files.createDirectories(home.resolve("bin")).resolve("mesh"),
+        Files.readString(Path.of("../bin/mesh"))
+            .replace("/proc/self/cgroup", folder + "/memberships")
+            .replace("/sys/fs/cgroup", folder + "/cgroups"));
     Files.createFile(home.resolve("mesh-runtime-1.jar"));
     library = Files.createDirectory(home.resolve("lib")).resolve("mesh-client-1.jar");
     Files.writeString(library, "one");
@@ -128,6 +134,63 @@ class LauncherTest {
 
     variables.put("MESH_JAVA_OPTS", "-XX:TieredStopAtLevel=4");
     assertEquals(Optional.empty(), option("up", "-XX:MaxInlineLevel="));
+  }
+
+  @Test
+  void obeysTheLowestLimitsOfNestedCgroupsV2() throws Exception {
+    write("memberships", "0::/a/b c/d");
+    write("cgroups/a/cpu.max", "25000 100000");
+    write("cgroups/a/memory.max", "1073741824");
+    write("cgroups/a/b c/cpu.max", "400000 100000");
+    write("cgroups/a/b c/memory.max", "536870912");
+    write("cgroups/a/b c/d/cpu.max", "max 100000");
+    write("cgroups/a/b c/d/memory.max", "max");
+    assertSmallPeer();
+  }
+
+  @Test
+  void obeysCgroupsV1InsideAndOutsideOfAContainer() throws Exception {
+    write("memberships", "5:cpuset:/\n4:memory:/service\n3:cpu,cpuacct:/docker/1f\n0::/");
+    write("cgroups/cpu/cpu.cfs_quota_us", "25000");
+    write("cgroups/cpu/cpu.cfs_period_us", "100000");
+    write("cgroups/memory/memory.limit_in_bytes", "9223372036854771712");
+    write("cgroups/memory/service/memory.limit_in_bytes", "536870912");
+    assertSmallPeer();
+  }
+
+  @Test
+  void passesNoLimitThatIsAbsentOrThatTheUserOverrides() throws Exception {
+    write("memberships", "2:memory:/\n1:cpu:/");
+    write("cgroups/cpu/cpu.cfs_quota_us", "-1");
+    write("cgroups/cpu/cpu.cfs_period_us", "100000");
+    write("cgroups/memory/memory.limit_in_bytes", "9223372036854771712");
+    assertEquals(Optional.empty(), option("up", PROCESSORS));
+    assertEquals(Optional.empty(), option("up", MEMORY));
+
+    write("cgroups/cpu/cpu.cfs_quota_us", "25000");
+    write("cgroups/memory/memory.limit_in_bytes", "536870912");
+    variables.put("JAVA_TOOL_OPTIONS", PROCESSORS + "3 " + MEMORY + "1g");
+    assertEquals(Optional.empty(), option("up", PROCESSORS));
+    assertEquals(Optional.empty(), option("up", MEMORY));
+    variables.put("JAVA_TOOL_OPTIONS", "-XX:-UseContainerSupport");
+    assertEquals(Optional.empty(), option("up", MEMORY));
+  }
+
+  private void assertSmallPeer() throws Exception {
+    Scripts.write(folder.resolve("bin/nproc"), "echo 64");
+    variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
+    assertEquals(Optional.of("1"), option("up", PROCESSORS));
+    assertEquals(Optional.of("536870912"), option("up", MEMORY));
+    assertEquals(Optional.of("8MiB"), option("up", "-Dmesh.store.block-cache="));
+    assertEquals(Optional.of("SerialGC"), option("up", "-XX:+Use"));
+    assertEquals(Optional.empty(), option("up", ASKED));
+    assertEquals(Optional.empty(), option("submit", WRITTEN));
+    assertTrue(option("prepare", ASKED).isPresent());
+  }
+
+  private void write(String file, String text) throws IOException {
+    Files.createDirectories(folder.resolve(file).getParent());
+    Files.writeString(folder.resolve(file), text + "\n");
   }
 
   /** Launches {@code command}, and returns the value of one of its JVM's options. */
