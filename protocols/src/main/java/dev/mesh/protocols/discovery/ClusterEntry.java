@@ -30,7 +30,7 @@ import java.util.TreeSet;
  *       that changes its vote abstains first, until other peers no longer count the old vote. By
  *       then, the abstaining peer has heard of any cluster that was formed with the old vote. A
  *       peer does not vote while a member that it was joining is late with its hellos, but is still
- *       on the majority side.
+ *       on the majority side, or hellos have lagged before.
  *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better (usually
  *       larger) cluster exists without this peer, the actor system is replaced. The new system
  *       joins the better cluster. A new member first gives the others time to learn of it.
@@ -43,6 +43,8 @@ final class ClusterEntry {
 
   /** Each further attempt to join gets this much more time than the one before. */
   private static final long FIRST_JOIN_RETRY_MILLIS = 1_000;
+
+  private static final long LAGGING_JOIN_RETRY_MILLIS = 20_000;
 
   /** How many contact time-outs the hellos of a live peer may lag, if it lacks processor time. */
   private static final int LAG_TIMEOUTS = 10;
@@ -213,18 +215,13 @@ final class ClusterEntry {
           .map(it -> restart("Pekko has quarantined the peer at " + it + " before this one joined"))
           .orElse(List.of());
     }
-    boolean trying =
-        triedAtMillis.isPresent()
-            && nowMillis - triedAtMillis.getAsLong() < DiscoverySettings.JOIN_RETRY_MILLIS;
     List<Contact> clustered = clusterMembers();
     if (!clustered.isEmpty()) {
       List<String> members = clustered.stream().map(Contact::address).toList();
       lastMembers = clustered.stream().map(Contact::peer).toList();
       mayLagUntilMillis = nowMillis + LAG_TIMEOUTS * contactTimeoutMillis;
       changeVote(Optional.empty(), nowMillis);
-      // The cluster turns a restarted peer away until it has removed the peer's earlier life.
-      long pause = Math.min(DiscoverySettings.JOIN_RETRY_MILLIS, joins * FIRST_JOIN_RETRY_MILLIS);
-      if (trying && (joins == 0 || nowMillis - triedAtMillis.getAsLong() < pause)) {
+      if (!isJoinDue(nowMillis)) {
         return List.of();
       }
       joins++;
@@ -234,7 +231,8 @@ final class ClusterEntry {
     }
     if (isFollower) {
       status = "waiting until the application has formed its cluster";
-    } else if (!trying && !awaitsLaggingMember(nowMillis) && mayForm(nowMillis)) {
+    } else if (!hasTriedWithin(DiscoverySettings.JOIN_RETRY_MILLIS, nowMillis)
+        && !awaitsLaggingMember(nowMillis) && mayForm(nowMillis)) {
       triedAtMillis = OptionalLong.of(nowMillis);
       status = "forming the cluster";
       return List.of(new Effect.FormCluster());
@@ -242,9 +240,30 @@ final class ClusterEntry {
     return List.of();
   }
 
+  /**
+   * The cluster turns a restarted peer away until it has removed the peer's earlier life, so the
+   * first attempts follow each other soon. But each attempt discards the answers to the one before,
+   * and costs the member much work, so attempts are rare while messages lag.
+   */
+  private boolean isJoinDue(long nowMillis) {
+    long pauseMillis = DiscoverySettings.JOIN_RETRY_MILLIS;
+    if (joins > 0) {
+      pauseMillis =
+          contacts.hasSeenLag()
+              ? LAGGING_JOIN_RETRY_MILLIS
+              : Math.min(pauseMillis, joins * FIRST_JOIN_RETRY_MILLIS);
+    }
+    return !hasTriedWithin(pauseMillis, nowMillis);
+  }
+
+  private boolean hasTriedWithin(long millis, long nowMillis) {
+    return triedAtMillis.isPresent() && nowMillis - triedAtMillis.getAsLong() < millis;
+  }
+
   private boolean awaitsLaggingMember(long nowMillis) {
     return nowMillis < mayLagUntilMillis
-        && lastMembers.stream().anyMatch(it -> side.contains(it) && !contacts.isHeard(it));
+        && lastMembers.stream()
+            .anyMatch(it -> !contacts.isHeard(it) && (side.contains(it) || contacts.hasSeenLag()));
   }
 
   /** Returns the peers that are in a cluster, those in the largest cluster first. */

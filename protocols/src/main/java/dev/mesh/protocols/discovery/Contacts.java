@@ -4,6 +4,7 @@ import dev.mesh.protocols.PeerId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,11 @@ final class Contacts {
 
   /** The last message of each peer that was heard within the time-out. */
   private final Map<PeerId, LastHello> heard = new TreeMap<>();
+
+  /** The runs of peers that were heard, and have fallen silent since. */
+  private final Set<Contact> fallenSilent = new HashSet<>();
+
+  private boolean hasSeenLag;
 
   Contacts(Contact self, DiscoverySettings settings) {
     this.self = self;
@@ -84,6 +90,7 @@ final class Contacts {
     if (latest == null || hello.sender().incarnation() < latest.incarnation()) {
       return false;
     }
+    hasSeenLag |= fallenSilent.remove(hello.sender());
     heard.put(hello.sender().peer(), new LastHello(hello, nowMillis));
     return true;
   }
@@ -92,7 +99,18 @@ final class Contacts {
    * Forgets the messages of contacts that were silent for the time-out, but not their addresses.
    */
   void forgetSilent(long nowMillis) {
-    heard.values().removeIf(last -> nowMillis - last.atMillis() > timeoutMillis);
+    for (LastHello last : List.copyOf(heard.values())) {
+      if (nowMillis - last.atMillis() > timeoutMillis) {
+        heard.remove(last.hello().sender().peer());
+        fallenSilent.add(last.hello().sender());
+      }
+    }
+    fallenSilent.removeIf(it -> !it.equals(known.get(it.peer())));
+  }
+
+  /** Returns whether a peer was ever silent for the time-out, and then heard without a restart. */
+  boolean hasSeenLag() {
+    return hasSeenLag;
   }
 
   /** Drops and returns the silent contacts, except those of {@code keptPeers}. */

@@ -75,6 +75,17 @@ class DiscoveryTest {
   }
 
   @Test
+  void isPatientWithALostMemberAndWithItsJoinOnceHellosHaveLagged() {
+    Discovery core = joining();
+    core.handle(new Input.Tick(6_000));
+    Hello member = hello("b", ABC, clusterOf(false, "b"));
+    assertEquals(0, joins(core.handle(new Input.HelloReceived(6_000, member))));
+    assertEquals(1, joins(core.handle(new Input.HelloReceived(20_000, member))));
+    core.handle(new Input.PartitionJudged(20_000, Verdict.WRITABLE, Set.copyOf(peers("a", "c"))));
+    assertEquals(Optional.empty(), voteBesideC(core, 40_000));
+  }
+
+  @Test
   void aNewMemberGivesTheOthersTimeToLearnOfIt() {
     Discovery core = joining();
     core.handle(clusterChanged(peers("a", "b"), peers("a", "b")));

@@ -181,6 +181,7 @@ class LauncherTest {
     variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
     assertEquals(Optional.of("1"), option("up", PROCESSORS));
     assertEquals(Optional.of("536870912"), option("up", MEMORY));
+    assertEquals(Optional.of("1"), option("up", "-XX:TieredStopAtLevel="));
     assertEquals(Optional.of("8MiB"), option("up", "-Dmesh.store.block-cache="));
     assertEquals(Optional.of("SerialGC"), option("up", "-XX:+Use"));
     assertEquals(Optional.empty(), option("up", ASKED));
