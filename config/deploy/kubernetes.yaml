@@ -60,8 +60,11 @@ spec:
   replicas: 3
   # No peer is ready until a majority runs, so all must start at once.
   podManagementPolicy: Parallel
-  # Gives a restarted peer time to catch up before the next one stops.
-  minReadySeconds: 20
+  # With that policy, a rolling update would restart a pod while another is down, and may ignore minReadySeconds.
+  # So a change reaches a pod only when you delete the pod; runtime/docs/operate/install.md has the loop.
+  updateStrategy:
+    type: OnDelete
+    rollingUpdate: null # removes the default from an existing StatefulSet
   selector:
     matchLabels: { app: mesh }
   template:
