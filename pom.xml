@@ -429,11 +429,23 @@
         <surefire.timeout>0</surefire.timeout>
       </properties>
     </profile>
-    <!-- Adds sources, Javadoc and signatures to all jars: mvn -Prelease verify -->
+    <!-- The build of .ci/release, which first writes the owner into a copy of this file, and afterwards signs the jars. -->
     <profile>
       <id>release</id>
+      <properties><skipTests>true</skipTests></properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.kordamp.maven</groupId>
+            <artifactId>pomchecker-maven-plugin</artifactId>
+            <version>1.7.0</version> <!-- Later ones, such as 1.9, need Maven 3.9. -->
+            <executions><execution><phase>validate</phase><goals><goal>check-maven-central</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions><execution><id>default-testCompile</id><phase>none</phase></execution></executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
@@ -443,13 +455,17 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <executions><execution><goals><goal>jar</goal></goals></execution></executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-gpg-plugin</artifactId>
-            <version>3.2.8</version>
-            <executions><execution><goals><goal>sign</goal></goals></execution></executions>
+            <executions>
+              <execution>
+                <goals><goal>jar</goal></goals>
+                <configuration>
+                  <!-- Javadoc reads the module's internal classes from its jar. -->
+                  <additionalDependencies>
+                    <additionalDependency><groupId>dev.mesh</groupId><artifactId>${project.artifactId}</artifactId><version>${project.version}</version></additionalDependency>
+                  </additionalDependencies>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

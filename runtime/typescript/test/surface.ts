@@ -11,10 +11,11 @@ import ts from "typescript";
 const ROOT = new URL("../../", import.meta.url);
 const { name: PACKAGE, exports: ENTRIES } = JSON.parse(readFileSync(new URL("package.json", ROOT), "utf8")) as {
   name: string;
-  exports: Record<string, { types: string; default: string }>;
+  exports: Record<string, { default: string }>;
 };
 const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
-const files = Object.values(ENTRIES).map((it) => pathOf(it.types));
+const typesOf = (code: string): string => code.replace(/\.js$/, ".d.ts");
+const files = Object.values(ENTRIES).map((it) => pathOf(typesOf(it.default)));
 const program = ts.createProgram(files, { strict: true, module: ts.ModuleKind.NodeNext, target: ts.ScriptTarget.ESNext, types: [] });
 const checker = program.getTypeChecker();
 const lines = new Set<string>();
@@ -28,7 +29,7 @@ function exportsOf(file: string): ts.Symbol[] {
   return checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(pathOf(file))!)!);
 }
 
-const exported = new Set(Object.values(ENTRIES).flatMap((it) => exportsOf(it.types).map(resolved)));
+const exported = new Set(Object.values(ENTRIES).flatMap((it) => exportsOf(typesOf(it.default)).map(resolved)));
 
 const isKnown = (it?: ts.Symbol): boolean => it !== undefined && (exported.has(it) || !isOurs(it));
 
@@ -79,9 +80,9 @@ function call(path: string, signature: ts.Signature, isGiven: boolean, outer: re
   describe(`${path}()`, signature.getReturnType(), isGiven, outer);
 }
 
-for (const [entry, { types, default: code }] of Object.entries(ENTRIES)) {
+for (const [entry, { default: code }] of Object.entries(ENTRIES)) {
   const values = (await import(new URL(code, ROOT).href)) as object;
-  for (const it of exportsOf(types)) {
+  for (const it of exportsOf(typesOf(code))) {
     const symbol = resolved(it);
     lines.add(`${it.name} | ${it.name in values ? "value" : "type"} of ${PACKAGE}${entry.slice(1)}`);
     if (it.name in values) members(it.name, checker.getTypeOfSymbol(symbol), false, []);
