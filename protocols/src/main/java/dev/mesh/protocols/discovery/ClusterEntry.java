@@ -232,7 +232,8 @@ final class ClusterEntry {
     if (isFollower) {
       status = "waiting until the application has formed its cluster";
     } else if (!hasTriedWithin(DiscoverySettings.JOIN_RETRY_MILLIS, nowMillis)
-        && !awaitsLaggingMember(nowMillis) && mayForm(nowMillis)) {
+        && !awaitsLaggingMember(nowMillis)
+        && mayForm(nowMillis)) {
       triedAtMillis = OptionalLong.of(nowMillis);
       status = "forming the cluster";
       return List.of(new Effect.FormCluster());

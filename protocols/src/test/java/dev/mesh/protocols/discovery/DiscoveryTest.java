@@ -127,8 +127,8 @@ class DiscoveryTest {
   }
 
   private static Optional<PeerId> voteBesideC(Discovery core, long nowMillis) {
-    core.handle(new Input.HelloReceived(nowMillis, hello("c", ABC, OUTSIDE)));
     core.handle(new Input.Tick(nowMillis));
+    core.handle(new Input.HelloReceived(nowMillis, hello("c", ABC, OUTSIDE)));
     return vote(core.handle(new Input.Tick(nowMillis)));
   }
 
