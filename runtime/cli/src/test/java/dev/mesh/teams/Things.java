@@ -91,7 +91,7 @@ final class Things {
             "/v1/memory/" + get("namespace"),
             "/v1/locks/" + get("lock"),
             "/v1/decisions/" + get("decision"))
-        .map(it -> owner.get(it).is("ok").text().replaceAll("\"why\":\"[^\"]*\"", ""))
+        .map(it -> owner.get(it).is("ok").text().replaceAll("\"why(Code)?\":\"[^\"]*\"", ""))
         .toList();
   }
 
