@@ -80,13 +80,20 @@ class RestoreOutageIT {
   private Process start(String data) throws IOException {
     long began = System.nanoTime();
     Process peer =
-        new ProcessBuilder(mesh("-XX:+UseG1GC", "up --data %s --port %d --http %d".formatted(data, Ports.free(), http)))
+        new ProcessBuilder(
+                mesh(
+                    "-XX:+UseG1GC",
+                    "up --data %s --port %d --http %d".formatted(data, Ports.free(), http)))
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve(data + ".log").toFile())
             .start();
     try {
-      await().atMost(PATIENCE).failFast(() -> !peer.isAlive()).ignoreExceptions().until(() -> statusOf("/v1/ready") == 200);
+      await()
+          .atMost(PATIENCE)
+          .failFast(() -> !peer.isAlive())
+          .ignoreExceptions()
+          .until(() -> statusOf("/v1/ready") == 200);
     } catch (RuntimeException e) {
       peer.destroyForcibly();
       throw new AssertionError(Files.readString(folder.resolve(data + ".log")), e);
