@@ -102,7 +102,8 @@ import java.util.function.Consumer;
  *       KeyLists};
  *   <li>cancels: {@link Cleanups}, {@link Holds}; of exact tasks: {@link Stops}, {@link
  *       ChildOrders}, {@link OwedEnds};
- *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks};
+ *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks}, {@link
+ *       RetentionRules};
  *   <li>repairs: {@link RepairPlanner}, {@link Repairs}; what they and retries leave wrong: {@link
  *       Hazards}, {@link Audience};
  *   <li>what is in the heap: {@link TaskTable};
