@@ -16,13 +16,19 @@ import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** The calls of {@code Mesh.workflows}, and those of a handler on other tasks. */
 public record PeerDoor(
     Tasks tasks, Interceptors interceptors, Runnable closing, BooleanSupplier hasEnded)
     implements Door {
+  private static final Executor AFTER_A_PAUSE =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+
   @Override
   public void handle(KindHandler<?, ?> handler) {
     if (hasEnded.getAsBoolean()) {
@@ -43,9 +49,16 @@ public record PeerDoor(
     return tasks.describe(id, Duration.ZERO).thenApply(TaskDetails::payload);
   }
 
+  /** A peer without a majority answers at once, so a loop of waits needs a pause. */
   @Override
   public CompletionStage<TaskView> await(String id, Duration wait) {
-    return tasks.await(id, wait);
+    return tasks
+        .await(id, wait)
+        .thenCompose(
+            task ->
+                task.stale() && !task.status().terminal() && !wait.isZero()
+                    ? CompletableFuture.supplyAsync(() -> task, AFTER_A_PAUSE)
+                    : CompletableFuture.completedStage(task));
   }
 
   @Override

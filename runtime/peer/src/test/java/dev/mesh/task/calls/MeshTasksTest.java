@@ -34,6 +34,7 @@ import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.actor.TaskActors;
 import dev.mesh.task.service.Handlers;
+import dev.mesh.task.service.PeerDoor;
 import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.usercode.Interceptors;
 import java.net.InetAddress;
@@ -455,6 +456,18 @@ class MeshTasksTest {
     TasksException unseen = refusal(there.get("unseen"));
     assertEquals(Code.READ_ONLY, unseen.code());
     assertTrue(unseen.getMessage().contains("unseen"), unseen.getMessage());
+  }
+
+  @Test
+  void aWaitWithoutAMajorityPausesBeforeItsStaleAnswer() throws Exception {
+    get(tasks.enqueue(Task.of("nobodys").id("open")));
+    Tasks there = tasksOfPeerThat(() -> Optional.of("this peer is read-only"));
+    PeerDoor door = new PeerDoor(there, new Interceptors(), () -> {}, () -> false);
+    get(door.glance("open"));
+
+    long began = System.nanoTime();
+    assertTrue(get(door.await("open", door.longestWait())).stale());
+    assertTrue(System.nanoTime() - began >= Duration.ofMillis(100).toNanos());
   }
 
   @Test
