@@ -70,7 +70,7 @@ record EarlyDeletions(Books books) {
         .forEach(
             (kind, it) -> {
               boolean hasLostIds = it.forgottenAt() > since;
-              if (it.deletedAt() > since || hasLostIds) {
+              if ((it.deletedAt() > since && it.ids() > 0) || hasLostIds) {
                 all.merge(
                     kind,
                     new RetentionRisk(kind, false, it.ids(), hasLostIds),

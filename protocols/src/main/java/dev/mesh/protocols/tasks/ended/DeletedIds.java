@@ -28,6 +28,7 @@ public final class DeletedIds {
   /**
    * The ids of one kind.
    *
+   * @param ids without those of requests
    * @param firstEnd none of their tasks ended earlier
    * @param deletedAt when the latest task was deleted
    * @param forgottenAt when an id was last forgotten before its time; 0 if none was
@@ -66,6 +67,18 @@ public final class DeletedIds {
             .map(it -> DELETED.read(new BinaryReader(it)));
   }
 
+  /**
+   * Returns the id under which a request to start a task again is kept. It has the ledger of that
+   * task, and a space, which no id of a task has.
+   */
+  public static String ofRequest(String task, long hash) {
+    return task + ": " + Long.toHexString(hash);
+  }
+
+  private static int tasksIn(String id) {
+    return id.contains(" ") ? 0 : 1;
+  }
+
   public void add(String id, Deleted task, long now) {
     remove(id);
     rows.add(Table.DELETED_IDS.key().endingIn(id), bytesOf(DELETED, task));
@@ -74,7 +87,7 @@ public final class DeletedIds {
         task.kind(),
         it ->
             new Tally(
-                it.ids + 1,
+                it.ids + tasksIn(id),
                 it.bytes + sizeOf(id, task),
                 Math.min(it.firstEnd, task.at()),
                 Math.max(it.deletedAt, now),
@@ -90,7 +103,7 @@ public final class DeletedIds {
           task.kind(),
           it ->
               new Tally(
-                  it.ids - 1,
+                  it.ids - tasksIn(id),
                   it.bytes - sizeOf(id, task),
                   it.firstEnd,
                   it.deletedAt,
@@ -144,7 +157,7 @@ public final class DeletedIds {
   private void update(String kind, UnaryOperator<Tally> change) {
     Key key = Table.DELETED_COUNTS.key().endingIn(kind);
     Tally next = change.apply(byKind.getOrDefault(kind, Tally.NONE));
-    if (next.ids == 0) {
+    if (next.bytes == 0) {
       byKind.remove(kind);
       rows.delete(key);
     } else {

@@ -22,14 +22,18 @@ import java.util.Optional;
  */
 record RetentionRules(LedgerState state) {
 
+  /** A task that goes early leaves so many of its requests to start again, and of its signals. */
+  private static final int KEPT_REQUESTS = 100;
+
   Verdict set(Change.SetRetention change) {
     return state.kept.retentions().set(change.retention()) ? Verdict.DONE : Verdict.TOO_MANY;
   }
 
   Verdict dropArchived(Change.DropArchived change) {
+    List<Long> requests = requestsOf(change.id());
     Optional<Archive.Entry> task = state.kept.drop(change.id(), change.order());
     task.ifPresent(it -> noteDeleted(it.record().content().readKind(), it.at()));
-    task.filter(it -> !it.isOnPage()).ifPresent(it -> keepIdIfEarly(it.record(), it.at()));
+    task.filter(it -> !it.isOnPage()).ifPresent(it -> keepIdIfEarly(it.record(), it.at(), requests));
     return Verdict.doneIf(task.isPresent());
   }
 
@@ -43,23 +47,28 @@ record RetentionRules(LedgerState state) {
     if (task == null) {
       return Verdict.STALE;
     }
+    List<Long> requests = requestsOf(task.id());
     state.tasks.removeFailed(task, /* keepsStreams= */ false);
     state.failures.dropped(task);
     noteDeleted(task.kind(), task.since());
-    keepIdIfEarly(task.record(), task.since());
+    keepIdIfEarly(task.record(), task.since(), requests);
     return Verdict.DONE;
   }
 
-  private void keepIdIfEarly(TaskRecord task, long endedAt) {
+  private List<Long> requestsOf(String id) {
+    return state.attachments.signalIds().latest(id, KEPT_REQUESTS);
+  }
+
+  private void keepIdIfEarly(TaskRecord task, long endedAt, List<Long> requests) {
     String kind = task.content().readKind();
     long now = state.entry.steady();
     long retention = state.kept.retentions().namedMillisOf(kind);
     if (state.entry.has(Behaviour.NAMED_RETENTIONS) && retention > 0 && endedAt > now - retention) {
       boolean hasCompleted = task.end().orElseThrow().status() == Status.COMPLETED;
-      state
-          .ended
-          .deletedIds()
-          .add(task.id(), new DeletedIds.Deleted(kind, endedAt, hasCompleted), now);
+      DeletedIds.Deleted end = new DeletedIds.Deleted(kind, endedAt, hasCompleted);
+      DeletedIds ids = state.ended.deletedIds();
+      ids.add(task.id(), end, now);
+      requests.forEach(it -> ids.add(DeletedIds.ofRequest(task.id(), it), end, now));
     }
   }
 

@@ -61,6 +61,23 @@ public final class SignalIds {
         .map(Known::checksum);
   }
 
+  /** Returns the hash by which a table knows an id. */
+  public static long hashOf(String name) {
+    return IdHash.of(name).low();
+  }
+
+  /** Returns the hashes of the latest ids of a task. */
+  public List<Long> latest(String task, int count) {
+    EventLog table = streams.find(task, Channel.IDS).orElse(null);
+    return table == null
+        ? List.of()
+        : table.rows().stream()
+            .flatMap(row -> read(row).stream())
+            .filter(it -> (int) table.last() - it.number() < count)
+            .map(Known::hash)
+            .toList();
+  }
+
   /** Remembers the ids that an open task loses with its next history. */
   public void keepLost(String task, String kind, History before, History after) {
     List<HistoryEntry> lost =
@@ -97,8 +114,12 @@ public final class SignalIds {
   }
 
   private static List<Known> read(EventLog table, long bucket) {
+    return read(table.row(bucket));
+  }
+
+  private static List<Known> read(Bytes row) {
     List<Known> ids = new ArrayList<>();
-    BinaryReader in = new BinaryReader(table.row(bucket));
+    BinaryReader in = new BinaryReader(row);
     while (in.hasMore()) {
       ids.add(new Known(in.i64(), in.i32(), in.i32()));
     }

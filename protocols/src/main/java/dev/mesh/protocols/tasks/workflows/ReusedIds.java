@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.workflows;
 
+import dev.mesh.protocols.tasks.ended.DeletedIds;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -93,10 +94,13 @@ public final class ReusedIds {
         .or(
             () ->
                 Optional.of(Verdict.REPEATED)
-                    .filter(
-                        any ->
-                            ended.pageOf(nameOf(change)) != EndedTasks.UNKNOWN
-                                && tasks.isKnown(change.id())));
+                    .filter(any -> outlastsItsTask(change) && tasks.isKnown(change.id())));
+  }
+
+  private boolean outlastsItsTask(Change.StartAgain change) {
+    String early = DeletedIds.ofRequest(change.id(), SignalIds.hashOf(nameOf(change)));
+    return ended.pageOf(nameOf(change)) != EndedTasks.UNKNOWN
+        || ended.deletedIds().find(early).isPresent();
   }
 
   /** No id of a task or of a signal has a space. */

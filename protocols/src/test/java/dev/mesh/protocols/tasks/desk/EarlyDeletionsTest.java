@@ -25,9 +25,11 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Redistribution;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -156,6 +158,36 @@ class EarlyDeletionsTest {
     desk.checkpoint();
     assertEquals(0, desk.disk.size(Table.DELETED_IDS) + desk.disk.size(Table.DELETED_BY_TIME));
     assertInstanceOf(Answer.Taken.class, repeat("order0"));
+  }
+
+  private Answer startAgain(String request) {
+    TaskContent content = TaskContent.of(spec().kind("order").build(), Bytes.utf8(PAYLOAD));
+    desk.call(new Call.Submit(desk.nextCall(), "sync", content, false, Optional.of(request)));
+    return desk.answers.get(0);
+  }
+
+  @Test
+  void aRequestToStartAgainStaysKnownWithItsId() {
+    for (String request : List.of("first", "second")) {
+      assertInstanceOf(Answer.Taken.class, startAgain(request));
+      desk.call(new Call.Cancel(desk.nextCall(), "sync"));
+    }
+    run("order", 0, 100, Outcome.SUCCESS);
+    desk.pass(DAY / 2);
+    desk.restart();
+
+    for (String request : List.of("first", "second")) {
+      assertEquals(
+          Reason.GONE, assertInstanceOf(Answer.Refused.class, startAgain(request)).reason());
+    }
+    assertInstanceOf(Answer.Taken.class, startAgain("third"));
+    desk.call(new Call.Cancel(desk.nextCall(), "sync"));
+    startAgain("first");
+    assertEquals(Call.Phase.CANCELLED, desk.view("sync").phase());
+
+    desk.pass(90 * DAY);
+    desk.checkpoint();
+    assertEquals(0, desk.disk.size(Table.DELETED_IDS));
   }
 
   @Test
