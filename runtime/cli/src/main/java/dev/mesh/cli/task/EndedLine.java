@@ -48,6 +48,7 @@ record EndedLine(ValueCalls values, ObjectNode task, Optional<List<HistoryJson.E
     ObjectNode small = Place.wordPreviews(task.deepCopy());
     large.forEach(it -> small.remove(it.field()));
     history.ifPresent(any -> small.remove("steps"));
+    Optional.ofNullable(small.remove("history")).ifPresent(it -> small.set("attempts", it));
     begin(json, small);
     for (Place place : large) {
       Optional<byte[]> value = download(place.value());

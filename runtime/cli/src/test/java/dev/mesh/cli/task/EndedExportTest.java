@@ -36,7 +36,7 @@ class EndedExportTest {
 
   @BeforeAll
   static void start() {
-    peer = TestNode.start(folder.resolve("data"), "mesh.tasks.ledgers = 2");
+    peer = TestNode.start(folder.resolve("data"), "mesh.replication.ledgers = 2");
     peer.mesh();
     await().until(() -> peer.run(0, "upgrade --json").contains("\"level\":" + Build.LATEST_LEVEL));
     worker = RemoteWorkflows.at(peer.node().url());
@@ -116,6 +116,18 @@ class EndedExportTest {
     assertEquals("declined", stepOf(first.get("order-2"), "charge").asText());
     assertEquals(Set.of("", "order-3"), second.keySet());
     assertEquals(0, second.get("").path("deleted").size());
+  }
+
+  @Test
+  void keepsTheReasonOfARepair() throws IOException {
+    Kind<String, String> parcel = handled("parcel");
+    run(parcel, "parcel-1", "small");
+    peer.run(0, "repair rerun parcel-1 --reason lost-in-transit --yes");
+    worker.task(parcel, "parcel-1").result();
+
+    JsonNode task = export("parcels.jsonl", "--kind parcel").get("parcel-1");
+
+    assertTrue(task.path("attempts").toString().contains("lost-in-transit"), task.toString());
   }
 
   @Test
