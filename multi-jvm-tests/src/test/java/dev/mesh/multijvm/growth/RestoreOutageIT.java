@@ -129,6 +129,7 @@ class RestoreOutageIT {
     List<String> words = new ArrayList<>();
     words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     words.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
+    words.add("-Dpekko.fail-mixed-versions=off"); // the class path has the multi-node testkit
     words.addAll(List.of(javaOptions.split(" ", -1)));
     words.add(Main.class.getName());
     words.addAll(List.of(command.split(" ", -1)));
