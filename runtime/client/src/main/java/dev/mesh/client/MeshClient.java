@@ -507,7 +507,8 @@ public final class MeshClient {
       int peer, Call call, IntFunction<BodyHandler<T>> handler, Function<T, byte[]> content)
       throws IOException, InterruptedException {
     Answer<T> first = ask(peers.get(peer), call, handler.apply(peer), content);
-    if (!call.isRead() || !StaleAnswers.isStale(call.path(), first.response())) {
+    boolean mayBeRead = call.isRead() || call.path().startsWith(MCP); // only reads get the mark
+    if (!mayBeRead || !StaleAnswers.isStale(call.path(), first.response())) {
       return first;
     }
     leaveStale(peer);

@@ -29,12 +29,14 @@ import reactor.core.publisher.Mono;
  * message's MCP revision.
  */
 final class Endpoint {
+  private final ServedPeer mesh;
   private final Tools tools;
   private final ModernServer modern;
   private final LegacyServer legacy;
   private final OpenRequests open = new OpenRequests();
 
   Endpoint(ServedPeer mesh, Tools tools, boolean allTools) {
+    this.mesh = mesh;
     this.tools = tools;
     this.modern = new ModernServer(tools, allTools, new TasksExtension(mesh, tools));
     this.legacy = new LegacyServer(tools, allTools);
@@ -44,7 +46,10 @@ final class Endpoint {
     try {
       JsonNode message = Sdk.JSON.readValue(body, JsonNode.class);
       if (Sdk.messageOf(message, body) instanceof JSONRPCRequest request) {
-        return Sdk.toStage(answer(open.add(agent, message, http.ended()), http, request, message));
+        boolean isStale = mesh.isCutOff() && readsTheMesh(message);
+        return Sdk.toStage(
+            answer(open.add(agent, message, http.ended()), http, request, message)
+                .map(it -> JsonResponses.markStale(isStale, it)));
       }
       if (message.path("method").asText().equals(AgentHeartbeat.METHOD)) {
         return tools.noteHeartbeat(agent).thenApply(noted -> Response.empty(202));
@@ -86,6 +91,13 @@ final class Endpoint {
       }
     }
     return modern.answer(sender, request).map(Endpoint::write);
+  }
+
+  /** Only a read may be marked as stale, because a client then repeats it at another peer. */
+  private boolean readsTheMesh(JsonNode message) {
+    String method = message.path("method").asText();
+    return method.equals(TasksExtension.GET)
+        || (method.equals("tools/call") && tools.onlyReads(message.at("/params/name").asText()));
   }
 
   /** Reads the caller's span from {@code _meta} (SEP-414), or else from the HTTP headers. */

@@ -35,7 +35,7 @@ import reactor.core.publisher.Mono;
  */
 final class TasksExtension implements McpFeature {
   private static final String ID = "io.modelcontextprotocol/tasks";
-  private static final String GET = "tasks/get";
+  static final String GET = "tasks/get";
   private static final String CANCEL = "tasks/cancel";
 
   /**

@@ -91,6 +91,29 @@ class CutOffTest extends RouteTest {
   }
 
   @Test
+  void anAgentsReadLeavesAPeerThatIsCutOff() throws Exception {
+    String call =
+        """
+        {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"%s","arguments":{"id":"a"}}}""";
+    try (FakePeer majority = FakePeer.start(Map.of("later", Task::payload))) {
+      RemoteMesh.at(majority.url()).client().post("/v1/tasks", parse(TASK));
+      send("POST", "/v1/tasks", TASK);
+      peer.fakeTasks().answerStale();
+      peer.become(PeerMode.READ_ONLY);
+
+      String answer =
+          RemoteMesh.at(peer.url(), majority.url())
+              .client()
+              .callMcp("", Map.of(), call.formatted("task_status"));
+      assertEquals("completed", parse(answer).at("/result/structuredContent/status").asText());
+      for (String other : List.of("task_cancel", "no.such tool", "")) {
+        HttpResponse<String> unmarked = send("POST", "/mcp", call.formatted(other));
+        assertEquals(List.of(), unmarked.headers().allValues("Mesh-Stale"));
+      }
+    }
+  }
+
+  @Test
   void marksATaskThatIsGoneFromThePeersOwnCopy() throws Exception {
     peer.fakeTasks().failWith(new TasksException(TasksException.Code.GONE, "deleted"));
     assertEquals(List.of(), send("GET", "/v1/tasks/a", "").headers().allValues("Mesh-Stale"));

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigUtil;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
@@ -119,6 +120,12 @@ public final class Tools {
               return definition;
             })
         .toList();
+  }
+
+  /** Returns whether a tool of this name exists, and changes nothing. */
+  public boolean onlyReads(String name) {
+    String hint = ConfigUtil.joinPath(name, "annotations", "readOnlyHint");
+    return descriptions.hasPath(hint) && descriptions.getBoolean(hint);
   }
 
   private static String unfold(String lines) {
