@@ -358,15 +358,25 @@ public final class MeshClient {
    * @param query the URL's query, without the question mark
    */
   public String callMcp(String query, Map<String, String> headers, String message) {
-    return send(
-        new Call(
-            "POST",
-            MCP + query,
-            Duration.ZERO,
-            JSON,
-            BodyPublishers.ofString(Urls.checkUnicode(message)),
-            headers,
-            false));
+    BodyPublisher body = BodyPublishers.ofString(Urls.checkUnicode(message));
+    Call call = new Call("POST", MCP + query, Duration.ZERO, JSON, body, headers, false);
+    for (int left = peers.size() - 1; ; left--) {
+      int peer = current.get();
+      String answer = send(call);
+      if (left == 0 || !isFaultOfPeer(answer)) {
+        return answer;
+      }
+      leave(peer);
+    }
+  }
+
+  /** Returns whether a tool has failed without an effect where a route would answer 503. */
+  private static boolean isFaultOfPeer(String answer) {
+    JsonNode result = problem(Bytes.utf8(answer).toArray()).path("result");
+    return result.path("isError").asBoolean()
+        && refusal(Bytes.utf8(result.at("/content/0/text").asText()).toArray())
+            .outcomeKnown()
+            .orElse(false);
   }
 
   /** Sends a GET request, and returns the answer with its headers and raw bytes. */

@@ -114,6 +114,21 @@ class CutOffTest extends RouteTest {
   }
 
   @Test
+  void anAgentsChangeGoesToAPeerWithAMajority() throws Exception {
+    String call =
+        """
+        {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"task_cancel","arguments":{"id":"a"}}}""";
+    try (FakePeer majority = FakePeer.start()) {
+      RemoteMesh.at(majority.url()).client().post("/v1/tasks", parse(TASK));
+      peer.fakeTasks().failWith(new TasksException(TasksException.Code.READ_ONLY, "cut off"));
+
+      assertTrue(RemoteMesh.at(peer.url()).client().callMcp("", Map.of(), call).contains("cut off"));
+      RemoteMesh.at(peer.url(), majority.url()).client().callMcp("", Map.of(), call);
+      assertEquals(TaskStatus.CANCELLED, RemoteMesh.at(majority.url()).task("a").status());
+    }
+  }
+
+  @Test
   void marksATaskThatIsGoneFromThePeersOwnCopy() throws Exception {
     peer.fakeTasks().failWith(new TasksException(TasksException.Code.GONE, "deleted"));
     assertEquals(List.of(), send("GET", "/v1/tasks/a", "").headers().allValues("Mesh-Stale"));
