@@ -276,7 +276,10 @@ public enum Behaviour {
   /** Tasks with a named retention are deleted last, and leave their ids. Before, size decides. */
   NAMED_RETENTIONS(LEVEL_5),
 
-  /** A ledger lists tasks by their ends, and notes what it deletes. Before, that is refused. */
+  /**
+   * A ledger lists tasks by their ends, and notes what it deletes. Before, that is refused, and a
+   * read of an archived task lacks a long payload.
+   */
   LISTS_OF_ENDS(LEVEL_5);
 
   private final int level;

@@ -76,9 +76,21 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
       return state.isKnown(id) ? of(gone(call, id)) : unknown(state, call, id);
     }
     Page page = state.ended().pageWith(id);
+    Optional<Bytes> payload = archivedPayload(state, call, id);
     return new Lookup(
-        () -> page.find(id).map(task -> ended(call, task)).orElseGet(() -> gone(call, id)),
+        () ->
+            page.find(id)
+                .map(task -> payload.map(it -> task.withData(it, task.history())).orElse(task))
+                .map(task -> ended(call, task))
+                .orElseGet(() -> gone(call, id)),
         !page.isInHeap());
+  }
+
+  /** Returns a payload that a page may lack. A wait is for the result, and goes without it. */
+  private static Optional<Bytes> archivedPayload(LedgerState state, Call call, String id) {
+    return call.withPayload() && !call.waits() && state.has(Behaviour.LISTS_OF_ENDS)
+        ? state.ended().archive().find(id).map(it -> it.record().content().payload())
+        : Optional.empty();
   }
 
   /** Adds its exception to a failed task, because previews have no notes. */

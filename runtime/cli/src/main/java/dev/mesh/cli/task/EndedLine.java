@@ -73,11 +73,10 @@ record EndedLine(ValueCalls values, ObjectNode task, Optional<List<HistoryJson.E
 
   private boolean writeEntry(JsonGenerator json, OutputStream out, HistoryJson.Entry entry)
       throws IOException {
-    if (entry.largeBytes() == 0) {
-      json.writeTree(Wire.write(entry));
-      return true;
-    }
-    byte[] value = download(LargeValue.referredBy(entry.bytes()).orElseThrow()).orElse(null);
+    byte[] value =
+        entry.largeBytes() == 0
+            ? entry.bytes().toArray()
+            : download(LargeValue.referredBy(entry.bytes()).orElseThrow()).orElse(null);
     if (value == null) {
       return false;
     }

@@ -119,6 +119,17 @@ class EndedExportTest {
   }
 
   @Test
+  void hasAPayloadThatOnlyTheKindsRetentionKeeps() throws IOException {
+    String basket = "b".repeat(2_000) + "😀";
+    run(handled("basket"), "basket-1", basket);
+
+    JsonNode task = export("baskets.jsonl", "--kind basket").get("basket-1");
+
+    assertEquals(basket, Console.MAPPER.readTree(task.path("payload").asText()).asText());
+    assertEquals(basket, stepOf(task, "charge").asText());
+  }
+
+  @Test
   void keepsTheReasonOfARepair() throws IOException {
     Kind<String, String> parcel = handled("parcel");
     run(parcel, "parcel-1", "small");
