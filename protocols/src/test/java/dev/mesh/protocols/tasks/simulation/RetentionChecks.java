@@ -148,11 +148,16 @@ final class RetentionChecks {
         .tasks()
         .filter(it -> !it.isOpen() && !mayBeGone(it))
         .forEach(it -> assertTrue(ledger.find(it.id).isPresent(), () -> it + " is lost"));
-    owedIds.forEach(
-        (task, millis) ->
-            assertTrue(
-                task.isDeleted || now() >= task.endedAt + millis || ledger.knows(task.id),
-                () -> "the id of " + task + " is forgotten before its named retention"));
+    for (ModelTask task : owedIds.keySet()) {
+      assertTrue(
+          !owesId(task) || ledger.knows(task.id),
+          () -> "the id of " + task + " is forgotten before its named retention");
+    }
+  }
+
+  /** Returns whether a task was deleted early, and its id and its requests must still be known. */
+  boolean owesId(ModelTask task) {
+    return owedIds.containsKey(task) && !task.isDeleted && now() < task.endedAt + owedIds.get(task);
   }
 
   /** Checks that no task outlives the retention of its kind. The leader must have nothing to do. */

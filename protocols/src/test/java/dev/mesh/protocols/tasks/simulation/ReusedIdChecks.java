@@ -32,7 +32,13 @@ record ReusedIdChecks(World world, SimulatedLedger ledger) {
     } else if (world.model.requests.contains(change.requestId())
         && (verdict == Verdict.REPEATED || verdict == Verdict.CONFLICT)) {
       return; // the ledger remembers more than it must
-    } else if (isOpen) {
+    }
+    assertFalse(
+        old.filter(ledger.checks.retentions::owesId)
+            .filter(it -> it.requests.containsKey(change.requestId()))
+            .isPresent(),
+        () -> "a request for " + id + " is forgotten before its named retention");
+    if (isOpen) {
       assertEquals(
           old.get().content.digest() == digest ? Verdict.EXISTS : Verdict.CONFLICT, verdict, id);
     } else if (verdict == Verdict.STALE) {
