@@ -122,7 +122,8 @@ class CutOffTest extends RouteTest {
       RemoteMesh.at(majority.url()).client().post("/v1/tasks", parse(TASK));
       peer.fakeTasks().failWith(new TasksException(TasksException.Code.READ_ONLY, "cut off"));
 
-      assertTrue(RemoteMesh.at(peer.url()).client().callMcp("", Map.of(), call).contains("cut off"));
+      assertTrue(
+          RemoteMesh.at(peer.url()).client().callMcp("", Map.of(), call).contains("cut off"));
       RemoteMesh.at(peer.url(), majority.url()).client().callMcp("", Map.of(), call);
       assertEquals(TaskStatus.CANCELLED, RemoteMesh.at(majority.url()).task("a").status());
     }

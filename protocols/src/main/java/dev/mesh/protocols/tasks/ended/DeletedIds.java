@@ -68,8 +68,8 @@ public final class DeletedIds {
   }
 
   /**
-   * Returns the id under which a request to start a task again is kept. It has the ledger of that
-   * task, and a space, which no id of a task has.
+   * Returns the id under which a signal, or a request to start a task again, is kept. It has the
+   * ledger of that task, and a space, which no id of a task has.
    */
   public static String ofRequest(String task, long hash) {
     return task + ": " + Long.toHexString(hash);

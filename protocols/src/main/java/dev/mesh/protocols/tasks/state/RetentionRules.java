@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The rules for the changes that delete ended tasks. The leader decides which tasks go. Each
@@ -22,7 +23,7 @@ import java.util.Optional;
  */
 record RetentionRules(LedgerState state) {
 
-  /** A task that goes early leaves so many of its requests to start again, and of its signals. */
+  /** A task that goes early leaves so many ids of its {@code SignalIds}, and of its history. */
   private static final int KEPT_REQUESTS = 100;
 
   Verdict set(Change.SetRetention change) {
@@ -33,7 +34,8 @@ record RetentionRules(LedgerState state) {
     List<Long> requests = requestsOf(change.id());
     Optional<Archive.Entry> task = state.kept.drop(change.id(), change.order());
     task.ifPresent(it -> noteDeleted(it.record().content().readKind(), it.at()));
-    task.filter(it -> !it.isOnPage()).ifPresent(it -> keepIdIfEarly(it.record(), it.at(), requests));
+    task.filter(it -> !it.isOnPage())
+        .ifPresent(it -> keepIdIfEarly(it.record(), it.at(), requests));
     return Verdict.doneIf(task.isPresent());
   }
 
@@ -68,7 +70,8 @@ record RetentionRules(LedgerState state) {
       DeletedIds.Deleted end = new DeletedIds.Deleted(kind, endedAt, hasCompleted);
       DeletedIds ids = state.ended.deletedIds();
       ids.add(task.id(), end, now);
-      requests.forEach(it -> ids.add(DeletedIds.ofRequest(task.id(), it), end, now));
+      Stream.concat(requests.stream(), state.signals.latestUsedIds(task, KEPT_REQUESTS).stream())
+          .forEach(it -> ids.add(DeletedIds.ofRequest(task.id(), it), end, now));
     }
   }
 

@@ -91,16 +91,18 @@ public final class ReusedIds {
         .signalIds()
         .find(change.id(), nameOf(change))
         .map(it -> it == checksumOf(change) ? Verdict.REPEATED : Verdict.CONFLICT)
-        .or(
-            () ->
-                Optional.of(Verdict.REPEATED)
-                    .filter(any -> outlastsItsTask(change) && tasks.isKnown(change.id())));
+        .or(() -> Optional.of(Verdict.REPEATED).filter(any -> outlastsItsTask(change)));
   }
 
   private boolean outlastsItsTask(Change.StartAgain change) {
-    String early = DeletedIds.ofRequest(change.id(), SignalIds.hashOf(nameOf(change)));
-    return ended.pageOf(nameOf(change)) != EndedTasks.UNKNOWN
-        || ended.deletedIds().find(early).isPresent();
+    return (ended.pageOf(nameOf(change)) != EndedTasks.UNKNOWN && tasks.isKnown(change.id()))
+        || wasDeletedEarly(change.id(), nameOf(change));
+  }
+
+  /** Returns whether a task that was deleted early has left this request, or id of a signal. */
+  boolean wasDeletedEarly(String id, String name) {
+    return ended.deletedIds().find(DeletedIds.ofRequest(id, SignalIds.hashOf(name))).isPresent()
+        && tasks.isKnown(id);
   }
 
   /** No id of a task or of a signal has a space. */

@@ -4,6 +4,7 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.history.Arrivals;
 import dev.mesh.protocols.tasks.history.EarlySignals;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
@@ -25,6 +26,7 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.SignalIds;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -223,6 +225,8 @@ public final class Signals {
     }
     if (repeated.isPresent() && !(isSame && hasEndedWithout(known.get(), sent))) {
       return repeated.get();
+    } else if (known.isEmpty() && rules.reusedIds.wasDeletedEarly(id, sent)) {
+      return Verdict.REPEATED;
     } else if (rules.kept.obstacleToStart(id, content.readKind()).isPresent()) {
       return Verdict.STALE;
     } else if (known.filter(TaskRecord::isOpen).isPresent()) {
@@ -263,6 +267,24 @@ public final class Signals {
         && !rules.compat.contains(task.content().readKind())
         && !rules.nextTasks.isDue(task.id())
         && StartingSignals.unusedIds(last.history()).contains(sent);
+  }
+
+  /** Returns the hashes of the latest ids in an ended task's history whose signals it has used. */
+  public List<Long> latestUsedIds(TaskRecord task, int count) {
+    List<String> ids =
+        task.history().entries().stream()
+            .map(HistoryEntry::name)
+            .filter(EntryKind.SENT::matches)
+            .toList();
+    if (ids.isEmpty()) {
+      return List.of();
+    }
+    Set<String> unused = StartingSignals.unusedIds(cleanupOf(task).orElse(task).history());
+    return ids.stream()
+        .skip(Math.max(0, ids.size() - count))
+        .filter(it -> !unused.contains(it))
+        .map(SignalIds::hashOf)
+        .toList();
   }
 
   /** Returns the clean-up that has got the signals of a stopped task, and the later ones. */

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.KindRetention.Source;
 import dev.mesh.protocols.tasks.data.Repair;
@@ -18,6 +19,7 @@ import dev.mesh.protocols.tasks.ledger.RetentionRisk;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
@@ -188,6 +190,29 @@ class EarlyDeletionsTest {
     desk.pass(90 * DAY);
     desk.checkpoint();
     assertEquals(0, desk.disk.size(Table.DELETED_IDS));
+  }
+
+  private Answer signalOrStart(String signalId) {
+    TaskContent content = TaskContent.of(spec().kind("order").build(), Bytes.utf8(PAYLOAD));
+    ContentCall.Signal signal =
+        new ContentCall.Signal(desk.nextCall(), "cart", "add", Optional.of(signalId), Bytes.EMPTY);
+    desk.call(new ContentCall.Post(signal, "", Headers.NONE, Optional.of(content)));
+    return desk.answers.get(0);
+  }
+
+  @Test
+  void theSignalThatHasStartedATaskStaysKnownWithItsId() {
+    signalOrStart("first");
+    desk.offer(A, 1, "order");
+    AwardedTask award = desk.award(A);
+    desk.offer(A, 0, "order");
+    desk.end(A, award, Outcome.SUCCESS, "");
+    run("order", 0, 100, Outcome.SUCCESS);
+    desk.pass(DAY / 2);
+
+    assertEquals(
+        Reason.GONE, assertInstanceOf(Answer.Refused.class, signalOrStart("first")).reason());
+    assertInstanceOf(Answer.Posted.class, signalOrStart("second"));
   }
 
   @Test

@@ -111,7 +111,10 @@ final class SignalChecks {
           () -> "a repeated signal starts " + id);
       start(id, content, old, List.of(signal));
     } else if (verdict != Verdict.STALE) {
-      assertTrue(isRepeated, () -> old + " gets a signal");
+      boolean wasDropped =
+          world.model.withId(id).stream()
+              .anyMatch(it -> it.isDropped && findSame(it, signal).isPresent());
+      assertTrue(isRepeated || wasDropped, () -> old + " gets a signal");
       assertFalse(
           old.get().end.status == Status.COMPLETED
               && isWhole(old.get())
