@@ -99,6 +99,7 @@ final class Operator {
     boolean hasCleanupId =
         world.scenario.level2At() == 0
             && keepsIds
+            && !world.scenario.reusesIds()
             && model.find(id).filter(ModelTask::isStopped).isPresent();
     callers.call(
         id,
