@@ -494,7 +494,7 @@ class MeshTasksTest {
 
   @Test
   void aHandlersWaitGoesOnUntilTheMajorityIsBack() throws Exception {
-    get(tasks.submit(Task.of("echo").id("later")));
+    get(tasks.submit(Task.of("echo").id("after-the-cut")));
     AtomicReference<String> why = new AtomicReference<>("this peer is read-only");
     Directory directory = Peer.get(app.system()).state().directory();
     LedgerClient ledgers = ledgersOfPeerThat(() -> Optional.ofNullable(why.get()), directory);
