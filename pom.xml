@@ -252,6 +252,7 @@
               <sourceFileExclude>dev/mesh/client/TaskCalls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskWaits.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TeamPrefix.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/TextFile.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/ValueCalls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>

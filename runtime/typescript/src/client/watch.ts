@@ -64,7 +64,7 @@ export async function* changesOf(api: Api, namespacePath: string, prefix?: strin
       }
       empty = 0;
       if (comment === "stale") {
-        answer.leaveStalePeer?.();
+        answer.leavePeer?.();
         break;
       }
       if (data) yield* position.advance({ ...JSON.parse(data), type: event } as WireChange);

@@ -86,11 +86,14 @@ export class Peers implements Transport {
     if (this.#current === index) this.#current = (index + 1) % this.#peers.length;
   }
 
-  #leaveStale(index: number): void {
+  #leaveStale(index: number): string {
+    const url = this.#access.urls[index]!;
     this.#leave(index);
-    if (performance.now() < this.#nextStaleWarning) return;
-    this.#nextStaleWarning = performance.now() + STALE_WARNING_MILLIS;
-    this.#caller.warn(`${this.#access.urls[index]} may lack the latest changes; reads look for a peer with a majority`);
+    if (performance.now() >= this.#nextStaleWarning) {
+      this.#nextStaleWarning = performance.now() + STALE_WARNING_MILLIS;
+      this.#caller.warn(`${url} may lack the latest changes; reads look for a peer with a majority`);
+    }
+    return url;
   }
 
   /** Returns a final answer, or a failure that another peer may not have. */
@@ -100,7 +103,7 @@ export class Peers implements Transport {
       const answer = await this.#peers[index]!.send(call);
       const refusal = answer.status >= 400 ? refusalOf(answer) : undefined;
       if (refusal?.isPassing) return refusal;
-      return answer.pieces ? { ...answer, leaveStalePeer: () => this.#leaveStale(index) } : answer;
+      return answer.pieces ? { ...answer, leavePeer: () => this.#leaveStale(index) } : answer;
     } catch (error) {
       call.signal?.throwIfAborted();
       if (error instanceof MeshError) return error;

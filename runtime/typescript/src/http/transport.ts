@@ -28,8 +28,8 @@ export interface Answer {
   readonly pieces?: AsyncIterable<string>;
   /** Whether an earlier try may have taken effect. */
   readonly isRepeated?: boolean;
-  /** Of a stream: turns later calls to the next peer, because this one is cut off. */
-  readonly leaveStalePeer?: () => void;
+  /** Of a stream: turns later calls to the next peer, because this one is cut off, and returns the address of this one. */
+  readonly leavePeer?: () => string;
 }
 
 /** The way to a mesh. A final refusal is an answer, too. */
