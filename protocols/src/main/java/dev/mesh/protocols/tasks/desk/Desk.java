@@ -206,6 +206,19 @@ public final class Desk {
     return Optional.empty();
   }
 
+  /** Sets the time of the next entry, which starts the tasks that are due by then. */
+  public void advance(Moment time) {
+    clock.advance(time);
+  }
+
+  /**
+   * Returns the time until a sleep, a pause or a deadline ends, in ms, or {@link Long#MAX_VALUE}.
+   * The host then calls {@link #advance} and {@link #takeEntry}, without waiting for a tick.
+   */
+  public long millisUntilDue() {
+    return books.queues().millisUntilDue();
+  }
+
   /** Takes back the tasks that programs outside the mesh held under these sessions. */
   public void sessionsEnded(Set<String> ended) {
     dispatch.awards().loseSessions(ended);

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.Lines;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -142,16 +143,34 @@ public final class LineHeads {
     return false;
   }
 
+  /** Returns the time until the next head becomes due, in ms, or {@link Long#MAX_VALUE}. */
+  long millisUntilDue() {
+    Stamp now = clock.stamp();
+    long least = Long.MAX_VALUE;
+    for (Map<Line, LineHead> heads : byRequirement.values()) {
+      for (LineHead head : heads.values()) {
+        Optional<Place> first = placeAfter(head, Position.FIRST);
+        if (first.isPresent() && !first.get().isDue(now)) {
+          least = Math.min(least, first.get().position().due() - head.line().time(now));
+        }
+      }
+    }
+    return least;
+  }
+
   private Optional<Place> dueAfter(LineHead head, Position previous) {
+    return placeAfter(head, previous).filter(it -> it.isDue(clock.stamp())).map(rows::ranked);
+  }
+
+  /** Returns the next place of a line whose task is not withheld. */
+  private Optional<Place> placeAfter(LineHead head, Position previous) {
     Optional<Position> next = head.after(previous);
     while (next.isPresent() && isWithheld(next.get().id())) {
       withheld.get(next.get().id()).add(new Place(head.line(), next.get()));
       head.remove(next.get());
       next = head.after(previous);
     }
-    return next.map(it -> new Place(head.line(), it))
-        .filter(it -> it.isDue(clock.stamp()))
-        .map(rows::ranked);
+    return next.map(it -> new Place(head.line(), it));
   }
 
   /** Returns the one of these heads that is served first. */

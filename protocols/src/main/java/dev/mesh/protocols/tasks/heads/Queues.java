@@ -47,6 +47,15 @@ public final class Queues implements Lines.Listener {
     all.values().forEach(LineHeads::dropEmpty);
   }
 
+  /** Returns the time until the next task becomes due, in ms, or {@link Long#MAX_VALUE}. */
+  public long millisUntilDue() {
+    long least = Long.MAX_VALUE;
+    for (LineHeads heads : all.values()) {
+      least = Math.min(least, heads.millisUntilDue());
+    }
+    return least;
+  }
+
   /** Returns the number of lines, with those that have become empty since {@link #dropEmpty}. */
   public int lines() {
     int lines = 0;

@@ -353,6 +353,13 @@ final class DeskFixture {
     turn();
   }
 
+  void passWithoutTick(long millis) {
+    now += millis;
+    monotonic += millis;
+    desk.advance(moment());
+    turn();
+  }
+
   void turn() {
     answers = new ArrayList<>();
     orders = new HashMap<>();

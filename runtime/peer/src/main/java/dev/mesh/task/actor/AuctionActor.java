@@ -147,6 +147,7 @@ final class AuctionActor extends BatchingActor {
   @Override
   protected void flush() {
     openDesk();
+    host.desk().ifPresent(desk -> desk.advance(now()));
     host.propose();
     host.desk().ifPresent(this::sendOutput);
   }

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * work.
  */
 abstract class BatchingActor extends AbstractBehavior<TaskMessage> {
-  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  static final long TICK_MILLIS = 100;
 
   private enum Turn implements TaskMessage {
     FLUSH,
@@ -89,7 +89,7 @@ abstract class BatchingActor extends AbstractBehavior<TaskMessage> {
   private void scheduleTick() {
     if (!tickScheduled && !isIdle()) {
       tickScheduled = true;
-      loop.schedule(this::sendTick, TICK_NANOS);
+      loop.schedule(this::sendTick, TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS));
     }
   }
 

@@ -37,6 +37,9 @@ final class DeskHost implements LeaderService {
   /** The time without a desk after a too large entry, because the next desk may make it again. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** A later timer needs no alarm yet, because a tick comes first. */
+  private static final long MAX_ALARM_MILLIS = 2 * BatchingActor.TICK_MILLIS;
+
   private final TaskMachine machine;
   private final DeskSettings settings;
   private final RandomSource random = new SplittableRandom()::nextInt;
@@ -46,6 +49,7 @@ final class DeskHost implements LeaderService {
   private final StallWatch faults;
 
   private Runnable wake = () -> {};
+  private final Alarm alarm = new Alarm(() -> wake.run());
   private Optional<Desk> desk = Optional.empty();
   private AnswerGate gate = new AnswerGate();
 
@@ -56,7 +60,6 @@ final class DeskHost implements LeaderService {
   private boolean hadDesk;
   private boolean proposing;
   private boolean paused;
-  private boolean lingering;
 
   /** The entries of this term that are proposed, and neither applied nor refused yet. */
   private int unsettled;
@@ -190,17 +193,15 @@ final class DeskHost implements LeaderService {
                 unsettled++;
                 log.orElseThrow().propose(entry, new ProposedEntry(desk.get()));
               });
+      // An entry that is not due follows a commit, and that gives the auction its next turn.
+      desk.map(Desk::millisUntilDue)
+          .filter(it -> it <= MAX_ALARM_MILLIS)
+          .ifPresent(it -> alarm.ringWithin(TimeUnit.MILLISECONDS.toNanos(it)));
     }
     long leftNanos = Drafts.LINGER_NANOS - (now - lastEntryAt);
-    if (!lingering && leftNanos > 0 && desk.filter(Desk::canLinger).isPresent()) {
-      lingering = true;
-      EventLoop.current().schedule(this::endLinger, leftNanos);
+    if (leftNanos > 0 && desk.filter(Desk::canLinger).isPresent()) {
+      alarm.ringWithin(leftNanos);
     }
-  }
-
-  private void endLinger() {
-    lingering = false;
-    wake.run();
   }
 
   /**

@@ -29,6 +29,7 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.ledger.TaskContents;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -140,6 +141,36 @@ class DeskHostTest {
 
         await().until(() -> loop.submit(() -> machine.state().isKnown(id)).get());
       }
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  /** Without ticks, only the host's own timer can bring the entry. */
+  @Test
+  void endsATaskAtItsDeadlineWithoutATick() {
+    ActorTestKit kit = ActorTestKit.create();
+    try {
+      EventLoop loop = EventLoop.of(kit.system()).join();
+      lead(this::commit);
+      Desk desk = host.desk().orElseThrow();
+      Moment deadline = new Moment(NOW.wall() + 30, NOW.monotonic() + 30);
+      Task task = Task.of("work").deadline(Instant.ofEpochMilli(deadline.wall()));
+      CompletableFuture.runAsync(
+              () -> {
+                desk.receive(SELF, new Call.Submit(2, "t", TaskContents.of(task), false), NOW);
+                host.propose();
+                assertEquals(1, machine.state().kinds().openTasks());
+                host.attach(
+                    () -> {
+                      desk.advance(deadline);
+                      loop.execute(host::propose);
+                    });
+              },
+              loop)
+          .join();
+
+      await().until(() -> loop.submit(() -> machine.state().kinds().openTasks() == 0).get());
     } finally {
       kit.shutdownTestKit();
     }
