@@ -27,14 +27,16 @@ public final class DeadFiles {
   private static final Duration VIEW_POLL = Duration.ofMillis(5);
 
   private final RocksFiles files;
+  private final Upkeep upkeep;
 
   /** Has one thread, which ends when idle, so that deletions happen in order. */
   private final Executor inOrder =
       new ThreadPoolExecutor(
           0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Upkeep::thread);
 
-  DeadFiles(RocksFiles files) {
+  DeadFiles(RocksFiles files, Upkeep upkeep) {
     this.files = files;
+    this.upkeep = upkeep;
   }
 
   /**
@@ -59,6 +61,7 @@ public final class DeadFiles {
     try {
       if (files.diskBytes(keyspace, from, to) >= MIN_BYTES && isUnread.getAsBoolean()) {
         files.deleteFiles(keyspace, from, to);
+        upkeep.searchSoon(keyspace); // for the range's values in blob files
       }
     } catch (StoreException e) {
       LOG.debug("A later compaction frees the space: {}", Failures.describe(e));

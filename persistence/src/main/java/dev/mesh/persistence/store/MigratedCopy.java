@@ -42,8 +42,7 @@ record MigratedCopy(Path folder) implements AutoCloseable {
     try (Stream<Path> files = Files.list(from)) {
       for (Path file : files.toList()) {
         Path target = to.resolve(file.getFileName());
-        // RocksDB never changes a table file, so the copy can share it.
-        if (!(file.toString().endsWith(".sst") && tryLink(target, file))) {
+        if (!(Store.isImmutableFile(file.toString()) && tryLink(target, file))) {
           Files.copy(file, target);
         }
       }

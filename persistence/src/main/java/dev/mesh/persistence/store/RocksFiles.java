@@ -25,7 +25,10 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
+import org.rocksdb.PerfContext;
+import org.rocksdb.PerfLevel;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -136,7 +139,9 @@ final class RocksFiles implements Engine, AutoCloseable {
       }
       List<ColumnFamilyDescriptor> descriptors =
           keyspaces.stream()
-              .map(keyspace -> new ColumnFamilyDescriptor(keyspace.family(), options.family()))
+              .map(
+                  keyspace ->
+                      new ColumnFamilyDescriptor(keyspace.family(), options.family(keyspace)))
               .toList();
       List<ColumnFamilyHandle> handles = new ArrayList<>();
       RocksDB db = opening.open(options.db(), descriptors, handles);
@@ -223,7 +228,30 @@ final class RocksFiles implements Engine, AutoCloseable {
     db.compactRange(families.get(keyspace), null, null, how);
   }
 
-  /** Estimates the size of a range in the table files, with its dead data. */
+  /** Changes options of a keyspace until the database is closed. */
+  void configure(Keyspace keyspace, MutableColumnFamilyOptions changes) {
+    reading(
+        () -> {
+          try {
+            db.setOptions(families.get(keyspace), changes);
+            return changes;
+          } catch (RocksDBException e) {
+            throw new StoreException(
+                "cannot change the options in %s (%s)".formatted(folder, e.getMessage()), e);
+          }
+        });
+  }
+
+  /** Starts to count the reads of this thread, and returns the counters. */
+  PerfContext countReads() {
+    db.setPerfLevel(PerfLevel.ENABLE_COUNT);
+    return db.getPerfContext();
+  }
+
+  /**
+   * Estimates the size of a range on disk, with its dead data. The range gets the same share of the
+   * blob files as of the table files.
+   */
   long diskBytes(Keyspace keyspace, byte[] from, byte[] to) {
     return reading(
         () -> {
@@ -232,7 +260,8 @@ final class RocksFiles implements Engine, AutoCloseable {
             return db.getApproximateSizes(
                     families.get(keyspace),
                     List.of(new Range(first, end)),
-                    SizeApproximationFlag.INCLUDE_FILES)[0];
+                    SizeApproximationFlag.INCLUDE_FILES,
+                    SizeApproximationFlag.INCLUDE_BLOB_FILES)[0];
           }
         });
   }
@@ -305,6 +334,11 @@ final class RocksFiles implements Engine, AutoCloseable {
 
   RocksIterator iterate(ReadOptions options, Keyspace keyspace) {
     return db.newIterator(families.get(keyspace), options);
+  }
+
+  /** Returns a numeric property of one keyspace. Like a write, takes no lock. */
+  long property(Keyspace keyspace, String name) throws RocksDBException {
+    return db.getLongProperty(families.get(keyspace), name);
   }
 
   /** Returns a numeric property of RocksDB, summed over all keyspaces. */

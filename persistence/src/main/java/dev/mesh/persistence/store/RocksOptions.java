@@ -47,6 +47,7 @@ final class RocksOptions implements AutoCloseable {
   private final Cache cache;
   private final BloomFilter bloom;
   private final ColumnFamilyOptions family;
+  private final ColumnFamilyOptions logs;
   private final DBOptions db;
 
   /**
@@ -62,6 +63,9 @@ final class RocksOptions implements AutoCloseable {
             .setWriteBufferSize(settings.writeBufferBytes())
             .setMemtableMaxRangeDeletions(MAX_UNFLUSHED_RANGE_DELETIONS)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
+            .setMinBlobSize(BlobFiles.MIN_VALUE_BYTES)
+            .setBlobFileSize(settings.writeBufferBytes())
+            .setBlobCompressionType(CompressionType.LZ4_COMPRESSION)
             .setTableFormatConfig(
                 new BlockBasedTableConfig()
                     .setBlockCache(cache)
@@ -71,6 +75,8 @@ final class RocksOptions implements AutoCloseable {
                     // Whole, the filter of a file with many small rows would not fit the cache.
                     .setIndexType(IndexType.kTwoLevelIndexSearch)
                     .setPartitionFilters(true));
+    // A Raft log is soon deleted, so compressing it would only cost time.
+    logs = new ColumnFamilyOptions(family).setCompressionType(CompressionType.NO_COMPRESSION);
     db =
         DBOptions.getDBOptionsFromProps(VERIFY_LOGS)
             .setCreateIfMissing(true)
@@ -90,8 +96,8 @@ final class RocksOptions implements AutoCloseable {
             .setStatsPersistPeriodSec(0);
   }
 
-  ColumnFamilyOptions family() {
-    return family;
+  ColumnFamilyOptions family(Keyspace keyspace) {
+    return keyspace == Keyspace.LOGS ? logs : family;
   }
 
   DBOptions db() {
@@ -101,6 +107,7 @@ final class RocksOptions implements AutoCloseable {
   @Override
   public void close() {
     db.close();
+    logs.close();
     family.close();
     bloom.close();
     cache.close();

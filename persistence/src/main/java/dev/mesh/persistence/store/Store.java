@@ -100,6 +100,7 @@ public final class Store implements StoreReader, AutoCloseable {
   private final FolderLock lock;
   private final RocksFiles files;
   private final SyncedMark mark;
+  private final BlobFiles blobs;
   private final Upkeep upkeep;
   private final DeadFiles deadFiles;
   private final StoreReader reader;
@@ -117,8 +118,9 @@ public final class Store implements StoreReader, AutoCloseable {
     this.budget = new WriteBudget(settings.maxWaitingBytes());
     this.disk = new DiskSpace(folder, 2 * settings.maxLogBytes());
     this.mark = SyncedMark.open(files.folder(), files.sequence());
-    this.upkeep = new Upkeep(files, settings);
-    this.deadFiles = new DeadFiles(files);
+    this.blobs = new BlobFiles(files);
+    this.upkeep = new Upkeep(files, blobs, settings);
+    this.deadFiles = new DeadFiles(files, upkeep);
     this.groupCommit =
         new GroupCommit(
             folder.toString(),
@@ -329,6 +331,19 @@ public final class Store implements StoreReader, AutoCloseable {
     files.checkpoint(target);
   }
 
+  /** Returns whether RocksDB never changes a file with this name, so that copies can share it. */
+  public static boolean isImmutableFile(String name) {
+    return name.endsWith(".sst") || name.endsWith(".blob");
+  }
+
+  /**
+   * Keeps large values of the state machines in files of their own, until the store is closed.
+   * Release 0.6 would read these files, but would not free their space.
+   */
+  public void enableBlobFiles() {
+    blobs.enable();
+  }
+
   /** Returns whether a running peer uses this folder. */
   public static boolean isInUse(Path folder) {
     return FolderLock.isTaken(folder);
@@ -339,7 +354,8 @@ public final class Store implements StoreReader, AutoCloseable {
 
   public Sizes sizes() {
     return new Sizes(
-        files.property("rocksdb.total-sst-files-size"),
+        files.property("rocksdb.total-sst-files-size")
+            + files.property("rocksdb.total-blob-file-size"),
         files.property("rocksdb.size-all-mem-tables"),
         files.property("rocksdb.estimate-pending-compaction-bytes"));
   }

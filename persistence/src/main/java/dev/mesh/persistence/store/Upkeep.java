@@ -7,6 +7,8 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
+import org.rocksdb.PerfContext;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -44,10 +47,14 @@ final class Upkeep implements AutoCloseable {
   /** RocksDB compacts in steps of less than this size, and frees each step's input. */
   private static final long COMPACTION_STEP_BYTES = 2L << 30;
 
+  /** Each step of a rewrite of the blob files compacts all tables, so the steps must be few. */
+  private static final double MIN_BLOB_SHARE = 1.0 / 64;
+
   /** One keyspace, and the numbers of its changes since the last round. */
   private record Watched(ReclaimSchedule schedule, AtomicLong puts, AtomicLong deletions) {}
 
   private final RocksFiles files;
+  private final BlobFiles blobs;
   private final long flushBytes;
   private final Map<Keyspace, Watched> keyspaces = new EnumMap<>(Keyspace.class);
   private final AtomicLong unflushedBytes = new AtomicLong();
@@ -62,11 +69,15 @@ final class Upkeep implements AutoCloseable {
           .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)
           .setCanceled(false); // RocksDB watches this flag only if it was set before the start
 
+  /** The keyspaces whose next search is due whatever their schedule says. */
+  private final Set<Keyspace> urgent = ConcurrentHashMap.newKeySet();
+
   private final AtomicBoolean isStopped = new AtomicBoolean();
   private boolean hasWarned;
 
-  Upkeep(RocksFiles files, StoreSettings settings) {
+  Upkeep(RocksFiles files, BlobFiles blobs, StoreSettings settings) {
     this.files = files;
+    this.blobs = blobs;
     this.flushBytes = Keyspace.values().length * settings.writeBufferBytes();
     for (Keyspace keyspace : Keyspace.values()) {
       keyspaces.put(
@@ -101,6 +112,11 @@ final class Upkeep implements AutoCloseable {
     }
   }
 
+  /** Makes the next round search a keyspace, in which much data has just died. */
+  void searchSoon(Keyspace keyspace) {
+    urgent.add(keyspace);
+  }
+
   /** Does the work that is due, {@code elapsed} after the previous round. Blocks. */
   synchronized void runRound(Duration elapsed) {
     if (isStopped.get()) {
@@ -128,7 +144,7 @@ final class Upkeep implements AutoCloseable {
   /** Frees the write-ahead log, which has every value until all keyspaces are flushed. */
   private void flushIfQuiet() throws RocksDBException, IOException {
     boolean isQuiet = keyspaces.values().stream().allMatch(it -> it.schedule().isQuiet());
-    if (isQuiet && unflushedBytes.get() >= SLACK_BYTES && hasRoomFor(0)) {
+    if (isQuiet && unflushedBytes.get() >= SLACK_BYTES && roomBytes() > 0) {
       unflushedBytes.set(0);
       files.flush();
     }
@@ -136,7 +152,7 @@ final class Upkeep implements AutoCloseable {
 
   private void reclaimIfDue(Keyspace keyspace) throws RocksDBException, IOException {
     ReclaimSchedule schedule = keyspaces.get(keyspace).schedule();
-    if (isStopped.get() || !schedule.isDue()) {
+    if (isStopped.get() || !(urgent.remove(keyspace) || schedule.isDue())) {
       return;
     }
     long began = System.nanoTime();
@@ -153,43 +169,84 @@ final class Upkeep implements AutoCloseable {
    * an open view still needs it, or if the disk has no room for the compaction.
    */
   private boolean reclaim(Keyspace keyspace) throws RocksDBException, IOException {
-    long stored = 0; // before compression, like the live bytes
+    long stored = blobs.weightBytes(keyspace); // and the tables before compression, like Live
     long onDisk = 0;
     for (TableProperties table : files.tables(keyspace)) {
       stored += table.getRawKeySize() + table.getRawValueSize();
       onDisk += table.getDataSize();
     }
-    long liveLimit = stored - Math.max(SLACK_BYTES, stored / 4);
-    long live = liveBytes(keyspace, liveLimit);
-    if (isStopped.get() || live >= liveLimit) {
+    Live live = measure(keyspace, liveLimit(stored));
+    if (isStopped.get() || live.bytes() >= liveLimit(stored)) {
       return false;
     }
-    if (hasRoomFor(Math.min(Math.min(live, onDisk), COMPACTION_STEP_BYTES))) {
+    long tableBytes = Math.min(Math.min(live.bytes(), onDisk), COMPACTION_STEP_BYTES);
+    if (tableBytes < roomBytes()) {
       files.compact(keyspace, compaction);
+      reclaimBlobs(keyspace, live.blobBytes(), tableBytes);
     }
     return true;
   }
 
-  /** Returns the size of the live rows. Stops counting at {@code limit}. */
-  private long liveBytes(Keyspace keyspace, long limit) throws RocksDBException {
+  /** Returns the live size below which so much stored data is worth a compaction. */
+  private static long liveLimit(long stored) {
+    return stored - Math.max(SLACK_BYTES, stored / 4);
+  }
+
+  /**
+   * Rewrites the blob files if they still have much dead data. If the live values do not fit twice,
+   * that takes several steps, each of which makes room for the next.
+   */
+  private void reclaimBlobs(Keyspace keyspace, long liveBytes, long tableBytes)
+      throws RocksDBException, IOException {
+    for (double done = 0; done < 1 && !isStopped.get(); ) {
+      long stored = blobs.weightBytes(keyspace);
+      long room = (roomBytes() - tableBytes) / 2; // the files differ in size
+      double share = liveBytes < room ? 1 : (double) room / stored;
+      if (liveBytes >= liveLimit(stored) || share < MIN_BLOB_SHARE) {
+        return;
+      }
+      blobs.rewriteOldest(keyspace, share, compaction);
+      done += share;
+    }
+  }
+
+  /**
+   * The size of the live rows.
+   *
+   * @param blobBytes the part that is in blob files, as it is on disk
+   */
+  private record Live(long bytes, long blobBytes) {}
+
+  /** Measures the live rows. Stops counting at {@code limit}. */
+  private Live measure(Keyspace keyspace, long limit) throws RocksDBException {
     if (limit <= 0) {
-      return 0;
+      return new Live(0, 0);
     }
     byte[] ignored = new byte[1];
-    long bytes = 0;
+    long tableBytes = 0;
+    long blobBytes = 0;
+    PerfContext reads = files.countReads();
+    long readBefore = reads.getBlobReadByte();
     try (ReadOptions options = new ReadOptions().setFillCache(false);
         RocksIterator rows = files.iterate(options, keyspace)) {
-      for (rows.seekToFirst(); rows.isValid() && bytes < limit && !isStopped.get(); rows.next()) {
-        bytes += rows.key(ignored) + KEY_SUFFIX_BYTES + rows.value(ignored);
+      rows.seekToFirst();
+      for (; rows.isValid() && tableBytes + blobBytes < limit && !isStopped.get(); rows.next()) {
+        int valueBytes = rows.value(ignored);
+        long read =
+            valueBytes < BlobFiles.MIN_VALUE_BYTES
+                ? blobBytes
+                : reads.getBlobReadByte() - readBefore;
+        tableBytes += rows.key(ignored) + KEY_SUFFIX_BYTES + (read > blobBytes ? 0 : valueBytes);
+        blobBytes = read;
       }
       rows.status();
     }
-    return bytes;
+    return new Live(tableBytes + blobBytes, blobBytes);
   }
 
-  /** Returns whether a flush and {@code bytes} more fit; filling the disk would stop all writes. */
-  private boolean hasRoomFor(long bytes) throws IOException {
-    return Files.getFileStore(files.folder()).getUsableSpace() > flushBytes + bytes;
+  /** Returns the free space beyond that for a flush; filling the disk would stop all writes. */
+  private long roomBytes() throws IOException {
+    return Files.getFileStore(files.folder()).getUsableSpace() - flushBytes;
   }
 
   /** Cancels the work, and waits until it no longer uses the files. */

@@ -2,6 +2,7 @@ package dev.mesh.persistence.store;
 
 import static dev.mesh.persistence.store.StoreFixtures.settings;
 import static dev.mesh.persistence.store.StoreFixtures.utf8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -21,15 +23,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Fills a store with 10 MB, and watches what deletions leave on the disk. */
 class UpkeepTest {
-  private static final int ROWS = 50;
-  private static final int ROW_BYTES = 200_000;
+  static final int ROWS = 50;
+  static final int ROW_BYTES = 200_000;
 
   @TempDir Path folder;
-  private Store store;
+  Store store;
+
+  Store open() {
+    return Store.open(folder, settings());
+  }
+
+  /** Returns the ending of the files that hold the large values. */
+  String fileType() {
+    return ".sst";
+  }
 
   @BeforeEach
   void fill() {
-    store = Store.open(folder, settings());
+    store = open();
     Random random = new Random(1);
     changeAllButOne(
         (batch, key) -> {
@@ -54,11 +65,11 @@ class UpkeepTest {
     store.writeNow(batch);
   }
 
-  private void letTimePass() {
+  void letTimePass() {
     store.upkeep().runRound(Duration.ofHours(2));
   }
 
-  private Stream<File> files(String suffix) {
+  Stream<File> files(String suffix) {
     return Stream.of(folder.resolve(Store.FILES).toFile().listFiles())
         .filter(it -> it.getName().endsWith(suffix))
         .sorted();
@@ -72,7 +83,7 @@ class UpkeepTest {
               return files("").mapToLong(File::length).sum() < 5 * ROW_BYTES;
             });
     store.close();
-    store = Store.open(folder, settings());
+    store = open();
     assertNotNull(store.get(Keyspace.MACHINE, utf8("stays")));
   }
 
@@ -100,10 +111,38 @@ class UpkeepTest {
 
   @Test
   void keepsFilesWithLittleDeadData() {
-    List<File> before = files(".sst").filter(it -> it.length() > ROW_BYTES).toList();
-    assertEquals(1, before.size());
+    List<File> before = files(fileType()).filter(it -> it.length() > ROW_BYTES).toList();
+    assertTrue(before.stream().mapToLong(File::length).sum() > ROWS * ROW_BYTES);
     store.writeNow(new Batch().delete(Keyspace.MACHINE, utf8("row1")));
     letTimePass();
-    assertTrue(before.get(0).exists());
+    assertTrue(before.stream().allMatch(File::exists));
+  }
+
+  @Test
+  void freesTheDeadValuesBetweenLiveOnes() {
+    byte[] kept = store.get(Keyspace.MACHINE, utf8("row10"));
+    Batch batch = new Batch();
+    IntStream.range(0, ROWS)
+        .filter(row -> row % 5 != 0)
+        .forEach(row -> batch.delete(Keyspace.MACHINE, utf8("row" + row)));
+    store.writeNow(batch);
+
+    Awaitility.await()
+        .until(
+            () -> {
+              letTimePass();
+              return store.sizes().files() < ROWS * ROW_BYTES / 4;
+            });
+
+    assertTrue(store.sizes().files() > ROWS * ROW_BYTES / 5);
+    assertArrayEquals(kept, store.get(Keyspace.MACHINE, utf8("row10")));
+  }
+
+  @Test
+  void estimatesTheSizeOfARange() {
+    assertEquals(
+        ROWS * ROW_BYTES,
+        store.diskBytes(Keyspace.MACHINE, utf8("a"), utf8("z")),
+        4.0 * ROWS * ROW_BYTES / 10);
   }
 }

@@ -280,7 +280,10 @@ public enum Behaviour {
    * A ledger lists tasks by their ends, and notes what it deletes. Before, that is refused, and a
    * read of an archived task lacks a long payload.
    */
-  LISTS_OF_ENDS(LEVEL_5);
+  LISTS_OF_ENDS(LEVEL_5),
+
+  /** A store keeps large values in blob files. Before, each compaction copies them. */
+  BLOB_FILES(LEVEL_5);
 
   private final int level;
 

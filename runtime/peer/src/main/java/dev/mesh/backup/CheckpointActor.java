@@ -188,8 +188,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
     try (Stream<Path> paths = Files.list(folder)) {
       for (Path path : paths.toList()) {
         String name = path.getFileName().toString();
-        boolean isUnchanged =
-            name.endsWith(".sst") && previous.containsKey(name); // table files never change
+        boolean isUnchanged = Store.isImmutableFile(name) && previous.containsKey(name);
         files.put(
             name, isUnchanged ? previous.get(name) : StoreFile.of(state.self().value(), path));
       }

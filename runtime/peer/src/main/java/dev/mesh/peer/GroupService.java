@@ -36,6 +36,7 @@ import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.BuildReporter;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
@@ -396,6 +397,9 @@ final class GroupService {
   private void publish(Directory latest) {
     Directory before = state.directory();
     gate.updateLevel(latest.levels().current());
+    if (Behaviour.BLOB_FILES.isAt(gate.level())) {
+      store.enableBlobFiles();
+    }
     SealGate.get(system).update(latest.seal()); // before a backup can see this directory
     peer.updates().publish(new DirectoryChanged(latest));
     if (before.isFounded()) {
