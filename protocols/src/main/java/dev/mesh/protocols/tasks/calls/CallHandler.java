@@ -266,7 +266,7 @@ public final class CallHandler {
     }
     groupWaiters.ended(task.content());
     readers.changed(task.id());
-    uploads.taskEnded();
+    uploads.ended(task, end);
   }
 
   private Optional<TaskRecord> stored(TaskRecord task, End end) {

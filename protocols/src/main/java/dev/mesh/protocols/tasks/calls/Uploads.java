@@ -11,6 +11,8 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -26,8 +28,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Writes the pieces of large values to the log, and reads them. While other tasks are ending,
- * pieces go one at a time and with pauses, so that they take only a part of the log's time.
+ * Writes the pieces of large values to the log, and reads them. While small tasks are ending,
+ * pieces go one at a time, so that a change of such a task waits behind one piece at most.
  */
 public final class Uploads {
   /** Beyond so many waiting pieces, further ones are dropped; their senders repeat them. */
@@ -35,13 +37,8 @@ public final class Uploads {
 
   private static final int MAX_UNCOMMITTED = 4;
 
-  /** The ledger counts as busy for so long after the end of a task. */
+  /** The ledger counts as busy for so long after the end of a task without large values. */
   private static final long BUSY_MILLIS = 100;
-
-  /** The pause after a piece, as a multiple of the time that its commit took. */
-  private static final int PAUSE_FACTOR = 2;
-
-  private static final long MAX_PAUSE_MILLIS = 100;
 
   private record Sender(PeerId caller, long call) {}
 
@@ -55,7 +52,6 @@ public final class Uploads {
 
   private int uncommitted;
   private long busyUntil;
-  private long pausedUntil;
 
   Uploads(Books books) {
     this.clock = books.clock();
@@ -70,8 +66,10 @@ public final class Uploads {
     return waiting.isEmpty();
   }
 
-  void taskEnded() {
-    busyUntil = clock.steady() + BUSY_MILLIS;
+  void ended(TaskRecord task, End end) {
+    if (task.largeBytes() + LargeValue.lengthBehind(end.output()) == 0) {
+      busyUntil = clock.steady() + BUSY_MILLIS;
+    }
   }
 
   void put(PeerId caller, ContentCall.PutPiece call) {
@@ -94,10 +92,7 @@ public final class Uploads {
 
   /** Adds the pieces to the draft whose turn has come. */
   public void run() {
-    while (!waiting.isEmpty()
-        && (clock.steady() < busyUntil
-            ? uncommitted == 0 && clock.steady() >= pausedUntil
-            : uncommitted < MAX_UNCOMMITTED)) {
+    while (!waiting.isEmpty() && uncommitted < (clock.steady() < busyUntil ? 1 : MAX_UNCOMMITTED)) {
       Sender next = waiting.keySet().iterator().next();
       write(next.caller(), waiting.remove(next));
     }
@@ -121,16 +116,12 @@ public final class Uploads {
                       .formatted(value.length(), kind, shares.used(kind))));
       return;
     }
-    long begunAt = clock.steady();
     uncommitted++;
     Draft draft = drafts.latest(LedgerBounds.TOUCH_BYTES + call.piece().data().length());
     draft.entry.add(new Change.PutPiece(kind, call.piece()));
     draft.then(
         verdict -> {
           uncommitted--;
-          pausedUntil =
-              clock.steady()
-                  + Math.min(MAX_PAUSE_MILLIS, PAUSE_FACTOR * (clock.steady() - begunAt));
           answers.send(caller, new Answer.Taken(call.number()));
         });
   }

@@ -92,6 +92,36 @@ class AttachmentsTest {
     assertRefused(Reason.INVALID, submitLarge());
   }
 
+  /** Sends eight pieces at once, and returns how many of them the first commit stores. */
+  private int piecesInOneCommit(String name) {
+    for (int i = 0; i < 8; i++) {
+      Bytes content = Bytes.utf8(name + i);
+      LargeValue.Piece piece = LargeValue.of(content).piece(content, 0);
+      desk.receive(new ContentCall.PutPiece(desk.nextCall(), "t", "work", piece));
+    }
+    desk.entriesPerTurn = 1;
+    desk.turn();
+    int first = desk.answers.size();
+    desk.entriesPerTurn = Integer.MAX_VALUE;
+    desk.turn();
+    assertEquals(8, first + desk.answers.size(), "the others follow without a pause");
+    return first;
+  }
+
+  @Test
+  void piecesGiveWayOnlyToTasksWithoutLargeValues() {
+    put(VALUE.piece(CONTENT, 0));
+    submitLarge();
+    program.report(program.claim("t"), Outcome.SUCCESS);
+    assertEquals(4, piecesInOneCommit("a"));
+
+    program.report(program.start("small"), Outcome.SUCCESS);
+    assertEquals(1, piecesInOneCommit("b"));
+
+    desk.pass(100);
+    assertEquals(4, piecesInOneCommit("c"));
+  }
+
   @Test
   void anUploadWaitsTenMinutesForItsTask() {
     put(VALUE.piece(CONTENT, 0));

@@ -130,6 +130,7 @@ public final class HandlerRun extends TypedContext {
       return Bytes.EMPTY;
     }
     parts.endings().beforeResult();
+    parts.host.room().ifPresent(RunRoom::recordResult);
     return parts.values.pack(Bytes.wrap(value));
   }
 

@@ -26,6 +26,9 @@ public final class RunRoom {
 
     /** Called when the run begins to wait for large values, so that small tasks may pass it. */
     default void waitsForRoom() {}
+
+    /** Called when the handler has returned, so that the run only has its result to store. */
+    default void hasResult() {}
   }
 
   /** The permission of a step to work. */
@@ -129,6 +132,11 @@ public final class RunRoom {
     } finally {
       window.recordStored(bytes);
     }
+  }
+
+  /** Tells the host that the handler has returned. */
+  public void recordResult() {
+    host.hasResult();
   }
 
   /** Remembers the handler's own note, which comes back after a wait. */

@@ -211,6 +211,17 @@ public final class LedgerClient {
         .thenApply(answer -> ((Answer.Found) answer).task());
   }
 
+  /** Works like {@link #find}, and may leave out the steps of an open task. */
+  public CompletionStage<Answer.TaskView> glance(String id) {
+    return Behaviour.BRIEF_ANSWERS.isAt(level())
+        ? call(
+                ledgerOf(id),
+                number -> new Call.Glance(number, id, 0, Optional.empty()),
+                Duration.ZERO)
+            .thenApply(answer -> ((Answer.Found) answer).task())
+        : find(id);
+  }
+
   /** Sends a {@link #call} to every ledger, and returns the answers by ledger number. */
   public CompletionStage<List<Answer>> callAll(Function<Long, Call> make) {
     return Stages.each(all(), ledger -> call(ledger, make, Duration.ZERO));

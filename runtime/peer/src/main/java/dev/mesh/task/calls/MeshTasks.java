@@ -450,8 +450,10 @@ public final class MeshTasks
   }
 
   @Override
-  public <T> CompletionStage<T> withRoom(long bytes, Supplier<CompletionStage<T>> work) {
-    return values.doors().run(bytes, () -> HeapAccount.OF_JVM.whileUnstored(bytes, work));
+  public <T> CompletionStage<T> withRoom(String id, long bytes, Supplier<CompletionStage<T>> work) {
+    return values
+        .transfers()
+        .inTurn(values.doors(), id, bytes, () -> HeapAccount.OF_JVM.whileUnstored(bytes, work));
   }
 
   // ---- groups

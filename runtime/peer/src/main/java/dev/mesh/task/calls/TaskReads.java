@@ -64,12 +64,7 @@ final class TaskReads {
     if (ledgers.readOnly().isPresent() || !Behaviour.BRIEF_ANSWERS.isAt(ledgers.level())) {
       return get(id, Duration.ZERO);
     }
-    return ledgers
-        .call(
-            ledgers.ledgerOf(Task.checkId(id)),
-            number -> new Call.Glance(number, id, 0, Optional.empty()),
-            Duration.ZERO)
-        .thenApply(TaskViews::found);
+    return ledgers.glance(Task.checkId(id)).thenApply(task -> TaskViews.of(task, true));
   }
 
   /** Returns a task like {@link #get}, with its payload and times. */

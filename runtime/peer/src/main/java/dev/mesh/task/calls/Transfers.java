@@ -11,6 +11,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.values.Budget;
+import dev.mesh.task.values.Budget.Line;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -92,7 +94,21 @@ final class Transfers {
     }
     return ledgers
         .needing(Behaviour.LARGE_VALUES, "large values", () -> kindOf(id, kind))
-        .thenCompose(known -> uploads.run(1, () -> putAs.apply(known)));
+        .thenCompose(known -> inTurn(uploads, id, 1, () -> putAs.apply(known)));
+  }
+
+  /**
+   * Runs work for a value of a task within a budget. If the work must wait, the ledger is asked
+   * whether it has the task, which decides the line.
+   */
+  <T> CompletionStage<T> inTurn(
+      Budget budget, String id, long weight, Supplier<CompletionStage<T>> work) {
+    return budget.hasRoom(weight)
+        ? budget.run(weight, work)
+        : ledgers
+            .glance(id)
+            .handle((task, failure) -> failure == null ? Line.ACCEPTED_TASKS : Line.GENERAL)
+            .thenCompose(line -> budget.run(line, weight, work));
   }
 
   private CompletionStage<String> kindOf(String id, String given) {

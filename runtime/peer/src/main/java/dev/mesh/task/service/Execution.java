@@ -84,6 +84,7 @@ final class Execution implements RunHost, Runnable {
   private final List<Thread> stepThreads = new ArrayList<>();
 
   private volatile boolean hasLostSlot;
+  private volatile boolean hasResult;
   private volatile long startedAtNanos;
 
   /** Opens when the ledger has stored the commands that the handler waits for. */
@@ -282,6 +283,15 @@ final class Execution implements RunHost, Runnable {
    */
   void failWaits(String why) {
     slots.executeStep(() -> awaited.failAll(why));
+  }
+
+  /** Notes that the handler has returned. */
+  void recordResult() {
+    hasResult = true;
+  }
+
+  boolean hasResult() {
+    return hasResult;
   }
 
   void loseSlot() {

@@ -76,4 +76,9 @@ final class RunValues implements RunRoom.Host {
   public void waitsForRoom() {
     executions.lendSlot(run, true);
   }
+
+  @Override
+  public void hasResult() {
+    run.recordResult();
+  }
 }

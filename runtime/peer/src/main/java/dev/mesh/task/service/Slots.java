@@ -167,13 +167,15 @@ public final class Slots {
 
   /**
    * Frees the slot of a run with a large value for small tasks. Runs that have room go on working,
-   * so only as many of them as there are slots may lend.
+   * so only as many of them as there are slots may lend. A run that stores its result works no
+   * more.
    */
   void lendForValue(Execution run, boolean waitsForRoom) {
     lock.lock();
     try {
       boolean hasSpare = use.hung().size() + lenders.size() < spareThreads;
-      if (hasSpare && (waitsForRoom || lenders.size() < slots) && !hung.contains(run)) {
+      long working = lenders.stream().filter(it -> !it.hasResult()).count();
+      if (hasSpare && (waitsForRoom || run.hasResult() || working < slots) && !hung.contains(run)) {
         lend(run);
         resize();
       }

@@ -10,17 +10,25 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * A semaphore for stages: first come, first served. Work beyond the capacity runs alone.
- * Thread-safe.
+ * A semaphore for stages. It has two lines that take turns, and each is first come, first served.
+ * Work beyond the capacity runs alone. Thread-safe.
  */
 public final class Budget {
   public static final int MAX_WAITING = 10_000;
+
+  /** The values of accepted tasks wait apart, so that a flood of new tasks cannot hold them up. */
+  public enum Line {
+    GENERAL,
+    ACCEPTED_TASKS
+  }
 
   private record Waiter(long weight, CompletableFuture<Void> turn) {}
 
   private final long capacity;
   private final Executor executor;
-  private final Queue<Waiter> waiting = new ArrayDeque<>();
+  private final Queue<Waiter> general = new ArrayDeque<>();
+  private final Queue<Waiter> accepted = new ArrayDeque<>();
+  private boolean isTurnOfAccepted = true;
   private long used;
 
   /**
@@ -31,9 +39,19 @@ public final class Budget {
     this.executor = executor;
   }
 
+  /** Returns whether work of this weight would begin at once. */
+  public synchronized boolean hasRoom(long weight) {
+    return nextLine().isEmpty() && fits(weight);
+  }
+
+  public <T> CompletionStage<T> run(long weight, Supplier<CompletionStage<T>> work) {
+    return run(Line.GENERAL, weight, work);
+  }
+
   /** Begins work in its turn, and counts its weight until its stage ends. */
-  public synchronized <T> CompletionStage<T> run(long weight, Supplier<CompletionStage<T>> work) {
-    if (waiting.size() >= MAX_WAITING) {
+  public synchronized <T> CompletionStage<T> run(
+      Line line, long weight, Supplier<CompletionStage<T>> work) {
+    if (general.size() + accepted.size() >= MAX_WAITING) {
       return CompletableFuture.failedStage(
           new TasksException(
               Code.TOO_MUCH,
@@ -45,16 +63,31 @@ public final class Budget {
             .turn()
             .thenComposeAsync(turn -> work.get(), executor)
             .whenComplete((value, failure) -> release(weight));
-    waiting.add(waiter);
+    (line == Line.GENERAL ? general : accepted).add(waiter);
     release(0);
     return done.copy(); // a caller's cancel must not skip the release
   }
 
   private synchronized void release(long weight) {
     used -= weight;
-    while (!waiting.isEmpty() && (used == 0 || used + waiting.peek().weight() <= capacity)) {
-      used += waiting.peek().weight();
-      waiting.remove().turn().complete(null);
+    while (!nextLine().isEmpty() && fits(nextLine().element().weight())) {
+      boolean isOfAccepted = isAcceptedNext();
+      Waiter next = nextLine().remove();
+      isTurnOfAccepted = !isOfAccepted;
+      used += next.weight();
+      next.turn().complete(null);
     }
+  }
+
+  private boolean isAcceptedNext() {
+    return general.isEmpty() || (isTurnOfAccepted && !accepted.isEmpty());
+  }
+
+  private Queue<Waiter> nextLine() {
+    return isAcceptedNext() ? accepted : general;
+  }
+
+  private boolean fits(long weight) {
+    return used == 0 || used + weight <= capacity;
   }
 }

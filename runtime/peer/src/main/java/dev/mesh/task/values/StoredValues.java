@@ -43,8 +43,8 @@ public interface StoredValues {
   CompletionStage<Bytes> resolve(String id, Bytes value);
 
   /**
-   * Runs work when the heap has room for it. The work must end by itself, and must not call this
-   * method.
+   * Runs work for a value of a task when the heap has room for it. The work must end by itself, and
+   * must not call this method.
    */
-  <T> CompletionStage<T> withRoom(long bytes, Supplier<CompletionStage<T>> work);
+  <T> CompletionStage<T> withRoom(String id, long bytes, Supplier<CompletionStage<T>> work);
 }

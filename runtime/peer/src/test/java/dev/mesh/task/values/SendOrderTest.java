@@ -72,6 +72,23 @@ class SendOrderTest {
   }
 
   @Test
+  void theValuesOfAcceptedTasksTakeTurnsWithThoseOfNewTasks() {
+    Budget budget = new Budget(1, Runnable::run);
+    List<String> begun = new ArrayList<>();
+    budget.run(1, () -> upload);
+    for (String name : List.of("new1", "new2", "new3", "new4", "result1", "result2")) {
+      Budget.Line line = name.startsWith("new") ? Budget.Line.GENERAL : Budget.Line.ACCEPTED_TASKS;
+      budget.run(line, 1, () -> CompletableFuture.completedStage(begun.add(name)));
+    }
+    assertFalse(budget.hasRoom(0));
+
+    upload.complete("");
+
+    assertEquals(List.of("result1", "new1", "result2", "new2", "new3", "new4"), begun);
+    assertTrue(budget.hasRoom(1));
+  }
+
+  @Test
   void theLineOfTransfersHasABound() {
     Budget line = new Budget(1, Runnable::run);
     for (int i = 0; i <= 10_000; i++) {

@@ -69,7 +69,7 @@ public final class Transfers {
       throw tooLarge(length + " bytes, ");
     }
     return mesh.values()
-        .withRoom(length, () -> store(exchange, (int) length, id, kind))
+        .withRoom(id, length, () -> store(exchange, (int) length, id, kind))
         .thenCompose(it -> new ValueRights(mesh).uploaded(call.caller(), it).thenApply(done -> it))
         .thenApply(it -> Response.of(200, JsonResponses.TYPE, it.reference()));
   }
