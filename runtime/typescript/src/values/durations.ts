@@ -23,7 +23,8 @@ export function millis(span: Duration): number {
 
 function sumOfParts(text: string): number {
   let sum = 0;
-  for (const [, count, unit] of text.matchAll(PART)) sum += Number(count) * UNITS[unit as keyof typeof UNITS];
+  // matchAll would copy the expression, and each replay of a call comes here.
+  for (let part = PART.exec(text); part; part = PART.exec(text)) sum += Number(part[1]) * UNITS[part[2] as keyof typeof UNITS];
   return text.startsWith("-") ? -sum : sum;
 }
 

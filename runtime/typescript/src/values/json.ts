@@ -4,6 +4,12 @@ import { InvalidValue } from "./errors.js";
 
 const NUMBER = /^-?(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const MAY_BE_INEXACT = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
+const SHORTEST_INEXACT = "1e999".length;
+const QUOTE = '"'.charCodeAt(0);
+const BACKSLASH = "\\".charCodeAt(0);
+const MINUS = "-".charCodeAt(0);
+const ZERO = "0".charCodeAt(0);
+const NUMBER_SIGNS = new Set(Buffer.from(".eE+-"));
 
 /** A JSON number that is no integer literal and that a double cannot hold. It is written as it was read. */
 export class ExactNumber {
@@ -27,15 +33,53 @@ export class ExactNumber {
  */
 export function parseJson(text: string, keepsText = false): unknown {
   const rounded: unknown = JSON.parse(text);
-  if (!keepsText && !MAY_BE_INEXACT.test(text)) return rounded;
-  const fits = (token: string): boolean => fitsDouble(token) && (!keepsText || token === numberText(Number(token)));
   // Node 20 shows a reviver no source text. So a second copy has each inexact number in quotes.
-  let isInString = false;
-  const quoted = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
-    if (token === '"') isInString = !isInString;
-    return isInString || token === '"' || fits(token) ? token : `"${token}"`;
-  });
+  const quoted = quoteNumbers(text, keepsText ? isWrittenAlike : isExact);
   return quoted.length === text.length ? rounded : restore(rounded, JSON.parse(quoted));
+}
+
+/** Returns valid JSON with quotes around each number that does not fit. Strings are skipped, since they are most of a large value. */
+function quoteNumbers(text: string, fits: (token: string) => boolean): string {
+  let quoted = "";
+  let copied = 0;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) at = endOfString(text, at);
+    else if (code === MINUS || isDigit(code)) {
+      const start = at;
+      while (isInNumber(text.charCodeAt(at + 1))) at++;
+      const token = text.slice(start, at + 1);
+      if (fits(token)) continue;
+      quoted += `${text.slice(copied, start)}"${token}"`;
+      copied = at + 1;
+    }
+  }
+  return quoted + text.slice(copied);
+}
+
+/** Returns the index of the quote that closes a string. */
+function endOfString(text: string, start: number): number {
+  for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
+    let backslashes = 0;
+    while (text.charCodeAt(end - backslashes - 1) === BACKSLASH) backslashes++;
+    if (backslashes % 2 === 0) return end;
+  }
+}
+
+function isDigit(code: number): boolean {
+  return code >= ZERO && code <= ZERO + 9;
+}
+
+function isInNumber(code: number): boolean {
+  return isDigit(code) || NUMBER_SIGNS.has(code);
+}
+
+function isExact(token: string): boolean {
+  return token.length < SHORTEST_INEXACT || !MAY_BE_INEXACT.test(token) || fitsDouble(token);
+}
+
+function isWrittenAlike(token: string): boolean {
+  return fitsDouble(token) && token === numberText(Number(token));
 }
 
 export function numberText(value: number): string {

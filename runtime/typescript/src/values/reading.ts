@@ -7,11 +7,15 @@ import type { Schema, Validated } from "./schema.js";
 import type { Soon } from "./soon.js";
 import { parseTagged } from "./tags.js";
 
+/** Rules most plain texts out, at far less cost than that of a SyntaxError. */
+const MAY_BE_JSON = /^\s*(["[{]|(-?\d[\d.eE+-]*|true|false|null)\s*$)/;
+
 /** Reads data without a schema. */
 export function parse(data: Data): unknown {
   if (data.length === 0) return undefined;
   if (typeof data !== "string" && !isUtf8(data)) return new Uint8Array(data);
   const text = textOf(data);
+  if (!MAY_BE_JSON.test(text)) return text;
   try {
     return parseTagged(text);
   } catch (error) {
