@@ -347,6 +347,22 @@ class Reports(unittest.TestCase):
         self.assertEqual(list(range(1000)), sorted(sum(batches, [])))
         self.assertLessEqual(max(map(len, batches)), 100)
 
+    def test_large_reports_share_requests_of_a_bounded_size(self) -> None:
+        sizes: list[int] = []
+
+        class Peer(internals._Async):
+            async def _try(self, call: Any) -> Any:
+                sizes.append(len(json.loads(call.body)["running"]))
+                return internals._Answer(200, {}, None)
+
+        async def main() -> list[bool]:
+            reports = internals._Reports(Peer())
+            return await asyncio.gather(*[reports.try_with_others("running", str(it), {"value": "x" * size})
+                                          for it, size in enumerate([20_000] * 30 + [40_000])])
+
+        self.assertEqual([True] * 30 + [False], asyncio.run(main()))
+        self.assertEqual([13, 13, 4], sizes)
+
     def test_a_cancelled_run_holds_up_no_other_report(self) -> None:
         async def main() -> list[Any]:
             is_open = asyncio.Event()

@@ -3,9 +3,13 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
+import { Api } from "../src/http/api.js";
+import type { Transport } from "../src/http/transport.js";
 import type { Report } from "../src/replay/host/run.js";
 import { parseJson } from "../src/values/json.js";
+import { parse } from "../src/values/reading.js";
 import { stringifyJson } from "../src/values/writer.js";
+import { Reports } from "../src/worker/reports.js";
 import { bytes, ExactNumber, type Handler, kind, type Schema, type Task, TimedOut } from "../src/workflow/index.js";
 import { Ledger } from "./ledger.js";
 
@@ -158,6 +162,37 @@ test("numbers that a double cannot hold keep their digits", () => {
   assert.equal(stringifyJson(parseJson(text)), text);
   assert.deepEqual(parseJson("[19.900000000000000000,9007199254740991,0.0000000000000000]"), [19.9, 2 ** 53 - 1, 0]);
   assert.throws(() => Number(parseJson("1e999")), /cannot hold 1e999/);
+});
+
+test("digits in a string stay text, whatever quotes and backslashes are around them", () => {
+  const pieces = ['"', "\\", "9007199254740993", "1e999", ",", "-"];
+  for (let number = 0; number < pieces.length ** 4; number++) {
+    const text = [0, 1, 2, 3].map((it) => pieces[Math.floor(number / pieces.length ** it) % pieces.length]).join("");
+    const json = JSON.stringify(text);
+    assert.deepEqual(parseJson(`{${json}:[${json},9007199254740993]}`), { [text]: [text, 9007199254740993n] });
+  }
+});
+
+test("stored data is JSON if it can be, and else text", () => {
+  const json = [" 12 ", "-1.5e3\n", "true", " null", '\t"a"', "[]", "{}"];
+  assert.deepEqual(json.map(parse), json.map((it): unknown => JSON.parse(it)));
+  const texts = ["12 apples", "nullable", "1-2", "{a}", " ", "\ufeff1"];
+  assert.deepEqual(texts.map(parse), texts);
+});
+
+test("large reports share requests of a bounded size", async () => {
+  const counts: number[] = [];
+  const transport: Transport = {
+    send: ({ body }) => {
+      counts.push((JSON.parse(body as string) as { running: unknown[] }).running.length);
+      return Promise.resolve({ status: 200, headers: {}, body: Buffer.from("{}") });
+    },
+  };
+  const reports = new Reports(new Api(transport, (it) => assert.fail(it)), new AbortController().signal);
+  const send = (size: number, id: number): Promise<boolean> =>
+    reports.send("running", String(id), JSON.stringify({ value: "x".repeat(size) }), () => Promise.resolve(true));
+  const areSingle = await Promise.all([...Array<number>(30).fill(20_000), 40_000].map(send));
+  assert.deepEqual([areSingle.indexOf(true), counts], [30, [13, 13, 4]]);
 });
 
 test("a step throws an equal error in the first run and in a replay", async () => {

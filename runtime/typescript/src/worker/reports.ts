@@ -2,8 +2,9 @@ import type { Api } from "../http/api.js";
 import { type Answer, problemOf } from "../http/transport.js";
 
 const MAX_BATCH = 100;
-/** A full batch of such reports fits into one body. */
-const MAX_REPORT_BYTES = 8 * 1024;
+/** A larger report would gain little, and would hold up the others. */
+const MAX_REPORT_BYTES = 32 * 1024;
+const MAX_BATCH_BYTES = 256 * 1024;
 /** How long a report waits for an earlier request, which may concern a ledger without a leader. */
 const PATIENCE_MILLIS = 20;
 /** How long the runs report singly after a failure. Peers of 0.3 refuse every batch. */
@@ -13,6 +14,7 @@ interface Waiting {
   readonly list: "running" | "results";
   readonly id: string;
   readonly json: string;
+  readonly bytes: number;
   readonly resolve: (isRecorded: boolean, isStopping: boolean) => void;
 }
 
@@ -32,10 +34,11 @@ export class Reports {
 
   /** Sends a report with others, and returns whether its task has a cancel. If the mesh has not recorded the report, the run repeats it singly, and so gets its own answer. */
   send(list: Waiting["list"], id: string, json: string, sendSingly: () => Promise<boolean>): Promise<boolean> {
-    if (Buffer.byteLength(json) > MAX_REPORT_BYTES || performance.now() < this.#pausedUntil) return sendSingly();
+    const bytes = Buffer.byteLength(json);
+    if (bytes > MAX_REPORT_BYTES || performance.now() < this.#pausedUntil) return sendSingly();
     return new Promise((settle) => {
       const resolve = (isRecorded: boolean, isStopping: boolean): void => settle(isRecorded ? isStopping : sendSingly());
-      if (this.#waiting.push({ list, id, json, resolve }) > 1) return;
+      if (this.#waiting.push({ list, id, json, bytes, resolve }) > 1) return;
       if (this.#underWay === 0) setImmediate(this.#flush);
       else this.#timer = setTimeout(this.#flush, PATIENCE_MILLIS);
     });
@@ -43,8 +46,14 @@ export class Reports {
 
   readonly #flush = (): void => {
     clearTimeout(this.#timer);
-    while (this.#waiting.length > 0) void this.#send(this.#waiting.splice(0, MAX_BATCH));
+    while (this.#waiting.length > 0) void this.#send(this.#takeBatch());
   };
+
+  #takeBatch(): Waiting[] {
+    let bytes = 0;
+    const end = this.#waiting.findIndex((it, index) => index === MAX_BATCH || (bytes += it.bytes) > MAX_BATCH_BYTES);
+    return this.#waiting.splice(0, end < 0 ? MAX_BATCH : end);
+  }
 
   async #send(batch: Waiting[]): Promise<void> {
     const items = (list: string): string =>

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import bisect
+import itertools
 import json
 import threading
 import time
@@ -36,7 +38,8 @@ class _Reports:
     """
 
     MAX_REPORTS = 100
-    MAX_REPORT_BYTES = 4 * 1024
+    MAX_REPORT_BYTES = 32 * 1024  # a larger report would gain little, and would hold up the others
+    MAX_BATCH_BYTES = 256 * 1024
     PATIENCE = 0.05  # for an earlier request, which may concern a ledger without a leader
     PAUSE = 1  # after a failure
 
@@ -87,7 +90,9 @@ class _Reports:
         with self._lock:
             if own.is_taken:
                 return []
-            batch, self._waiting = self._waiting[:self.MAX_REPORTS], self._waiting[self.MAX_REPORTS:]
+            sizes = itertools.accumulate(len(it.text) for it in self._waiting[:self.MAX_REPORTS])
+            count = bisect.bisect(list(sizes), self.MAX_BATCH_BYTES)
+            batch, self._waiting = self._waiting[:count], self._waiting[count:]
             self._senders += 1
             for report in batch:
                 report.is_taken = True

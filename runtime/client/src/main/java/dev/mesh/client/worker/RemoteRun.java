@@ -62,7 +62,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   /** How long a request is repeated that a gateway refuses, as with a brief 403. */
   private static final long GATEWAY_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** The largest report that may share a request with others. */
+  /** The largest report that may travel with a claim. */
   private static final int MAX_CARRIED_BYTES = 8 * 1024;
 
   private final RunInput task;
@@ -267,18 +267,19 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   private Optional<Slots.Result> carriable(RunOutput report) {
-    if (report.outcome() == Outcome.STEP || !isSmall(report.output(), report.requests())) {
+    if (report.outcome() == Outcome.STEP
+        || bytesOf(report.output(), report.requests()) > MAX_CARRIED_BYTES) {
       return Optional.empty();
     }
     return Optional.of(new Slots.Result(this, report));
   }
 
-  private static boolean isSmall(Bytes output, List<StepRequest> requests) {
+  private static long bytesOf(Bytes output, List<StepRequest> requests) {
     long bytes = output.length();
     for (StepRequest request : requests) {
       bytes += request.bytes();
     }
-    return bytes <= MAX_CARRIED_BYTES;
+    return bytes;
   }
 
   void deliverSoon(RunOutput report) {
@@ -333,8 +334,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   private void sendResult(RunOutput report) throws InterruptedException {
     try {
       ResultJson end = ResultJson.of(token(), report);
-      if (!isSmall(report.output(), report.requests())
-          || !reports.tryWithOthers(new Claiming.Result(id(), end), () -> {})) {
+      long bytes = bytesOf(report.output(), report.requests());
+      if (!reports.tryWithOthers(new Claiming.Result(id(), end), bytes, () -> {})) {
         post("result", end);
       }
     } catch (ClientException | InvalidTaskException e) {
@@ -435,8 +436,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   public void store(List<StepRequest> requests) throws InterruptedException {
     try {
       NewSteps steps = NewSteps.of(token(), traced(requests));
-      if (!isSmall(Bytes.EMPTY, requests)
-          || !reports.tryWithOthers(new Claiming.Running(id(), steps), this::noticeCancel)) {
+      long bytes = bytesOf(Bytes.EMPTY, requests);
+      if (!reports.tryWithOthers(new Claiming.Running(id(), steps), bytes, this::noticeCancel)) {
         post("steps", steps);
       }
     } catch (ClientException | InvalidTaskException e) {
@@ -460,8 +461,9 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     long firstNanos = System.nanoTime();
     while (true) {
       try {
-        repeat(() -> new ValueCalls(client).store(id(), Optional.of(task.kind()), content));
-        return LargeValue.of(content);
+        Bytes reference =
+            repeat(() -> new ValueCalls(client).store(id(), Optional.of(task.kind()), content));
+        return LargeValue.referredBy(reference).orElseGet(() -> LargeValue.of(content));
       } catch (ClientException e) {
         if (!e.code().equals(Optional.of(Refusal.NO_ROOM))) {
           throw stopAfter(e);

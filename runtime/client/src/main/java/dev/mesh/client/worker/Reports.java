@@ -22,6 +22,10 @@ import java.util.concurrent.TimeUnit;
 final class Reports {
   private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
   private static final int MAX_BATCH = 100;
+  private static final int MAX_BATCH_BYTES = 256 * 1024;
+
+  /** A larger report would gain little, and would hold up the others. */
+  private static final int MAX_REPORT_BYTES = 32 * 1024;
 
   /**
    * How long a report waits for an earlier request, which may concern a ledger without a leader.
@@ -33,6 +37,7 @@ final class Reports {
 
   private static final class Report {
     final Record content;
+    final long bytes;
     final CountDownLatch answered = new CountDownLatch(1);
     volatile boolean isRecorded;
     volatile boolean isStopping;
@@ -40,8 +45,9 @@ final class Reports {
     /** Whether no older report watches the time for the batch of this one. */
     boolean watchesTime;
 
-    Report(Record content) {
+    Report(Record content, long bytes) {
       this.content = content;
+      this.bytes = bytes;
     }
   }
 
@@ -62,10 +68,15 @@ final class Reports {
    * Returns whether the mesh has recorded a report. If not, the report may still have taken effect.
    *
    * @param content a {@link Claiming.Running} or a {@link Claiming.Result}
+   * @param bytes the size of its values
    * @param ifStopping runs on this thread if the run goes on, and its task has a cancel
    */
-  boolean tryWithOthers(Record content, Runnable ifStopping) throws InterruptedException {
-    Report report = new Report(content);
+  boolean tryWithOthers(Record content, long bytes, Runnable ifStopping)
+      throws InterruptedException {
+    if (bytes > MAX_REPORT_BYTES) {
+      return false;
+    }
+    Report report = new Report(content, bytes);
     try {
       if (!add(report)) {
         return false;
@@ -91,8 +102,8 @@ final class Reports {
     if (System.nanoTime() - pausedUntil < 0) {
       return false;
     }
-    report.watchesTime = waiting.isEmpty() || waiting.size() >= MAX_BATCH;
     waiting.add(report);
+    report.watchesTime = waiting.size() == 1 || sizeOfBatch() < waiting.size();
     if (senders == 0) {
       startSender();
     }
@@ -148,11 +159,23 @@ final class Reports {
 
   /** Returns the oldest reports. If there are none, the sender ends. */
   private synchronized List<Report> take() {
-    List<Report> oldest = waiting.subList(0, Math.min(waiting.size(), MAX_BATCH));
+    List<Report> oldest = waiting.subList(0, sizeOfBatch());
     List<Report> batch = List.copyOf(oldest);
     oldest.clear();
     senders -= batch.isEmpty() ? 1 : 0;
     return batch;
+  }
+
+  /** Returns how many of the oldest reports fit into one request. */
+  private int sizeOfBatch() {
+    int count = 0;
+    for (long bytes = 0; count < Math.min(waiting.size(), MAX_BATCH); count++) {
+      bytes += waiting.get(count).bytes;
+      if (bytes > MAX_BATCH_BYTES) {
+        break;
+      }
+    }
+    return count;
   }
 
   private synchronized void pause() {
