@@ -11,12 +11,13 @@ import picocli.CommandLine.Spec;
     name = "bench",
     description = "Measure a part of the mesh on this machine.",
     synopsisSubcommandLabel =
-        "(journal | raft | pbft | tasks | auction | loops | backlog | locks | memory | restart | gossip)",
+        "(journal | raft | pbft | tasks | shapes | auction | loops | backlog | locks | memory | restart | gossip)",
     subcommands = {
       BenchJournalCommand.class,
       BenchRaftCommand.class,
       BenchPbftCommand.class,
       BenchTasksCommand.class,
+      BenchShapesCommand.class,
       BenchAuctionCommand.class,
       BenchLoopsCommand.class,
       BenchBacklogCommand.class,
@@ -33,6 +34,6 @@ final class BenchCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "name a benchmark: journal, raft, pbft, tasks, auction, loops, backlog, locks, memory, restart or gossip");
+        "name a benchmark: journal, raft, pbft, tasks, shapes, auction, loops, backlog, locks, memory, restart or gossip");
   }
 }

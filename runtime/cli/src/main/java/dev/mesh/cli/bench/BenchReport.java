@@ -35,7 +35,7 @@ record BenchReport(
         .formatted(bench, http ? " over HTTP" : "", options.outstanding, options.payload);
   }
 
-  private static String rate(Counted counted) {
+  static String rate(Counted counted) {
     return String.format(
         Locale.ROOT,
         "%,.0f ops/s  p50 %.2f ms  p99 %.2f ms",
@@ -76,7 +76,7 @@ record BenchReport(
     return json;
   }
 
-  private static void write(Counted counted, ObjectNode json) {
+  static void write(Counted counted, ObjectNode json) {
     json.put("seconds", counted.seconds());
     json.put("opsPerSecond", counted.perSecond());
     json.put("p50Ms", counted.latencies().percentileMillis(0.5));

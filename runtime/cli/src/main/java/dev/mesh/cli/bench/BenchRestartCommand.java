@@ -93,10 +93,8 @@ public final class BenchRestartCommand implements Callable<Integer> {
   }
 
   private void restart(LocalMesh mesh, int peer, RestartLoad load) {
-    List<URI> others = new ArrayList<>(mesh.urls());
-    others.remove(peer);
-    load.useOnly(others);
-    awaitSafe(new MeshClient(others, Credentials.NONE, READY_TIMEOUT));
+    load.useOnly(othersThan(mesh, peer));
+    awaitSafeToStop(mesh, peer);
     for (RestartLoad.Kind kind : RestartLoad.Kind.values()) {
       load.take(kind);
     }
@@ -117,8 +115,15 @@ public final class BenchRestartCommand implements Callable<Integer> {
    */
   private record Restart(String peer, int exitCode, double stopSeconds, double startSeconds) {}
 
-  private static void awaitSafe(MeshClient client) {
-    RemoteOperator operator = new RemoteOperator(client);
+  private static List<URI> othersThan(LocalMesh mesh, int peer) {
+    List<URI> others = new ArrayList<>(mesh.urls());
+    others.remove(peer);
+    return others;
+  }
+
+  static void awaitSafeToStop(LocalMesh mesh, int peer) {
+    RemoteOperator operator =
+        new RemoteOperator(new MeshClient(othersThan(mesh, peer), Credentials.NONE, READY_TIMEOUT));
     if (!Pause.until(
         READY_TIMEOUT, POLL_MILLIS, () -> operator.status().value().findings().safeToStopOne())) {
       throw CliException.timedOut("it was not safe to stop a peer within " + READY_TIMEOUT);

@@ -32,8 +32,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -89,6 +92,68 @@ class HttpLoadTest {
       assertEquals(Optional.empty(), load.firstFailure());
       assertEquals(Set.of('0', '2'), atA);
       assertEquals(Set.of('1'), atB);
+    }
+  }
+
+  @Test
+  void atAFixedRateALatencyIncludesTheWaitForAClient() {
+    CompletableFuture<Void> stall = new CompletableFuture<>();
+    AtomicInteger begun = new AtomicInteger();
+    try (FakePeer peer =
+            echo(
+                task -> {
+                  begun.incrementAndGet();
+                  stall.join();
+                  return task.payload();
+                });
+        HttpLoad load =
+            new HttpLoad(
+                List.of(URI.create(peer.url())),
+                Optional.empty(),
+                List.of(tasks(0)),
+                Duration.ofSeconds(20),
+                OptionalDouble.of(20))) {
+      await(load, all -> begun.get() == 1 && all.seconds() > 1);
+      stall.complete(null);
+      Counted late = await(load, all -> all.operations() >= 4);
+      load.drain();
+      Counted rest = load.take();
+
+      assertTrue(late.latencies().percentileMillis(0.5) > 400, "only the first has met the stall");
+      assertEquals(begun.get(), late.operations() + rest.operations());
+    }
+  }
+
+  @Test
+  void movesItsClientsAwayFromAPeerThatWillStop() {
+    Set<Character> atB = ConcurrentHashMap.newKeySet();
+    try (FakePeer b = noting(atB)) {
+      FakePeer a = echo(Task::payload);
+      try (HttpLoad load = load(List.of(tasks(0), tasks(1)), a, b)) {
+        await(load, all -> all.operations() > 10);
+        load.avoid(URI.create(a.url()));
+        a.close();
+        await(load, all -> all.errors() > 0 || (all.operations() > 10 && atB.size() == 2));
+        assertEquals(Optional.empty(), load.firstFailure());
+      }
+    }
+  }
+
+  @Test
+  @Tag("lane2")
+  @Timeout(180)
+  void completesEachShapeAtARealPeer(@TempDir Path folder) {
+    try (TestNode peer = TestNode.start(folder, "")) {
+      peer.mesh();
+      try (ShapeRun run = new ShapeRun(List.of(URI.create(peer.node().url())))) {
+        for (BenchShape shape : BenchShape.values()) {
+          run.measure(
+              shape,
+              OptionalDouble.of(2),
+              it -> await(it, all -> all.errors() + all.operations() > 0));
+          assertEquals(Optional.empty(), run.firstFailure());
+        }
+      }
     }
   }
 
@@ -202,6 +267,8 @@ class HttpLoadTest {
         "tasks --http --steps 2 | leave out --http or --steps 2",
         "tasks --exact --failover | --exact does not support",
         "tasks --exact --steps 1001 | --steps 1001",
+        "shapes --rate 0 | --rate '0' is no rate",
+        "shapes round | 'round' is no shape; choose from [saga,",
         "locks --http --follower | leave out --http or --follower",
         "memory --http --warm-up 9s | --warm-up 9s is not in 10s to 10m"
       })

@@ -2,6 +2,7 @@ package dev.mesh.cli.bench.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mesh.cli.client.Pause;
 import dev.mesh.failures.Failures;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -30,16 +31,20 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
 /**
  * HTTP clients that each follow an {@link HttpScript} over a keep-alive connection. After a
- * failure, a client pauses and connects again.
+ * failure, a client pauses and connects again. The {@link Pace} says when a free client goes on.
  *
  * <p>The clients share the processors with the peers, so they all run on one Netty event loop. Only
  * that loop accesses their state.
@@ -47,6 +52,7 @@ import javax.net.ssl.SSLEngine;
 @SuppressWarnings("FutureReturnValueIgnored") // a failure on a connection ends in Client.fail
 public final class HttpLoad implements BenchLoad {
   private static final long RETRY_MILLIS = 100;
+  private static final long POLL_MILLIS = 10;
   private static final int CHECKS_PER_DEADLINE = 20;
   private static final int MAX_ANSWER_BYTES = 1 << 20;
   private static final int QUOTED_BYTES = 300;
@@ -59,6 +65,12 @@ public final class HttpLoad implements BenchLoad {
   private final Optional<SSLContext> tls;
   private final Duration deadline;
   private final List<Client> clients;
+  private final List<URI> peers;
+  private final Pace pace;
+  private final Queue<Client> free = new ArrayDeque<>();
+  private Optional<URI> avoided = Optional.empty();
+  private boolean isWaitingForStart;
+  private boolean isDraining;
   private volatile Optional<String> firstFailure = Optional.empty();
   private volatile boolean closed;
 
@@ -69,16 +81,74 @@ public final class HttpLoad implements BenchLoad {
    */
   public HttpLoad(
       List<URI> peers, Optional<SSLContext> tls, List<HttpScript> scripts, Duration deadline) {
+    this(peers, tls, scripts, deadline, OptionalDouble.empty());
+  }
+
+  /** Starts clients that together begin operations at a fixed rate, if there is one. */
+  public HttpLoad(
+      List<URI> peers,
+      Optional<SSLContext> tls,
+      List<HttpScript> scripts,
+      Duration deadline,
+      OptionalDouble perSecond) {
     this.tls = tls;
     this.deadline = deadline;
+    this.peers = List.copyOf(peers);
+    this.pace = new Pace(perSecond, System.nanoTime());
     clients =
-        IntStream.range(0, scripts.size())
-            .mapToObj(i -> new Client(peers.get(i % peers.size()), scripts.get(i)))
-            .toList();
-    loop.execute(() -> clients.forEach(Client::connect));
+        IntStream.range(0, scripts.size()).mapToObj(i -> new Client(i, scripts.get(i))).toList();
+    loop.execute(() -> clients.forEach(this::release));
     long period = deadline.toNanos() / CHECKS_PER_DEADLINE;
     loop.scheduleWithFixedDelay(
         () -> clients.forEach(Client::checkDeadline), period, period, TimeUnit.NANOSECONDS);
+  }
+
+  private void release(Client client) {
+    free.add(client);
+    beginDue();
+  }
+
+  private void beginDue() {
+    while (!free.isEmpty() && !isWaitingForStart && !isDraining && !closed) {
+      long now = System.nanoTime();
+      long planned = pace.nextNanos(now);
+      if (planned - now > 0) {
+        isWaitingForStart = true;
+        loop.schedule(this::endWait, planned - now, TimeUnit.NANOSECONDS);
+      } else {
+        pace.advance();
+        free.remove().begin(planned);
+      }
+    }
+  }
+
+  private void endWait() {
+    isWaitingForStart = false;
+    beginDue();
+  }
+
+  /**
+   * Sends new operations to the other peers, like a load balancer, and waits until this peer has
+   * answered the earlier ones. The peer that was avoided before gets its clients back.
+   */
+  public void avoid(URI peer) {
+    loop.execute(() -> avoided = Optional.of(peer));
+    awaitNoRequest(peer::equals);
+  }
+
+  /** Begins no more operations, and waits for the end of the others. */
+  public void drain() {
+    loop.execute(() -> isDraining = true);
+    awaitNoRequest(any -> true);
+  }
+
+  /** Ends, because each request has a deadline. */
+  private void awaitNoRequest(Predicate<URI> isPeer) {
+    while (loop.submit(() -> clients.stream().anyMatch(it -> it.isBusy && isPeer.test(it.peer)))
+        .syncUninterruptibly()
+        .getNow()) {
+      Pause.millis(POLL_MILLIS);
+    }
   }
 
   /** Describes the first request that has failed since the start. */
@@ -98,22 +168,53 @@ public final class HttpLoad implements BenchLoad {
   }
 
   private final class Client {
-    private final URI peer;
+    private final int number;
     private final HttpScript script;
-    private Channel channel; // null during the pause after a failure
+    private URI peer;
+    private Channel channel; // null without a connection
     private HttpScript.Request request;
+    private boolean isBusy;
     private long operationBeganNanos;
     private long sentAtNanos;
 
-    Client(URI peer, HttpScript script) {
-      this.peer = peer;
+    Client(int number, HttpScript script) {
+      this.number = number;
+      this.peer = peers.get(number % peers.size());
       this.script = script;
     }
 
-    void connect() {
+    void begin(long plannedNanos) {
+      isBusy = true;
       request = script.next();
+      operationBeganNanos = plannedNanos;
+      URI chosen = choosePeer();
+      if (channel != null && chosen.equals(peer)) {
+        send();
+      } else {
+        disconnect();
+        peer = chosen;
+        connect();
+      }
+    }
+
+    private URI choosePeer() {
+      int own = number % peers.size();
+      if (!avoided.equals(Optional.of(peers.get(own)))) {
+        return peers.get(own);
+      }
+      return peers.get((own + 1 + number / peers.size() % (peers.size() - 1)) % peers.size());
+    }
+
+    private void disconnect() {
+      Channel old = channel;
+      channel = null;
+      if (old != null) {
+        old.close();
+      }
+    }
+
+    private void connect() {
       sentAtNanos = System.nanoTime();
-      operationBeganNanos = sentAtNanos;
       ChannelFuture connecting =
           new Bootstrap()
               .group(loop)
@@ -171,9 +272,10 @@ public final class HttpLoad implements BenchLoad {
           throw new IOException("the status is " + status);
         }
         if (script.accept(body)) {
-          long now = System.nanoTime();
-          tally.addOperation(now - operationBeganNanos);
-          operationBeganNanos = now;
+          tally.addOperation(System.nanoTime() - operationBeganNanos);
+          isBusy = false;
+          release(this);
+          return;
         }
       } catch (IOException e) {
         String quoted = new String(body, 0, Math.min(body.length, QUOTED_BYTES), UTF_8);
@@ -185,7 +287,7 @@ public final class HttpLoad implements BenchLoad {
     }
 
     void checkDeadline() {
-      if (channel != null && System.nanoTime() - sentAtNanos > deadline.toNanos()) {
+      if (isBusy && System.nanoTime() - sentAtNanos > deadline.toNanos()) {
         fail(channel, "no whole answer within " + deadline.toMillis() + " ms");
       }
     }
@@ -195,14 +297,17 @@ public final class HttpLoad implements BenchLoad {
       if (closed || !failed.equals(channel)) {
         return;
       }
+      disconnect();
+      if (!isBusy) {
+        return; // a peer may close an idle connection
+      }
+      isBusy = false;
       tally.addError();
       if (firstFailure.isEmpty()) {
         firstFailure =
             Optional.of("%s %s%s: %s".formatted(request.method(), peer, request.target(), why));
       }
-      channel = null;
-      failed.close();
-      loop.schedule(this::connect, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      loop.schedule(() -> release(this), RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private final class Answers extends SimpleChannelInboundHandler<FullHttpResponse> {
