@@ -14,6 +14,9 @@ final class Traces {
   /** Matches random values, and the positions of events among the engine's own calls. */
   private static final String INCIDENTAL = "\\w{8}(-\\w{4}){3}-\\w{12}|0\\.\\d{17}|(@|order=)\\d+";
 
+  /** Matches a note for the mesh's figures, which is no entry and which no handler sees. */
+  private static final String TRY_NOTE = ", note:try|note:try(, )?";
+
   private static final int RELEASED_LEVEL = 4;
 
   public static void main(String[] args) throws IOException {
@@ -30,7 +33,8 @@ final class Traces {
 
   private static void write(PrintStream out, String name, String trace) {
     var line = JsonNodeFactory.instance.objectNode().put("name", "java/traces > " + name);
-    out.println(line.put("status", "passed").put("detail", trace.replaceAll(INCIDENTAL, "*")));
+    String detail = trace.replaceAll(INCIDENTAL, "*").replaceAll(TRY_NOTE, "");
+    out.println(line.put("status", "passed").put("detail", detail));
   }
 
   /** Plays without crashes, because their points move with each change of the engine's calls. */
