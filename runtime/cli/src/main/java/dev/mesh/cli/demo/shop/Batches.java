@@ -1,13 +1,11 @@
 package dev.mesh.cli.demo.shop;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.concurrent.CompletableFuture.completedStage;
-
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.protocols.Plural;
-import dev.mesh.task.DurableSteps;
-import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,21 +16,23 @@ import java.util.List;
  * orders, and a report that the agent writes after the dispatch.
  */
 record Batches(RemoteMesh mesh, ShopData data, Duration beat) {
-  static final String KIND = "batch";
+  static final Kind<Void, String> KIND = Kind.workflow("batch", Void.class, String.class);
 
+  private static final Kind<Dispatch, String> DISPATCH =
+      Kind.job("dispatch", Dispatch.class, String.class);
   private static final int ORDERS = 8;
   private static final int BEATS_BETWEEN_ORDERS = 3;
 
   record Dispatch(List<String> orders) {}
 
-  void register(HandlerRegistry worker) {
-    worker.handle(KIND, task -> completedStage(plan(task).getBytes(UTF_8)));
-    worker.handle("dispatch", Dispatch.class, input -> completedStage(dispatch(input.payload())));
+  void register(Workflows workflows) {
+    workflows.handle(KIND, (none, steps) -> plan(steps));
+    workflows.handleJob(DISPATCH, (it, job) -> dispatch(it));
   }
 
-  private String plan(DurableSteps steps) throws Exception {
+  private String plan(Steps steps) throws Exception {
     long number = steps.step("number", Long.class, () -> data.count("batches"));
-    Instant start = steps.step("start", Instant.class, Instant::now);
+    Instant start = steps.now();
     String group = "batch-" + number;
     steps.step("submit", () -> submit(number, group, start));
     return group;
@@ -44,13 +44,15 @@ record Batches(RemoteMesh mesh, ShopData data, Duration beat) {
     for (int i = 0; i < ORDERS; i++) {
       Orders.Order order = Orders.Order.numbered((batch - 1) * ORDERS + i + 1);
       Instant arrival = start.plus(beat.multipliedBy((long) i * BEATS_BETWEEN_ORDERS));
-      tasks.add(Task.of(Orders.KIND, order).id(order.id()).notBefore(arrival));
+      tasks.add(Orders.KIND.task(order).id(order.id()).untyped().notBefore(arrival));
     }
     List<String> orders = tasks.stream().map(Task::id).toList();
     String dispatch = "dispatch-" + batch;
     tasks.add(
-        Task.of("dispatch", new Dispatch(orders))
+        DISPATCH
+            .task(new Dispatch(orders))
             .id(dispatch)
+            .untyped()
             .afterAny(orders.toArray(String[]::new)));
     tasks.add(
         ScriptedAgent.edit("reports/" + group + ".txt").id("report-" + batch).after(dispatch));

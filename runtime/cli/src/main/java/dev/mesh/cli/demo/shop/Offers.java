@@ -1,16 +1,16 @@
 package dev.mesh.cli.demo.shop;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.concurrent.CompletableFuture.completedStage;
 
 import dev.mesh.client.RemoteDecisions;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskContext;
 import dev.mesh.wire.DecisionJson;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.Workflows;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -20,8 +20,10 @@ import java.util.Optional;
  * and the margin check approves only a small discount, so the user decides on a large one.
  */
 record Offers(RemoteMesh mesh, ShopData data) {
-  static final String KIND = "offer";
+  static final Kind<Void, String> KIND = Kind.workflow("offer", Void.class, String.class);
 
+  private static final Kind<Approval, Offer> APPROVED =
+      Kind.workflow("decision.price", Approval.class, Offer.class);
   private static final String MARGIN_CHECK = "margin-check";
   private static final int MAX_SAFE_DISCOUNT_PERCENT = 20;
   private static final List<Integer> DISCOUNTS_PERCENT = List.of(5, 10, 30);
@@ -48,12 +50,9 @@ record Offers(RemoteMesh mesh, ShopData data) {
     return ARTICLES.get((int) (number % ARTICLES.size()));
   }
 
-  void register(HandlerRegistry worker) {
-    worker.handle(KIND, task -> completedStage(offer(task).getBytes(UTF_8)));
-    worker.handle(
-        "decision.price",
-        Approval.class,
-        input -> completedStage(apply(input.payload(), input.task())));
+  void register(Workflows workflows) {
+    workflows.handle(KIND, (none, steps) -> offer(steps));
+    workflows.handle(APPROVED, this::apply);
   }
 
   void putListPrices() {
@@ -61,7 +60,7 @@ record Offers(RemoteMesh mesh, ShopData data) {
   }
 
   /** Proposes the next offer, and returns the decision's id. */
-  private String offer(TaskContext steps) throws Exception {
+  private String offer(Steps steps) throws Exception {
     long number = steps.step("number", Long.class, () -> data.count("offers"));
     Article article = articleAt(number);
     int discount = DISCOUNTS_PERCENT.get((int) (number % DISCOUNTS_PERCENT.size()));
@@ -89,10 +88,10 @@ record Offers(RemoteMesh mesh, ShopData data) {
     new RemoteDecisions(mesh.client()).vote(id, Optional.of(MARGIN_CHECK), approves);
   }
 
-  private Offer apply(Approval approval, TaskContext steps) throws Exception {
+  private Offer apply(Approval approval, Steps steps) throws Exception {
     Offer offer = MeshJson.read(approval.body().getBytes(UTF_8), Offer.class);
     steps.step("set-price", () -> data.setPrice(offer.article(), offer.cents()));
-    Instant changed = steps.step("changed-at", Instant.class, Instant::now);
+    Instant changed = steps.now();
     Task edit = ScriptedAgent.edit("catalogue/%s.txt".formatted(offer.article()));
     steps.step(
         "update-catalogue",

@@ -1,20 +1,21 @@
 package dev.mesh.cli.demo.shop;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.concurrent.CompletableFuture.completedStage;
-
-import dev.mesh.task.DurableSteps;
-import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.Task;
-import java.time.Instant;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.Workflows;
 
 /**
  * The workflow of an order: reserve the goods, wait for the payment, and pack. If the payment is
- * declined or the order is cancelled, a compensation releases the goods.
+ * declined or the order is cancelled, an undo releases the goods.
  */
 record Orders(ShopData data) {
-  static final String KIND = "order";
+  static final Kind<Order, Receipt> KIND = Kind.workflow("order", Order.class, Receipt.class);
+
+  /** Tells whether the card was charged. */
+  static final Signal<Boolean> PAYMENT = Signal.of("payment", Boolean.class);
 
   record Order(long number, String article, int quantity) {
     /** Makes up an order. */
@@ -29,37 +30,36 @@ record Orders(ShopData data) {
 
   record Receipt(String order, int cents, String parcel) {}
 
-  void register(HandlerRegistry worker) {
-    worker.handle(KIND, Order.class, input -> completedStage(run(input.payload(), input.task())));
+  void register(Workflows workflows) {
+    workflows.handle(KIND, this::run);
   }
 
-  private Receipt run(Order order, DurableSteps steps) throws Exception {
-    Receipt receipt;
-    try {
-      steps.step("reserve", () -> data.reserve(order.id(), order.quantity(), order.article()));
-      int cents = pay(order, steps);
-      steps.publish("paid");
-      Task pack = Task.of(Services.PACK, order).retries(3);
-      receipt = new Receipt(order.id(), cents, steps.start("pack", pack).as(String.class).get());
-    } catch (Exception e) { // a failure, or Cancelled
-      steps.uncancellable(() -> steps.step("release", () -> data.deleteReservation(order.id())));
-      steps.publish("released");
-      throw e;
-    }
+  private Receipt run(Order order, Steps steps) throws Exception {
+    steps.step(
+        Step.of("reserve", () -> data.reserve(order.id(), order.quantity(), order.article()))
+            .undo(was -> release(order, steps)));
+    int cents = pay(order, steps);
+    steps.publish("paid");
+    String parcel = steps.start("pack", Services.PACK.task(order)).get();
+    Receipt receipt = new Receipt(order.id(), cents, parcel);
     steps.step("hand-over", () -> data.deleteReservation(order.id()));
-    Instant packed = steps.step("packed-at", Instant.class, Instant::now);
-    steps.startDetached("mail", Services.mail(receipt, packed));
+    steps.startDetached("mail", Services.mail(receipt, steps.now()));
     steps.publish("packed");
     return receipt;
   }
 
+  private void release(Order order, Steps steps) throws Exception {
+    steps.step("release", () -> data.deleteReservation(order.id()));
+    steps.publish("released");
+  }
+
   /** Asks the payment service, waits for its signal, and returns the amount in cents. */
-  private int pay(Order order, DurableSteps steps) throws Exception {
+  private int pay(Order order, Steps steps) throws Exception {
     int cents =
         steps.step("price", Integer.class, () -> order.quantity() * data.price(order.article()));
     steps.publish("waiting for the payment");
-    steps.start("payment", Task.of(Services.PAYMENT, order).retries(3));
-    if (!new String(steps.signal(Services.PAYMENT), UTF_8).equals(Services.PAID)) {
+    steps.start("payment", Services.PAYMENT.task(order));
+    if (!steps.signal(PAYMENT)) {
       throw new PermanentFailure("the card was declined");
     }
     return cents;
