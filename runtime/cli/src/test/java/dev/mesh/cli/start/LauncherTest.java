@@ -176,6 +176,33 @@ class LauncherTest {
     assertEquals(Optional.empty(), option("up", MEMORY));
   }
 
+  @Test
+  void aBuildShowsItsModulesAndReportsItsFailure() throws Exception {
+    Path checkout = folder.resolve("checkout");
+    write("checkout/runtime/cli/src/main/Main.java", "");
+    write("checkout/runtime/bin/mesh", Files.readString(Path.of("../bin/mesh")));
+    Scripts.write(
+        folder.resolve("bin/mvn"),
+        """
+        echo '[INFO] Building Mesh protocols 0.7.0      [2/9]'
+        echo '[INFO] Building jar: protocols.jar'
+        echo '[ERROR] no space left'
+        exit 1""");
+    variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
+    String launch = "unset MESH_SKIP_BUILD; bash \"$0\" 2>&1 >/dev/null || echo code $?";
+    String errors =
+        Scripts.run(variables, List.of("bash", "-c", launch, checkout + "/runtime/bin/mesh"));
+    assertEquals(
+        List.of("module 2 of 9: Mesh protocols"),
+        errors
+            .lines()
+            .filter(it -> it.contains(" s  "))
+            .map(it -> it.split(" s  ", 2)[1])
+            .toList());
+    assertTrue(errors.contains("[ERROR] no space left"), errors);
+    assertTrue(errors.contains("the build failed") && errors.contains("code 1"), errors);
+  }
+
   private void assertSmallPeer() throws Exception {
     Scripts.write(folder.resolve("bin/nproc"), "echo 64");
     variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
