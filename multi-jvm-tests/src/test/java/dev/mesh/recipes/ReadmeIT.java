@@ -1,6 +1,7 @@
 package dev.mesh.recipes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
@@ -50,8 +51,8 @@ class ReadmeIT {
       String output = Files.readString(log);
       assertTrue(hasEnded, output);
       assertEquals(0, program.exitValue(), output);
-      assertEquals(
-          List.of("charging for a book", "a book goes to Oslo"),
+      assertLinesMatch(
+          List.of("charging for a book, key [0-9a-f-]{36}", "a book goes to Oslo"),
           output.lines().filter(it -> it.contains("a book")).toList(),
           output);
     } finally {

@@ -39,7 +39,8 @@ import picocli.CommandLine.Spec;
     description =
         "Start several peers on this machine, let them hash every file below a folder and count its"
             + " words, check the results against a local computation, and stop the peers."
-            + " --steal, --lie and --move each play a scene instead, with peers and tasks of its own.")
+            + " --orders, --steal, --lie and --move each play a scene instead, with peers and tasks of"
+            + " its own.")
 public final class DemoCommand implements Callable<Integer> {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(90);
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(60);
@@ -76,6 +77,13 @@ public final class DemoCommand implements Callable<Integer> {
   private boolean breaks;
 
   @Option(
+      names = "--orders",
+      description =
+          "Show sagas that outlast a kill -9, a declined card and a bad deploy, and check their"
+              + " books against a bank.")
+  private boolean orders;
+
+  @Option(
       names = "--steal",
       description = "Show an idle peer that takes the tasks that wait at a busy one.")
   private boolean steal;
@@ -101,7 +109,9 @@ public final class DemoCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     Console console = Console.of(spec);
-    if (steal) {
+    if (orders) {
+      return play(console, "--orders", new OrdersScene());
+    } else if (steal) {
       return play(console, "--steal", new StealScene());
     } else if (lie) {
       return play(console, "--lie", new LieScene());
@@ -218,6 +228,8 @@ public final class DemoCommand implements Callable<Integer> {
                 Plural.of(peers, "peer"),
                 Plural.of(job.size(), "task"),
                 Plural.of(job.files(), "file")));
+    console.report(
+        "The tasks hash each file, and count its words. To see workflows, run: mesh demo --orders");
     mesh.startAll(READY_TIMEOUT);
     console.report(
         "The live page is at %s/%s"

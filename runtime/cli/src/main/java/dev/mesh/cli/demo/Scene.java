@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A short story in which real peers show one protocol at work. */
+/** A short story in which real peers show one part of the mesh at work. */
 interface Scene {
   /** Prepares the scene's peers in an empty folder, without starting them. */
   LocalMesh prepare(Path folder);

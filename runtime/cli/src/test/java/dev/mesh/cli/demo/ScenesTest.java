@@ -40,6 +40,18 @@ class ScenesTest {
 
   @Test
   @Tag("lane2")
+  void ordersOutlastAKillADeclinedCardAndABadDeploy() throws IOException {
+    JsonNode facts = play("--orders");
+    assertEquals(29, facts.path("completed").asInt());
+    assertEquals(58, facts.path("teapots").asInt());
+    assertEquals(58 * 24, facts.path("euros").asInt());
+    assertTrue(facts.path("repeatedCharges").asInt() > 0, facts::toString);
+    assertTold("kill -9 " + facts.path("killed").asText());
+    assertTold("29 tasks of kind 'order' wait for a fix");
+  }
+
+  @Test
+  @Tag("lane2")
   void anIdlePeerStealsTheTasksThatWaitAtABusyOne() throws IOException {
     JsonNode steals = play("--steal").path("steals");
     assertEquals(Set.of("demo-1"), Set.copyOf(steals.findValuesAsText("from")));
