@@ -3,6 +3,7 @@ package dev.mesh.cli.demo.shop;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.RemoteSchedule;
+import dev.mesh.client.worker.RemoteWorker;
 import dev.mesh.client.worker.RemoteWorkers;
 import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.task.HandlerThreads;
@@ -11,7 +12,6 @@ import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
@@ -35,7 +35,7 @@ public final class Shop implements AutoCloseable {
   static final Duration LIFETIME = Duration.ofMinutes(10);
 
   /** Warns of each failed try with a stack. The shop fails on purpose, and the page shows that. */
-  private static final Logger RUNS = Logger.getLogger("dev.mesh.client.worker.RemoteRun");
+  private static final Logger WORKER_LOG = Logger.getLogger(RemoteWorker.class.getName());
 
   private final RemoteMesh mesh;
   private final Duration beat;
@@ -62,7 +62,7 @@ public final class Shop implements AutoCloseable {
 
   /** Starts the worker, the agent and the schedules. Call it once. */
   public void open() {
-    RUNS.setLevel(Level.SEVERE);
+    WORKER_LOG.setFilter(it -> it.getThrown() == null);
     ShopData data = new ShopData(mesh);
     Offers offers = new Offers(mesh, data);
     offers.putListPrices();
