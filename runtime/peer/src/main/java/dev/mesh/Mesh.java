@@ -58,7 +58,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * The mesh as an application uses it.
  *
  * <pre>{@code
- * Kind<String, String> greet = Kind.of("greet", String.class, String.class);
+ * Kind<String, String> greet = Kind.workflow("greet", String.class, String.class);
  * try (Mesh peer = Mesh.start(Path.of("data"))) {
  *   peer.workflows().handle(greet, (name, steps) -> "hello " + name);
  *   System.out.println(peer.workflows().start(greet.task("Ada")).result());

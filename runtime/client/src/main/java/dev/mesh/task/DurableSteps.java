@@ -21,13 +21,14 @@ import java.util.function.UnaryOperator;
  * Divides the work of a handler into steps whose outcomes survive a failure of the handler.
  *
  * <pre>{@code
- * mesh.tasks().handle("order", steps -> {
- *   String receipt = steps.step("charge", String.class, () -> "paid");
- *   steps.signal("approved");
- *   steps.step("ship", () -> System.out.println("shipping what was " + receipt));
- *   return CompletableFuture.completedStage(new byte[0]);
+ * workflows.handle(Kind.workflow("order", String.class, String.class), (item, steps) -> {
+ *   steps.step("charge", () -> bank.charge(steps.idempotencyKey(), item));
+ *   steps.sleep(Duration.ofDays(1));
+ *   return steps.step("date", String.class, () -> item + " leaves on " + LocalDate.now());
  * });
  * }</pre>
+ *
+ * <p>A workflow's handler gets these calls as part of {@link dev.mesh.workflow.Steps}. Begin there.
  *
  * <p><b>Whatever a handler has seen and acted on is stored with its task, and every later run sees
  * the same.</b> After a failure or a wait, the handler runs again from the beginning, perhaps at
@@ -62,7 +63,7 @@ public interface DurableSteps {
 
   /**
    * Runs a step and returns its result, or returns the stored result if the step has finished
-   * before.
+   * before. For results other than bytes, use {@link #step(String, Class, Callable)}.
    */
   byte[] step(String name, Callable<byte[]> work) throws Exception;
 
@@ -103,13 +104,16 @@ public interface DurableSteps {
 
   /**
    * Waits for the next signal of this name, and returns its value. See {@link Tasks#signal} and
-   * {@link Tasks#queueSignal}.
+   * {@link Tasks#queueSignal}. In a workflow, use {@link
+   * dev.mesh.workflow.Steps#signal(dev.mesh.workflow.Signal) signal(Signal)}, which has a type.
    */
   byte[] signal(String name);
 
   /**
    * Waits for the next signal of this name, for at most {@code timeout}. A signal that comes later
-   * is left for the next call.
+   * is left for the next call. In a workflow, use {@link
+   * dev.mesh.workflow.Steps#signal(dev.mesh.workflow.Signal, Duration) signal(Signal, Duration)},
+   * which has a type.
    */
   default Optional<byte[]> signal(String name, Duration timeout) {
     throw unsupported();
@@ -118,7 +122,9 @@ public interface DurableSteps {
   /**
    * Runs a child without a name, and returns its result. The mesh submits that task once, as {@code
    * PARENT:1}, {@code PARENT:2} and so on. Every run must ask for the same kinds and payloads in
-   * the same order.
+   * the same order. In a workflow, use {@link
+   * dev.mesh.workflow.Steps#run(dev.mesh.workflow.TypedTask) run(TypedTask)}, whose child has a
+   * name and types.
    *
    * @throws TasksException if the child ends without a result
    */
@@ -156,13 +162,18 @@ public interface DurableSteps {
 
   /**
    * Starts a child under the id {@code PARENT:name}, in place of its own. It is submitted with the
-   * handler's next wait, and cancelled with its parent.
+   * handler's next wait, and cancelled with its parent. In a workflow, use {@link
+   * dev.mesh.workflow.Steps#start(String, dev.mesh.workflow.TypedTask) start(String, TypedTask)}.
    */
   default Pending<byte[]> start(String name, Task child) {
     throw unsupported();
   }
 
-  /** Starts a child that goes on when its parent is cancelled. */
+  /**
+   * Starts a child that goes on when its parent is cancelled. In a workflow, use {@link
+   * dev.mesh.workflow.Steps#startDetached(String, dev.mesh.workflow.TypedTask)
+   * startDetached(String, TypedTask)}.
+   */
   default Pending<byte[]> startDetached(String name, Task child) {
     throw unsupported();
   }
@@ -178,6 +189,8 @@ public interface DurableSteps {
   /**
    * Returns the outcome of the task that has superseded a child, or of whichever task runs in its
    * place in the end. This starts a child that waits for that task. A cancel stops only that wait.
+   * In a workflow, use {@link dev.mesh.workflow.Steps#winner(dev.mesh.workflow.Kind, String)
+   * winner(Kind, String)}.
    *
    * @param id see {@link TasksException.Superseded#supersededBy}
    */
@@ -190,7 +203,11 @@ public interface DurableSteps {
     throw unsupported();
   }
 
-  /** Returns the next signal of this name. It is taken only by {@code get}, or by coming first. */
+  /**
+   * Returns the next signal of this name. It is taken only by {@code get}, or by coming first. In a
+   * workflow, use {@link dev.mesh.workflow.Steps#nextSignal(dev.mesh.workflow.Signal)
+   * nextSignal(Signal)}, which has a type.
+   */
   default Pending<byte[]> nextSignal(String name) {
     throw unsupported();
   }
@@ -273,7 +290,8 @@ public interface DurableSteps {
 
   /**
    * Replies with up to 256 KiB to a {@link #nextSignal signal} that the handler has taken, and
-   * returns when a majority has the reply. See {@link Tasks#request}.
+   * returns when a majority has the reply. See {@link Tasks#request}. In a workflow, take a typed
+   * {@link dev.mesh.workflow.Steps#request request}, and call its {@code reply}.
    */
   default void reply(Pending<?> signal, byte[] value) {
     throw unsupported();
@@ -325,7 +343,8 @@ public interface DurableSteps {
 
   /**
    * Runs calls that a cancel must not skip, such as a compensation. {@link Cancelled} then comes
-   * from the next call after them. Children that they start are detached.
+   * from the next call after them. Children that they start are detached. To take a step back in a
+   * workflow, give that step an {@linkplain Step#undo(dev.mesh.task.steps.Undo) undo} instead.
    */
   default void uncancellable(Action calls) throws Exception {
     throw unsupported();
@@ -334,7 +353,8 @@ public interface DurableSteps {
   /**
    * Lets only the clean-up run after a cancel: each later call outside {@link #uncancellable}
    * throws {@link Cancelled} again. Call it before the first step, or register the handler through
-   * {@link HandlerRegistry#stickyCancel}.
+   * {@link HandlerRegistry#stickyCancel}. The handler of a {@linkplain
+   * dev.mesh.workflow.Kind#workflow workflow} follows this rule without the call.
    */
   default void stickyCancel() {
     throw unsupported();

@@ -6,7 +6,10 @@ import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.Type;
 import java.util.Optional;
 
-/** A place where handlers run: a peer, a worker outside the mesh, or a test. */
+/**
+ * A place where handlers run: a peer, a worker outside the mesh, or a test. These handlers are
+ * untyped; register workflows and jobs with {@link dev.mesh.workflow.Workflows}.
+ */
 public interface HandlerRegistry {
   /**
    * Registers the handler of a kind, so that tasks of that kind run here from now on. Replaces any

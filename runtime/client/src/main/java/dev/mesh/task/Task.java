@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A piece of work for the mesh.
+ * A piece of work for the mesh, without types. For a task with types, use {@link
+ * dev.mesh.workflow.Kind#task}.
  *
  * <pre>{@code
  * record Resize(String image, int width) {}

@@ -7,18 +7,24 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 
-/** The task that a handler runs. Thread-safe. */
+/**
+ * The task that a handler runs. A workflow gets it as {@link dev.mesh.workflow.Steps}. Thread-safe.
+ */
 public interface TaskContext extends DurableSteps {
   /** Returns the id of the task. During a clean-up, that is the id of the cancelled task. */
   String id();
 
   String kind();
 
-  /** Returns a copy of the payload. */
+  /**
+   * Returns a copy of the payload. A workflow gets its payload as the first parameter of its {@link
+   * dev.mesh.workflow.Handler}.
+   */
   byte[] payload();
 
   /**
-   * Returns the payload, read from JSON.
+   * Returns the payload, read from JSON. A workflow gets its payload as the first parameter of its
+   * {@link dev.mesh.workflow.Handler}.
    *
    * @throws WrongVersion if the payload is not of this type
    */
@@ -33,13 +39,14 @@ public interface TaskContext extends DurableSteps {
 
   /**
    * Returns the number of this run, from 1. A wait in {@link DurableSteps} ends the run, and the
-   * task continues with a new run.
+   * task continues with a new run. To count the tries of a step, use {@link #tryNumber}.
    */
   int attempt();
 
   /**
    * Returns the fencing token of this attempt. A later attempt has a greater token. So an external
    * system can refuse writes from outdated attempts by remembering the greatest token it has seen.
+   * To let that system recognize a repeated step, send {@link #idempotencyKey} instead.
    */
   long token();
 

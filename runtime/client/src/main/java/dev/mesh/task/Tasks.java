@@ -15,13 +15,14 @@ import java.util.concurrent.CompletionStage;
 import org.apiguardian.api.API;
 
 /**
- * The tasks of the mesh.
+ * The tasks of the mesh, whatever their kinds. To handle and start tasks with types, use {@link
+ * dev.mesh.workflow.Workflows}.
  *
  * <pre>{@code
  * record Sum(int a, int b) {}
- * mesh.tasks().handle("add", Sum.class,
- *     input -> CompletableFuture.completedStage(input.payload().a() + input.payload().b()));
- * mesh.tasks().submit(Task.of("add", new Sum(2, 3)))
+ * Kind<Sum, Integer> add = Kind.job("add", Sum.class, Integer.class);
+ * mesh.workflows().handleJob(add, (sum, job) -> sum.a() + sum.b());
+ * mesh.tasks().submit(add.task(new Sum(2, 3)).untyped())
  *     .thenAccept(result -> System.out.println(result.as(Integer.class))); // 5
  * }</pre>
  *

@@ -11,8 +11,8 @@ import java.util.Map;
  *
  * <pre>{@code
  * Kind<String, String> mail = Kind.job("mail", String.class, String.class);
- * mesh.workflows().handleJob(mail, (address, job) -> "sent as " + job.idempotencyKey());
- * System.out.println(mesh.workflows().start(mail.task("ada@example.org")).result());
+ * workflows.handleJob(mail, (address, job) -> mailer.send(job.idempotencyKey(), address));
+ * System.out.println(workflows.start(mail.task("ada@example.org")).result());
  * }</pre>
  */
 public interface Job {

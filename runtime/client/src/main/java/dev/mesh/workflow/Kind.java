@@ -29,6 +29,9 @@ import org.apiguardian.api.API;
  * String receipt = mesh.workflows().start(order.task(new Order("Ada", 4200))).result();
  * }</pre>
  *
+ * <p>Declare a kind with {@link #workflow} if its handler has steps, and with {@link #job} if its
+ * handler is ordinary code.
+ *
  * <p>Values are JSON, except that a {@code byte[]} travels as it is; {@code Void} stands for none.
  * The policy is that of the kind which the handler was registered with, whoever has submitted the
  * task. Immutable: the methods that take a value return a copy, or throw {@link
@@ -125,7 +128,8 @@ public final class Kind<P, R> {
 
   /**
    * Returns a kind with 10 retries, pauses from 200 ms to 30 s, no time-out, and 64 tasks at a time
-   * at each worker.
+   * at each worker. In new code, use {@link #workflow} or {@link #job}, which add to these
+   * defaults.
    *
    * @param name 1 to 100 characters of {@code [A-Za-z0-9._-]}
    */
@@ -133,7 +137,11 @@ public final class Kind<P, R> {
     return of(name, Values.<P>referenceTo(payload), Values.<R>referenceTo(result));
   }
 
-  /** Returns a kind with generic types, such as a list of records. */
+  /**
+   * Returns a kind with generic types, such as a list of records. In new code, use {@link
+   * #workflow(String, TypeReference, TypeReference)} or {@link #job(String, TypeReference,
+   * TypeReference)}.
+   */
   public static <P, R> Kind<P, R> of(
       String name, TypeReference<P> payload, TypeReference<R> result) {
     Task policy =

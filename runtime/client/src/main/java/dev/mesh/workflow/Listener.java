@@ -5,7 +5,7 @@ package dev.mesh.workflow;
  *
  * <pre>{@code
  * Signal<String> add = Signal.of("add", String.class);
- * Kind<Void, String> cart = Kind.of("cart", Void.class, String.class).exact();
+ * Kind<Void, String> cart = Kind.workflow("cart", Void.class, String.class);
  * mesh.workflows().handle(cart, (none, steps) -> {
  *   List<String> items = new java.util.ArrayList<>();
  *   steps.listen(add, items::add);

@@ -9,7 +9,7 @@ import java.util.Objects;
  *
  * <pre>{@code
  * Request<String, Integer> count = Request.of("count", String.class, Integer.class);
- * Kind<Void, Void> counter = Kind.of("counter", Void.class, Void.class);
+ * Kind<Void, Void> counter = Kind.workflow("counter", Void.class, Void.class);
  * mesh.workflows().handle(counter, (none, steps) -> {
  *   var asked = steps.request(count);
  *   asked.reply(asked.value().length());

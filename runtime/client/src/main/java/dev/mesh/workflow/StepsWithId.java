@@ -17,10 +17,9 @@ import org.apiguardian.api.API;
  * The calls of a handler for one item of a loop.
  *
  * <pre>{@code
- * Kind<Void, Void> greet = Kind.of("greet", Void.class, Void.class).exact();
- * mesh.workflows().handle(greet, (none, steps) -> {
+ * workflows.handle(Kind.workflow("greet", Void.class, Void.class), (none, steps) -> {
  *   for (String to : List.of("ada@example.org", "bob@example.org")) {
- *     steps.withId(to).step("mail", () -> System.out.println("hello, " + to));
+ *     steps.withId(to).step("mail", () -> mailer.send(steps.idempotencyKey(), to));
  *   }
  *   return null;
  * });
@@ -52,6 +51,9 @@ public abstract class StepsWithId {
     return start(step).get();
   }
 
+  /**
+   * Runs a step that returns bytes. For other results, use {@link #step(String, Class, Callable)}.
+   */
   public abstract byte[] step(String name, Callable<byte[]> work) throws Exception;
 
   public void step(String name, Action work) throws Exception {
@@ -69,6 +71,7 @@ public abstract class StepsWithId {
 
   // ---- children
 
+  /** Starts a child without types. Prefer {@link #start(String, TypedTask)}. */
   public abstract Pending<byte[]> start(String name, Task child);
 
   public <R> Pending<R> start(String name, TypedTask<R> child) {
@@ -79,9 +82,11 @@ public abstract class StepsWithId {
     return start(name, child.asChildOf(steps), child.kind.resultType, undo);
   }
 
+  /** Starts a child without a typed kind. Prefer {@link #start(String, TypedTask, Undo)}. */
   public abstract <R> Pending<R> start(
       String name, Task child, TypeReference<R> type, Undo<R> undo);
 
+  /** Starts a detached child without types. Prefer {@link #startDetached(String, TypedTask)}. */
   public abstract Pending<byte[]> startDetached(String name, Task child);
 
   public <R> Pending<R> startDetached(String name, TypedTask<R> child) {
@@ -94,6 +99,7 @@ public abstract class StepsWithId {
 
   public abstract String childId(String name);
 
+  /** Returns the outcome of a superseding task as bytes. Prefer {@link #winner(Kind, String)}. */
   public abstract Pending<byte[]> winner(String name, String taskId);
 
   public <R> R winner(Kind<?, R> kind, String taskId) throws Exception {

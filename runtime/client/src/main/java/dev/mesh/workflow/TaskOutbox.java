@@ -17,7 +17,7 @@ import org.apiguardian.api.API;
  *
  * <pre>{@code
  * class Orders {
- *   static final Kind<String, String> SHIP = Kind.of("ship", String.class, String.class);
+ *   static final Kind<String, String> SHIP = Kind.workflow("ship", String.class, String.class);
  *   TaskOutbox outbox; // from workflows.outbox(dataSource), open while the application runs
  *
  *   void place(java.sql.Connection transaction, String order) throws Exception {

@@ -16,7 +16,7 @@ import java.util.Optional;
  * A reader of the chunks that a task emits. It drops the chunks that a reset withdraws.
  *
  * <pre>{@code
- * Kind<String, String> chat = Kind.of("chat", String.class, String.class);
+ * Kind<String, String> chat = Kind.workflow("chat", String.class, String.class);
  * TaskStream answer = mesh.workflows().start(chat.task("Why?")).stream();
  * while (answer.next()) {
  *   System.out.println(answer.text()); // all text so far

@@ -15,7 +15,7 @@ import javax.sql.DataSource;
  * Handles and starts typed tasks: at a peer, outside the mesh, or in a test.
  *
  * <pre>{@code
- * Kind<String, String> greet = Kind.of("greet", String.class, String.class);
+ * Kind<String, String> greet = Kind.workflow("greet", String.class, String.class);
  * try (Workflows workflows = mesh.workflows()) {
  *   workflows.handle(greet, (name, steps) -> "hello " + name);
  *   System.out.println(workflows.start(greet.task("Ada")).result());

@@ -18,7 +18,7 @@ import java.util.Optional;
  * Builds AI services in which each call of the model and each tool is a step.
  *
  * <pre>{@code
- * workflows.handle(support, (question, steps) ->
+ * workflows.handle(Kind.workflow("support", String.class, String.class), (question, steps) ->
  *     DurableAgents.builder(Assistant.class, steps)
  *         .chatModel(model)
  *         .tools(new Orders())

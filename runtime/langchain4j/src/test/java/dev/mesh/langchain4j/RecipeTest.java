@@ -44,8 +44,8 @@ class RecipeTest extends AgentFixture {
                 ScriptedProvider.KEY));
     Process worker = launcher.start();
     try {
-      TaskHandle<String> task =
-          workflows.start(Kind.of("support", String.class, String.class).task("Refund order 7"));
+      Kind<String, String> support = Kind.workflow("support", String.class, String.class);
+      TaskHandle<String> task = workflows.start(support.task("Refund order 7"));
       task.signal(Signal.of("approved", Boolean.class), true);
 
       assertEquals("order 7 has cost 42 euros|refunded 7", resultOf(task));

@@ -25,7 +25,7 @@ import org.apache.pekko.stream.javadsl.Source;
  */
 final class ManualBlocks {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
-  static final Kind<String, String> GREET = Kind.of("greet", String.class, String.class).exact();
+  static final Kind<String, String> GREET = Kind.workflow("greet", String.class, String.class);
 
   record Greet(String name, String taskId, ActorRef<StatusReply<String>> replyTo) {}
 

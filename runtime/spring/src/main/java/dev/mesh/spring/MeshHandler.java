@@ -7,10 +7,21 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks the method of a bean that runs the tasks of one kind. The method may take the payload, and
- * a {@code TaskContext} or {@code DurableSteps}. It returns nothing, a result, or a {@code
- * CompletionStage}, a {@code Future} or a {@code Mono} of the result. Payloads and results are
- * JSON, except for {@code byte[]}.
+ * Marks the method of a bean that runs the tasks of one kind.
+ *
+ * <pre><code>
+ * &#64;MeshHandler(value = "order", workflow = true)
+ * String fulfil(String item, Steps steps) throws Exception {
+ *   steps.step("charge", () -&gt; bank.charge(steps.idempotencyKey(), item));
+ *   return item + " goes to " + steps.signal(Signal.of("address", String.class));
+ * }
+ * </code></pre>
+ *
+ * <p>Set {@link #workflow} for a method with steps, and {@link #job} for ordinary code. The method
+ * may take the payload, and its {@code Steps} or its {@code Job}; an untyped handler takes a {@code
+ * TaskContext} or {@code DurableSteps}. It returns nothing, a result, or a {@code CompletionStage},
+ * a {@code Future} or a {@code Mono} of the result. Payloads and results are JSON, except for
+ * {@code byte[]}.
  *
  * <p>A method that takes {@link dev.mesh.workflow.Steps}, or names any part of the policy, handles
  * a typed {@link dev.mesh.workflow.Kind}, and has its defaults for the other parts.

@@ -15,7 +15,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs the handlers of a peer, with all their durable steps, in a program outside the mesh.
+ * Runs untyped handlers, with all their durable steps, in a program outside the mesh. For workflows
+ * and jobs, use {@link RemoteWorkflows}.
  *
  * <pre>{@code
  * RemoteWorker worker = RemoteWorker.of(RemoteMesh.at("http://127.0.0.1:7070"));

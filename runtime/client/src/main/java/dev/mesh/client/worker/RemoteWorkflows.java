@@ -9,7 +9,7 @@ import java.util.Optional;
  * Gives a program outside the mesh its {@link Workflows}.
  *
  * <pre>{@code
- * Kind<String, String> greet = Kind.of("greet", String.class, String.class);
+ * Kind<String, String> greet = Kind.workflow("greet", String.class, String.class);
  * try (Workflows workflows = RemoteWorkflows.at("http://127.0.0.1:7070")) {
  *   workflows.handle(greet, (name, steps) -> "hello " + name);
  *   System.out.println(workflows.start(greet.task("Ada")).result());

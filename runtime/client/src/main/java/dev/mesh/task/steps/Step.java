@@ -13,10 +13,10 @@ import org.apiguardian.api.API;
  * A named piece of work in a handler, with its own retries. Its result is stored as JSON.
  *
  * <pre>{@code
- * mesh.tasks().handle("order", steps -> {
- *   Step<String> charge = Step.of("charge", String.class, () -> "paid").retries(5);
- *   return CompletableFuture.completedStage(steps.start(charge).get().getBytes());
- * });
+ * workflows.handle(Kind.workflow("order", String.class, String.class), (item, steps) ->
+ *     steps.step(Step.of("charge", String.class, () -> bank.charge(steps.idempotencyKey(), item))
+ *         .retries(5)
+ *         .undo(was -> steps.step("refund", () -> bank.refund(was.key())))));
  * }</pre>
  *
  * <p>Immutable: the methods that take a value return a copy with that value.

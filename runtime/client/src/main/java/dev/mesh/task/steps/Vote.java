@@ -16,7 +16,7 @@ import org.apiguardian.api.API;
  *
  * <pre>{@code
  * Vote refund = Vote.of("Refund 420 euros?", 2, List.of("ada", "bob", "eve"), Duration.ofDays(3));
- * mesh.workflows().handle(Kind.of("refund", Void.class, Boolean.class),
+ * mesh.workflows().handle(Kind.workflow("refund", Void.class, Boolean.class),
  *     (none, steps) -> steps.vote("approval", refund).isApproved());
  * }</pre>
  */

@@ -49,12 +49,14 @@ import java.util.function.Supplier;
  * Runs handlers on the real ledger core, in the test's thread and with a clock that skips.
  *
  * <pre>{@code
- * WorkflowKit kit = WorkflowKit.create();
- * kit.handle("trial", steps -> {
- *   steps.sleep(Duration.ofDays(30));
- *   return CompletableFuture.completedStage("over".getBytes(UTF_8));
+ * Kind<String, String> trial = Kind.workflow("trial", String.class, String.class);
+ * WorkflowKit.bothWays(kit -> {
+ *   kit.workflows().handle(trial, (name, steps) -> {
+ *     steps.sleep(Duration.ofDays(30));
+ *     return "over for " + name;
+ *   });
+ *   assertEquals("over for Ada", kit.workflows().start(trial.task("Ada")).result());
  * });
- * assertEquals("over", kit.run(Task.of("trial")).value().asUtf8());
  * }</pre>
  *
  * <p>Handlers run only inside {@link #run}, {@link #result}, {@link #runFor} and {@link
