@@ -21,10 +21,10 @@ public class Assistant {
   public record Turn(String text, Tool tool) {}
 
   static final Kind<String, String> ASSISTANT =
-      Kind.of("assistant", String.class, String.class).exact();
+      Kind.workflow("assistant", String.class, String.class);
 
   /** Has no handler: MCP agents take these tasks with task_claim. */
-  static final Kind<String, String> COLLEAGUE = Kind.of("agent", String.class, String.class);
+  static final Kind<String, String> COLLEAGUE = Kind.job("agent", String.class, String.class);
 
   static final List<String> ON_CALL = List.of("ada", "bob", "eve");
 
@@ -37,7 +37,7 @@ public class Assistant {
       switch (turn.tool()) {
         case READ_LOG -> context.add(round.step("read-log", String.class, Assistant::readLog));
         case ASK_COLLEAGUE -> context.add(round.run(COLLEAGUE.task(turn.text())));
-        case ROLL_BACK -> context.add(rollBack(turn.text(), round));
+        case ROLL_BACK -> context.add(rollBack(turn.text(), round, steps));
         case NONE -> {
           return turn.text();
         }
@@ -50,12 +50,17 @@ public class Assistant {
     return "GET /checkout 503 v2\n".repeat(100_000);
   }
 
-  static String rollBack(String reason, StepsWithId round) throws Exception {
+  static String rollBack(String reason, StepsWithId round, Steps steps) throws Exception {
     if (!round.vote("approval", Vote.of(reason, 2, ON_CALL, Duration.ofDays(1))).isApproved()) {
       return "not approved";
     }
-    round.step("roll-back", () -> System.out.println("deploying v1"));
+    round.step("roll-back", () -> deploy(steps.idempotencyKey(), "v1"));
     return "done";
+  }
+
+  /** Stands in for a deployment service, which would ignore a key that it has seen before. */
+  static void deploy(String key, String version) {
+    System.out.println("deploying " + version + " with key " + key);
   }
 
   /** Stands in for a language model, which streams its answer word by word. */

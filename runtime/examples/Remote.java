@@ -14,14 +14,26 @@ import java.time.Duration;
 public class Remote {
   public record Order(String customer, int cents) {}
 
-  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class).exact();
+  static final Kind<Order, String> ORDER = Kind.workflow("order", Order.class, String.class);
   static final Signal<String> ADDRESS = Signal.of("address", String.class);
 
   static String ship(Order order, Steps steps) throws Exception {
-    String payment = steps.step("charge", String.class, () -> order.cents() + " cents");
+    String payment =
+        steps.step("charge", String.class, () -> charge(steps.idempotencyKey(), order.cents()));
     String address = steps.signal(ADDRESS);
-    steps.step("ship", () -> System.out.println("shipping to " + address));
+    steps.step("ship", () -> send(steps.idempotencyKey(), address));
     return order.customer() + " has paid " + payment;
+  }
+
+  // These two stand for other systems, which would ignore a key that they have seen before.
+
+  static String charge(String key, int cents) {
+    System.out.println("charging with key " + key);
+    return cents + " cents";
+  }
+
+  static void send(String key, String address) {
+    System.out.println("shipping to " + address + " with key " + key);
   }
 
   public static void main(String[] urls) {

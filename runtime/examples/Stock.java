@@ -6,7 +6,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
 import dev.mesh.lock.Lease;
-import dev.mesh.task.Task;
+import dev.mesh.workflow.Kind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -35,6 +35,8 @@ public class Stock {
       mesh { manage-cluster = on, expect = 1 }
       """);
 
+  static final Kind<Integer, Integer> ORDER = Kind.job("order", Integer.class, Integer.class);
+
   interface Message {}
 
   record Delivered(String order, int items) implements Message {}
@@ -42,8 +44,8 @@ public class Stock {
   record Book(Delivered delivery, ActorRef<Integer> replyTo) implements Message {}
 
   /**
-   * A persistent actor that stores the item count under the order id, so a task that runs twice
-   * counts once.
+   * A persistent actor that stores the item count under the order's idempotency key, so a job that
+   * runs twice counts once.
    */
   static class Shelf extends EventSourcedBehavior<Book, Delivered, Map<String, Integer>> {
     Shelf() {
@@ -82,20 +84,20 @@ public class Stock {
     ActorRef<Book> shelf =
         ClusterSingleton.get(system).init(SingletonActor.of(new Shelf(), "shelf"));
 
-    // The task handler, which may run at any peer.
-    mesh.tasks()
-        .handle(
-            "order",
-            Integer.class,
-            input -> {
-              Delivered delivery = new Delivered(input.task().id(), input.payload());
-              return AskPattern.<Book, Integer>ask(
-                  shelf, replyTo -> new Book(delivery, replyTo), TIMEOUT, system.scheduler());
+    // The job's handler, which may run at any peer.
+    mesh.workflows()
+        .handleJob(
+            ORDER,
+            (items, job) -> {
+              Delivered delivery = new Delivered(job.idempotencyKey(), items);
+              return join(
+                  AskPattern.<Book, Integer>ask(
+                      shelf, replyTo -> new Book(delivery, replyTo), TIMEOUT, system.scheduler()));
             });
 
     // The lock: only one peer orders at a time.
     try (Lease lease = join(mesh.lock("ordering").acquire(TIMEOUT))) {
-      int items = join(mesh.tasks().submit(Task.of("order", 3))).as(Integer.class);
+      int items = mesh.workflows().start(ORDER.task(3)).result();
       System.out.println(items + " items are in stock; the lock's token was " + lease.token());
     } finally {
       system.terminate();

@@ -4,23 +4,29 @@ import { Client, kind, PermanentFailure, Worker } from "mesh-coordinator";
 /** The bank has refused the payment. */
 class Declined extends PermanentFailure {}
 
-function charge(cents) {
+// These two stand for other systems, which would ignore a key that they have seen before.
+
+function request(key, text) {
+  console.log(text);
+}
+
+function charge(key, cents) {
   if (cents > 10_000) throw new Declined(`${cents} cents are too much`);
   return `paid ${cents} cents`;
 }
 
-const order = kind("order", { errors: [Declined], exact: true });
+const order = kind.workflow("order", { errors: [Declined] });
 const client = new Client(process.argv[2]);
 
 const worker = new Worker(client).handle(order, async ({ item, cents }, task) => {
   let receipt;
   try {
-    await task.step("reserve", () => console.log("reserving the", item), {
-      undo: () => task.step("release", () => console.log("releasing the", item)),
+    await task.step("reserve", (step) => request(step.idempotencyKey, `reserving the ${item}`), {
+      undo: () => task.step("release", (step) => request(step.idempotencyKey, `releasing the ${item}`)),
     });
-    receipt = await task.step("charge", () => charge(cents), {
+    receipt = await task.step("charge", (step) => charge(step.idempotencyKey, cents), {
       retries: 3,
-      undo: () => task.step("refund", () => console.log("refunding any payment")),
+      undo: () => task.step("refund", (step) => request(step.idempotencyKey, "refunding any payment")),
     });
   } catch (why) {
     if (!(why instanceof Declined)) throw why;
@@ -28,7 +34,7 @@ const worker = new Worker(client).handle(order, async ({ item, cents }, task) =>
     return `not shipped: ${why.message}`;
   }
   await task.sleep("100ms"); // time to cancel, which could be days: a waiting order needs no slot
-  await task.uncancellable(() => task.step("ship", () => console.log("shipping the", item)));
+  await task.uncancellable(() => task.step("ship", (step) => request(step.idempotencyKey, `shipping the ${item}`)));
   return receipt;
 });
 

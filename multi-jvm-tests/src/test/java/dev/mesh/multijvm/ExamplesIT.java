@@ -53,6 +53,22 @@ class ExamplesIT {
         Files.readString(EXAMPLES.resolve("Sales.java")).replaceAll("\\s+", " "));
   }
 
+  @Test
+  void theManualShowsTheSpringShopAsItIs() throws Exception {
+    Path shop = EXAMPLES.resolveSibling("spring/example/src/main/java/shop");
+    String sources =
+        Files.readString(shop.resolve("Orders.java"))
+            + Files.readString(shop.resolve("OrderRoutes.java"));
+    String page = Files.readString(EXAMPLES.resolveSibling("docs/languages/spring.md"));
+    String section =
+        page.substring(page.indexOf("## Handlers and schedules"), page.indexOf("## Transactions"));
+    Pattern.compile("(?s)```java\n(.*?)```")
+        .matcher(section)
+        .results()
+        .flatMap(block -> Stream.of(block.group(1).split("\n\n", -1)))
+        .forEach(member -> assertHas(member.replaceAll("(?m)^(?=.)", "  "), sources));
+  }
+
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void aClientWithoutPekkoAndTwoAgentsUseAPeer(MeshCluster cluster) throws Exception {
     Predicate<String> clientAndJackson =

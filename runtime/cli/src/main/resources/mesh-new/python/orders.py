@@ -17,19 +17,22 @@ worker = mesh.Worker()  # asks the peers in MESH_URL, or else port 7070
 
 @worker.handle(ORDER)
 def fulfil(task: mesh.Task, order: Order) -> str:
-    receipt = task.step("charge", charge, order.customer)
+    receipt = task.step("charge", lambda: charge(task.idempotency_key(), order.customer))
     for parcel in range(1, order.parcels + 1):
-        task.step("pack", pack, parcel, id=parcel)
+        task.step("pack", lambda it: pack(task.idempotency_key(), it), parcel, id=parcel)
     return f"shipped with {receipt}"
 
 
-def charge(customer: str) -> str:
-    print("charging", customer, flush=True)
+# These two stand for other systems, which would ignore a key that they have seen before.
+
+
+def charge(key: str, customer: str) -> str:
+    print("charging", customer, "with key", key, flush=True)
     return f"a receipt for {customer}"
 
 
-def pack(parcel: int) -> None:
-    print("packing parcel", parcel, flush=True)
+def pack(key: str, parcel: int) -> None:
+    print("packing parcel", parcel, "with key", key, flush=True)
     time.sleep(1)
 
 

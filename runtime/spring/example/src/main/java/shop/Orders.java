@@ -10,7 +10,7 @@ import org.springframework.stereotype.Component;
 class Orders {
   record Order(String item, int count) {}
 
-  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class).exact();
+  static final Kind<Order, String> ORDER = Kind.workflow("order", Order.class, String.class);
   static final Signal<Void> PAID = Signal.of("paid", Void.class);
 
   private final Warehouse warehouse;
@@ -19,14 +19,15 @@ class Orders {
     this.warehouse = warehouse;
   }
 
-  @MeshHandler(value = "order", retries = 5, exact = true)
+  @MeshHandler(value = "order", workflow = true)
   String fulfil(Order order, Steps steps) throws Exception {
-    String parcel = steps.step("pack", String.class, () -> warehouse.pack(order));
+    String parcel =
+        steps.step("pack", String.class, () -> warehouse.pack(steps.idempotencyKey(), order));
     steps.signal(PAID);
     return "shipped " + parcel;
   }
 
-  @MeshHandler(value = "stocktake", schedule = "${shop.stocktake:0 3 * * *}", exact = true)
+  @MeshHandler(value = "stocktake", schedule = "${shop.stocktake:0 3 * * *}", job = true)
   void stocktake() {
     warehouse.count();
   }

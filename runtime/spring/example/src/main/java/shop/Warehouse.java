@@ -15,8 +15,9 @@ class Warehouse implements AutoCloseable {
 
   private volatile boolean isClosed;
 
-  String pack(Order order) throws InterruptedException {
-    LOG.info("Packing {}", order.item());
+  /** A real warehouse would ignore a key that it has seen before. */
+  String pack(String key, Order order) throws InterruptedException {
+    LOG.info("Packing {} with key {}", order.item(), key);
     while (Files.exists(Path.of("pause"))) {
       Thread.sleep(50);
     }

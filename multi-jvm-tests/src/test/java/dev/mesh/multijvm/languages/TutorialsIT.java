@@ -292,7 +292,7 @@ class TutorialsIT {
       packFirstParcel(urls, worker);
       worker.awaitProcess(WORKER_PID).destroyForcibly();
       worker.awaitEnd();
-      assertHas("charging Ada\n", worker.output());
+      assertHas("charging Ada with key ", worker.output());
     }
   }
 

@@ -19,8 +19,7 @@ final class Orders {
 
   /** The retries outlast the move of an entity to another member. */
   static final Kind<Item, Integer> ADD =
-      Kind.of("add-item", Item.class, Integer.class)
-          .exact()
+      Kind.workflow("add-item", Item.class, Integer.class)
           .retries(30)
           .backoff(Duration.ofMillis(200), Duration.ofSeconds(2));
 
