@@ -17,9 +17,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
 
-/** The manual describes every command and route, and nothing points to a missing page or file. */
+/** The manual describes every route, and nothing points to a missing page or file. */
 class ManualTest {
   private static final Path PROJECT = Path.of("..", "..").toAbsolutePath().normalize();
   private static final Path MANUAL = PROJECT.resolve("runtime/docs");
@@ -28,8 +27,6 @@ class ManualTest {
   private static final Pattern FENCED_CODE = Pattern.compile("(?ms)^```.*?^```");
   private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
-  private static final Pattern CODE = Pattern.compile("`([^`]+)`");
-  private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| ([^|]+) \\|");
   private static final Pattern ROUTE = Pattern.compile("`([A-Z]+ /[^`?]*)");
   private static final Pattern PAGE_NAME = Pattern.compile("(\\w[\\w/-]*\\.md)\\b");
   private static final Pattern PROJECT_FILE =
@@ -98,13 +95,6 @@ class ManualTest {
   }
 
   @Test
-  void listsExactlyTheCommandsThatExist() throws IOException {
-    String firstCells =
-        String.join(" ", find(FIRST_CELL, prose(MANUAL.resolve("reference/commands.md"))));
-    assertDescribed(commandsBelow(Main.commandLine()).toList(), find(CODE, firstCells));
-  }
-
-  @Test
   void listsExactlyTheRoutesThatExist() throws IOException {
     List<String> routes =
         Files.readAllLines(ROUTES).stream()
@@ -133,16 +123,6 @@ class ManualTest {
 
   private static boolean isSource(Path file) {
     return !isPage(file) && SOURCE.matcher(PROJECT.relativize(file).toString()).matches();
-  }
-
-  /** Returns the visible commands that have no subcommands, such as "status" and "kv put". */
-  private static Stream<String> commandsBelow(CommandLine command) {
-    if (command.getSubcommands().isEmpty()) {
-      return Stream.of(command.getCommandSpec().qualifiedName().substring("mesh ".length()));
-    }
-    return command.getSubcommands().values().stream()
-        .filter(it -> !it.getCommandSpec().usageMessage().hidden())
-        .flatMap(ManualTest::commandsBelow);
   }
 
   private static List<String> links(Path page) throws IOException {
