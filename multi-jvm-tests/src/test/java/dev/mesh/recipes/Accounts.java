@@ -7,7 +7,7 @@ import dev.mesh.workflow.Workflows;
 
 /** The recipe "Account". */
 class Accounts {
-  static final Kind<Long, Long> BOOK = Kind.of("book", Long.class, Long.class).exact();
+  static final Kind<Long, Long> BOOK = Kind.workflow("book", Long.class, Long.class);
 
   static void register(Workflows workflows) {
     workflows.handle(

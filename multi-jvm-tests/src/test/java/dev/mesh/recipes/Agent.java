@@ -21,7 +21,7 @@ class Agent {
   }
 
   static final Kind<String, String> ASK =
-      Kind.of("ask", String.class, String.class).exact().keepAlive(100);
+      Kind.workflow("ask", String.class, String.class).keepAlive(100);
 
   static void register(Workflows workflows, Model model, Tools tools) {
     workflows.handle(

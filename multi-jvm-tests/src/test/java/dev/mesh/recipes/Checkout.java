@@ -18,7 +18,7 @@ class Checkout {
     void refund(String key);
   }
 
-  static final Kind<Order, String> BUY = Kind.of("buy", Order.class, String.class).exact();
+  static final Kind<Order, String> BUY = Kind.workflow("buy", Order.class, String.class);
 
   static void register(Workflows workflows, Shop shop) {
     workflows.handle(

@@ -16,13 +16,13 @@ class Conversion {
     void markFailed(long id, String reason);
   }
 
-  static final Kind<Long, Void> ALL = Kind.of("convert-all", Long.class, Void.class).exact();
-  static final Kind<Long, Void> ROW = Kind.of("convert-row", Long.class, Void.class).exact();
+  static final Kind<Long, Void> ALL = Kind.workflow("convert-all", Long.class, Void.class);
+  static final Kind<Long, Void> ROW = Kind.job("convert-row", Long.class, Void.class).retries(3);
 
   static void register(Workflows workflows, Table table) {
-    workflows.handle(
+    workflows.handleJob(
         ROW,
-        (id, steps) -> {
+        (id, job) -> {
           table.convert(id);
           return null;
         });

@@ -34,6 +34,17 @@ class ConversionTest {
   }
 
   @Test
+  void marksARowThatKeepsFailing() {
+    calls.during(
+        "convert 2",
+        () -> {
+          throw new IllegalStateException("locked");
+        });
+    kit.result("all");
+    assertEquals(List.of("2 locked"), marked);
+  }
+
+  @Test
   void aCancelStopsTheRowsAndMarksNone() {
     calls.during("convert 3", () -> kit.cancel("all"));
     kit.runUntilIdle();

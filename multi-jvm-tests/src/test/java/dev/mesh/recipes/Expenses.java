@@ -16,7 +16,7 @@ class Expenses {
     void pay(String key, Expense expense);
   }
 
-  static final Kind<Expense, String> CLAIM = Kind.of("claim", Expense.class, String.class).exact();
+  static final Kind<Expense, String> CLAIM = Kind.workflow("claim", Expense.class, String.class);
   static final Signal<Boolean> APPROVED = Signal.of("approved", Boolean.class);
 
   static void register(Workflows workflows, Office office) {

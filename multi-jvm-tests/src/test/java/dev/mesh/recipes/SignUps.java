@@ -13,13 +13,13 @@ class SignUps {
     void welcome(String key, String email);
   }
 
-  static final Kind<String, Void> WELCOME = Kind.of("welcome", String.class, Void.class).exact();
+  static final Kind<String, Void> WELCOME = Kind.job("welcome", String.class, Void.class);
 
   static void register(Workflows workflows, Mailer mailer) {
-    workflows.handle(
+    workflows.handleJob(
         WELCOME,
-        (email, steps) -> {
-          steps.step("send", () -> mailer.welcome(steps.idempotencyKey(), email));
+        (email, job) -> {
+          mailer.welcome(job.idempotencyKey(), email);
           return null;
         });
   }

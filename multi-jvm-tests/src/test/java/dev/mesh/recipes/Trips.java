@@ -5,7 +5,7 @@ import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.Workflows;
 
-/** The program of the page "Sagas and endings". */
+/** The program of the page "Sagas and cancels". */
 class Trips {
   interface Hotel {
     String book(String key, String town);
@@ -13,10 +13,9 @@ class Trips {
     void release(String key);
   }
 
-  static final Kind<String, String> TRIP = Kind.of("trip", String.class, String.class).exact();
-  static final Kind<String, String> FLY = Kind.of("fly", String.class, String.class).exact();
-  static final Kind<String, Void> GIVE_BACK =
-      Kind.of("give-back", String.class, Void.class).exact();
+  static final Kind<String, String> TRIP = Kind.workflow("trip", String.class, String.class);
+  static final Kind<String, String> FLY = Kind.job("fly", String.class, String.class);
+  static final Kind<String, Void> GIVE_BACK = Kind.job("give-back", String.class, Void.class);
   static final Signal<Boolean> CONFIRMED = Signal.of("confirmed", Boolean.class);
 
   static void register(Workflows workflows, Hotel hotel) {

@@ -20,16 +20,16 @@ class TripsTest {
   void planATrip() {
     Trips.register(kit.workflows(), new Hotel());
     kit.workflows()
-        .handle(
+        .handleJob(
             Trips.FLY,
-            (town, steps) -> {
-              steps.step("fly", () -> calls.make("fly"));
+            (town, job) -> {
+              calls.make("fly");
               return "4A";
             });
     kit.workflows()
-        .handle(
+        .handleJob(
             Trips.GIVE_BACK,
-            (seat, steps) -> {
+            (seat, job) -> {
               calls.make("give back " + seat);
               return null;
             });

@@ -15,16 +15,15 @@ class Webhooks {
   record Event(String id, URI receiver, String json) {}
 
   static final Kind<Event, Void> DELIVER =
-      Kind.of("deliver", Event.class, Void.class)
-          .exact()
+      Kind.job("deliver", Event.class, Void.class)
           .timeout(Duration.ofSeconds(30))
           .retries(30)
           .backoff(Duration.ofSeconds(1), Duration.ofHours(1));
 
   static void register(Workflows workflows, HttpClient http) {
-    workflows.handle(
+    workflows.handleJob(
         DELIVER,
-        (event, steps) -> {
+        (event, job) -> {
           HttpRequest post =
               HttpRequest.newBuilder(event.receiver())
                   .header("Content-Type", "application/json")

@@ -22,6 +22,7 @@ class JavadocExamplesTest {
           "client/RemoteMesh",
           "client/lock/RemoteLock",
           "client/worker/RemoteWorker",
+          "client/worker/RemoteWorkflows",
           "decision/Decisions",
           "events/MeshEvents",
           "gossip/MeshGossip",
@@ -38,9 +39,20 @@ class JavadocExamplesTest {
           "task/Task",
           "task/Tasks",
           "task/schedule/Schedules",
+          "task/steps/Step",
+          "task/steps/Vote",
           "testkit/MeshNodeSpec",
           "testkit/MeshTest",
-          "testkit/workflow/WorkflowKit");
+          "testkit/workflow/WorkflowKit",
+          "workflow/Job",
+          "workflow/Kind",
+          "workflow/Listener",
+          "workflow/Request",
+          "workflow/Steps",
+          "workflow/StepsWithId",
+          "workflow/TaskOutbox",
+          "workflow/TaskStream",
+          "workflow/Workflows");
   private static final List<String> MODULES =
       List.of(
           "protocols",

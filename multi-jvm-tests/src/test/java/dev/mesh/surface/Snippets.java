@@ -11,38 +11,52 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
 import org.apiguardian.api.API;
 
-/**
- * Compiles examples. An example is a whole file if it begins with an import. Otherwise it is a
- * class or some statements, which see the stable API and the variables {@code system} and {@code
- * mesh}.
- */
+/** Compiles examples, which see the stable API and the usual parts of the JDK without imports. */
 final class Snippets {
-  private static final Pattern CLASS_NAME = Pattern.compile("(?m)^(?:public )?class (\\w+)");
-
-  private static final String PROGRAM =
+  static final String IMPORTS =
       """
       import static java.nio.charset.StandardCharsets.UTF_8;
       import static org.junit.jupiter.api.Assertions.*;
+      import com.fasterxml.jackson.core.type.TypeReference;
       import com.fasterxml.jackson.databind.DeserializationFeature;
+      import java.io.IOException;
+      import java.net.URI;
+      import java.net.http.*;
+      import java.net.http.HttpRequest.BodyPublishers;
+      import java.net.http.HttpResponse.BodyHandlers;
       import java.nio.file.Path;
+      import java.sql.*;
       import java.time.*;
-      import java.util.List;
-      import java.util.Map;
+      import java.util.*;
       import java.util.concurrent.*;
-      import java.util.concurrent.atomic.AtomicInteger;
+      import java.util.concurrent.atomic.*;
+      import java.util.function.*;
+      import javax.sql.DataSource;
       import org.apache.pekko.actor.typed.ActorSystem;
       import org.apache.pekko.persistence.query.*;
+      """
+          + importsOfTheApi();
+
+  private static final String PROGRAM =
+      """
       %s
       abstract class Examples {
         ActorSystem<Void> system;
         Mesh mesh;
         Workflows workflows;
         MeshException failure;
+        Bank bank;
+        Mailer mailer;
+        interface Bank {
+          String charge(String key, String item);
+          void refund(String key);
+        }
+        interface Mailer {
+          String send(String key, String address);
+        }
         abstract static class Counter implements ReplicatedMachine {
           static Counter empty() { return null; }
         }
@@ -52,22 +66,35 @@ final class Snippets {
 
   private Snippets() {}
 
+  /** Compiles classes or statements, which see the fields of {@link #PROGRAM}. */
   static void assertCompile(List<String> examples, Path folder) throws IOException {
-    List<String> arguments =
-        new ArrayList<>(List.of("-proc:none", "-Xlint:deprecation", "-Werror"));
     StringBuilder members = new StringBuilder();
     for (int i = 0; i < examples.size(); i++) {
       String example = examples.get(i).strip();
-      Matcher name = CLASS_NAME.matcher(example);
-      if (example.startsWith("import ") && name.find()) {
-        arguments.add(write(folder, name.group(1), example));
-      } else if (example.startsWith("class ")) {
+      if (example.startsWith("class ")) {
         members.append(example);
       } else {
         members.append("void example%d() throws Exception {%n%s%n}%n".formatted(i, example));
       }
     }
-    arguments.add(write(folder, "Examples", PROGRAM.formatted(imports(), members)));
+    Path file = folder.resolve("Examples.java");
+    assertFilesCompile(
+        List.of(Files.writeString(file, PROGRAM.formatted(IMPORTS, members))), folder);
+  }
+
+  /** Writes the classes to {@code folder}. The use of a deprecated call is an error. */
+  static void assertFilesCompile(List<Path> files, Path folder) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "-proc:none",
+                "-Xlint:deprecation",
+                "-Werror",
+                "-encoding",
+                "UTF-8",
+                "-d",
+                folder.toString()));
+    files.forEach(it -> arguments.add(it.toString()));
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     int result =
         ToolProvider.getSystemJavaCompiler()
@@ -75,11 +102,7 @@ final class Snippets {
     assertEquals(0, result, () -> errors.toString(StandardCharsets.UTF_8));
   }
 
-  private static String write(Path folder, String className, String source) throws IOException {
-    return Files.writeString(folder.resolve(className + ".java"), source).toString();
-  }
-
-  private static String imports() {
+  private static String importsOfTheApi() {
     return ApiTypes.promised().stream()
         .filter(type -> ApiTypes.status(type) == API.Status.STABLE)
         .filter(JavaClass::isTopLevelClass)
