@@ -1,24 +1,37 @@
-"""Tasks and durable workflows of a mesh, for Python 3.9 and later. It needs no other package.
+"""Durable workflows and jobs on a mesh. This program needs a peer, such as that of `mesh up`, and no other package.
 
-    worker = mesh.Worker(mesh.Client("http://127.0.0.1:7070"))
+    import mesh
 
-    @worker.handle("order", sticky_cancel=True)
-    def order(task: mesh.Task) -> str:
-        receipt = task.step("charge", charge, task.payload)
-        task.signal("approved")
-        return task.step("ship", ship, receipt, retries=5)
+    ORDER = mesh.Kind.workflow("order", int, str)
+    RECEIPT = mesh.Kind.job("receipt", str, None, retries=5)
+    APPROVED = mesh.Signal("approved", str)
+    worker = mesh.Worker()  # the peers in MESH_URL, or http://127.0.0.1:7070
 
-    worker.run()
+    def charge(cents: int, key: str) -> str:  # stands for a bank, which drops a repeated key
+        return f"paid {cents} cents"
 
-Whatever a handler has seen and acted on is stored with its task, and every later run sees the same.
+    @worker.handle(ORDER)
+    def order(task: mesh.Task, cents: int) -> str:
+        payment = task.step("charge", lambda: charge(cents, task.idempotency_key()))
+        approver = task.signal(APPROVED)  # may take days
+        task.child("receipt", RECEIPT, payment).get()
+        return f"{payment}, approved by {approver}"
 
-Begin with Client, Worker and Task. README.md shows the order of the packages, and each one's __init__.py says where to
-begin in it. Stored failures and pickles name a class by its module, so each class that a program can hold sets its
-__module__; see _flat_name.
+    @worker.handle(RECEIPT)
+    def receipt(job: mesh.Job, text: str) -> None:
+        print("mailing", text, "with the key", job.idempotency_key())
 
-The build joins the modules of runtime/python/mesh into a single file mesh.py. So their names share one
-namespace, and a leading underscore means private to the library. List a new module in single-file.xml, import its
-names with `from ._module import name`, and use each top-level name once. tests/test_layout.py checks that.
+    with worker:  # a service calls worker.run()
+        placed = worker.client.start(ORDER, 1200)
+        placed.signal(APPROVED, "Ada")
+        print(placed.result())  # paid 1200 cents, approved by Ada
+
+After a crash or a wait, a workflow's handler runs again from its top, and its finished steps return their stored
+results. So I/O, clocks and chance belong in steps. A job is ordinary code, and its whole handler is one step.
+A step may run twice, so give its idempotency key to each system that it changes.
+
+Begin with Kind, Client, Worker, Task and Job. AsyncClient and AsyncTask serve asyncio, and mesh.testing runs workflows
+without a peer. Workflows and jobs need Python 3.10 or later; the rest also runs on 3.9.
 """
 
 from __future__ import annotations

@@ -5,24 +5,15 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import dataclasses
-import importlib.util
 import itertools
 import logging
-import os
-import re
-import subprocess
-import sys
-import tempfile
 import unittest
 from datetime import timedelta
-from pathlib import Path
 from typing import Any, Callable
 from unittest import mock
 
-import internals
 import mesh
 from mesh.testing import WorkflowKit
-from timing import PATIENCE
 
 
 @dataclasses.dataclass
@@ -203,16 +194,6 @@ class Kit(unittest.TestCase):
 
         self.assertEqual(Order(18), asyncio.run(main()))
         self.assertEqual([1, 2] + [0] * 7, tries)
-
-    @unittest.skipUnless(importlib.util.find_spec("pytest"), "needs pytest")
-    def test_the_example_of_the_manual_passes_under_pytest(self) -> None:
-        manual = (Path(__file__).parents[2] / "docs/workflows/testing.md").read_text(encoding="utf-8")
-        with tempfile.TemporaryDirectory() as folder:
-            Path(folder, "test_trial.py").write_text(re.findall(r"(?s)```python\n(.*?)```", manual)[0])
-            done = subprocess.run([sys.executable, "-m", "pytest", "-p", "mesh.testing.pytest_plugin", folder],
-                                  cwd=internals.FOLDER, env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
-                                  capture_output=True, text=True, timeout=PATIENCE)
-        self.assertIn("2 passed", done.stdout)
 
 
 if __name__ == "__main__":

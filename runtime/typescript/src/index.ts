@@ -1,4 +1,20 @@
-/** Begin with `kind.workflow` or `kind.job`, `Client` and `Worker`. A handler gets a `Task` or a `Job`. */
+/**
+ * Begin with `kind.workflow` or `kind.job`, `Client` and `Worker`. A handler gets a `SagaContext` or a `Job`.
+ *
+ * ```ts
+ * import { Client, kind, Worker } from "mesh-coordinator";
+ *
+ * const order = kind.workflow<number, string>("order");
+ * const charge = async (cents: number, key: string) => `paid ${cents} cents`; // stands for a bank, which drops a repeated key
+ *
+ * const client = new Client();
+ * const worker = new Worker(client).handle(order, (cents, task) => task.step("charge", (step) => charge(cents, step.idempotencyKey)));
+ *
+ * worker.start(); // a service awaits worker.run()
+ * console.log(await client.run(order, 1200)); // paid 1200 cents
+ * await worker.stop();
+ * ```
+ */
 
 export type { Abortable } from "./client/arguments.js";
 export { Client, type KeyFilter, type StartOptions, type TaskFilter } from "./client/client.js";

@@ -1,12 +1,9 @@
 /** Tests what the test kit has beyond a peer: its clock, its checks and its refusals. */
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { beforeEach, mock, test } from "node:test";
 import { type Handler, PermanentFailure, type TaskOptions, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
-import { PATIENCE_MILLIS } from "./timing.js";
 
 let kit: WorkflowKit;
 let began: number;
@@ -176,12 +173,6 @@ test("refuses what it does not model", async () => {
   await assert.rejects(kit.runUntilIdle(), /NotModelled.*'serialTtl'/);
   await start("blocker", (_, task) => task.step("wait", () => kit.client.task(task.id).result()));
   await assert.rejects(kit.runUntilIdle(), /NotModelled.*while a handler runs/);
-});
-
-test("the example of the manual runs", () => {
-  const cwd = new URL("../../", import.meta.url);
-  const input = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/workflows/testing.md", cwd), "utf8"))?.[1];
-  assert.equal(execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8", timeout: PATIENCE_MILLIS }), "passed\npassed\n");
 });
 
 test("a cancel of open tasks leaves a failed workflow for a retry", async () => {

@@ -43,8 +43,9 @@ class _Calls(_ScheduleCalls):
 class Client(_Calls, _Transport):
     """Uses tasks, schedules, memory and locks. Thread-safe and fork-safe. A failed request moves on to the next peer.
 
+        ORDER = mesh.Kind.workflow("order", Order, str)
         with mesh.Client("http://127.0.0.1:7070") as client:
-            order = client.start(ORDER, Order("book"))
+            order = client.start(ORDER, Order("book"), id="order-17")  # with an id, it is safe to repeat
             order.signal(APPROVED, "Ada")
             print(order.result())
 

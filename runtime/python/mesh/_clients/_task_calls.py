@@ -234,9 +234,9 @@ class _TaskCalls(_Peers):
 
     @_call
     async def cancel(self, task_id: str, *, if_open: bool = False) -> None:
-        """Cancels a task and its children. A workflow then cleans up as the task ID:cleanup, also if it has failed.
+        """Cancels a task and its children, also if it has failed. It stays open until its work is stopped and undone.
 
-        A task of an exact kind instead stays open, with "stopping", until its work has stopped and is undone.
+        Meanwhile it shows "stopping". A workflow whose kind is not exact instead cleans up as the task ID:cleanup.
 
         if_open: whether a failed workflow stays as it is, so that it can be retried
         """

@@ -92,6 +92,8 @@ class Kind(Generic[P, R]):
         ORDER = mesh.Kind.workflow("order", Order, Receipt)
         MAIL = mesh.Kind.job("mail", str, None, retries=5)
 
+    A workflow has steps and waits, and its task waits for a fix after a bug. The handler of a job is ordinary code, and
+    its task fails after its retries. Both give an idempotency key to work that changes another system.
     The policy is that of the handler's kind, whoever has submitted the task. Cancels are sticky.
 
     exact: whether runs decide by names and the history alone; it implies strict. A step, a child or a timer in a loop
@@ -201,7 +203,10 @@ class Kind(Generic[P, R]):
 
     @staticmethod
     def workflow(name: str, payload: Any = Any, result: Any = Any, **options: Any) -> Kind[Any, Any]:
-        """Returns an exact kind that waits for a fix, and has an undo_grace of 30 seconds."""
+        """Declares a workflow: an exact kind that waits for a fix, and has an undo_grace of 30 seconds.
+
+        options: retries, backoff, do_not_retry, timeout, retention, concurrency, keep_alive, only_state and undo_grace
+        """
         _check_preset("workflow", name, options, _WorkflowOptions.__optional_keys__)
         return Kind(name, payload, result, exact=True, wait_for_fix=True, **{"undo_grace": 30, **options})
 
@@ -221,7 +226,10 @@ class Kind(Generic[P, R]):
 
     @staticmethod
     def job(name: str, payload: Any = Any, result: Any = Any, **options: Any) -> Kind[Any, Any]:
-        """Returns an exact kind whose whole handler is one step. That handler gets a Job, and is ordinary code."""
+        """Declares a job: an exact kind whose whole handler is one step. That handler gets a Job, and is ordinary code.
+
+        options: retries, backoff, do_not_retry, timeout, retention, concurrency and wait_for_fix
+        """
         _check_preset("job", name, options, _JobOptions.__optional_keys__)
         kind = Kind(name, payload, result, exact=True, **options)
         kind._is_job = True

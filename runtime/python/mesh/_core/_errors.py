@@ -107,7 +107,7 @@ class WrongVersion(Exception):
 
 
 class Cancelled(Exception):
-    """The task was cancelled, or has expired. Steps after this exception clean up."""
+    """The task was cancelled, or has expired. With a Kind, only calls inside uncancellable() run afterwards."""
 
     __module__ = _LIBRARY
 

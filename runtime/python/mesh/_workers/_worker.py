@@ -61,6 +61,14 @@ def _exact_call(kind: str) -> _Call:
 class Worker:
     """Claims tasks, and runs up to `concurrency` handlers at a time, besides those of kinds with their own.
 
+        worker = mesh.Worker()
+
+        @worker.handle(mesh.Kind.workflow("order", int, str))
+        def order(task: mesh.Task, cents: int) -> str:
+            return task.step("charge", lambda: charge(cents, key=task.idempotency_key()))
+
+        worker.run()
+
     Async handlers and steps run on the loop of `async with worker` or serve(), or else on one in the background.
     Only plain handlers need a thread for each slot.
 

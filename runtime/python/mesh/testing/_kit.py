@@ -47,9 +47,9 @@ class WorkflowKit:
 
         kit = WorkflowKit()
         kit.use(worker)
-        trial = kit.client.submit("trial", "Ada")
+        trial = kit.client.start(TRIAL, "Ada")  # a Kind.workflow() for which the worker has a handler
         kit.run_for(timedelta(days=29))
-        assert kit.client.result(trial) == "closed"
+        assert trial.result() == "closed"
 
     Tasks run while `client` or `async_client` waits for a result, a reply or a chunk. Such a wait raises
     AssertionError if it can never end. Whatever the kit does not model raises NotImplementedError.

@@ -82,8 +82,9 @@ export let apiOf: (client: Client) => Api;
  * The calls of a program that uses a mesh.
  *
  * ```ts
+ * const order = kind.workflow<Order, string>("order");
  * const client = new Client("http://127.0.0.1:7071,http://127.0.0.1:7072");
- * const placed = await client.start(order, { item: "book" }, { tags: { customer: "ada" } });
+ * const placed = await client.start(order, { item: "book" }, { id: "order-17" }); // with an id, it is safe to repeat
  * await placed.signal(approved, "by Bob");
  * console.log(await placed.result());
  * ```

@@ -147,9 +147,10 @@ export class TaskHandle<R = unknown> {
   }
 
   /**
-   * Cancels the task and its children. A workflow then cleans up as the task ID:cleanup, also if it has failed.
+   * Cancels the task and its children, also if it has failed. It stays open, with `stopping`, until its work has stopped and is undone.
    * With `ifOpen`, a failed workflow stays as it is, so that it can be retried.
-   * A task of an exact kind instead stays open, with `stopping`, until its work has stopped and is undone.
+   *
+   * A workflow whose kind is not exact instead cleans up as the task ID:cleanup.
    */
   async cancel(options: Abortable & { readonly ifOpen?: boolean } = {}): Promise<void> {
     const { ifOpen, signal } = checked("cancel()", options, "ifOpen");

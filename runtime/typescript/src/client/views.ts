@@ -1,5 +1,6 @@
 /** What the mesh shows. Times are texts in ISO 8601, and /v1/openapi.json explains each field. */
 
+/** A task is open while it is queued, awarded or running. */
 export type TaskStatus = "queued" | "awarded" | "running" | "completed" | "failed" | "cancelled" | "expired";
 
 export interface TaskView {

@@ -30,8 +30,9 @@ export interface WorkerOptions {
  * Runs the handlers of tasks.
  *
  * ```ts
+ * const order = kind.workflow<number, string>("order");
  * const worker = new Worker(new Client());
- * worker.handle(greet, async (name, task) => `${await task.step("choose", chooseWord)}, ${name}`);
+ * worker.handle(order, (cents, task) => task.step("charge", (step) => charge(cents, step.idempotencyKey)));
  * await worker.run();
  * ```
  *

@@ -22,6 +22,7 @@ export interface Backoff {
   readonly longest: Duration;
 }
 
+/** The options of `kind.workflow`, `kind.job` and `kind`. A job takes no `onlyState`, `keepAlive` or `undoGrace`. */
 export interface KindOptions<P, R> {
   readonly payload?: Schema<P>;
   readonly result?: Schema<R>;
@@ -60,7 +61,7 @@ export interface Kind<P = unknown, R = unknown> extends KindOptions<P, R> {
   readonly backoff: Backoff;
 }
 
-/** A kind that is declared with `exact: true`. The `task` of its handler is a `SagaContext`. */
+/** A kind from `kind.workflow`, or one that is declared with `exact: true`. The `task` of its handler is a `SagaContext`. */
 export interface ExactKind<P = unknown, R = unknown> extends Kind<P, R> {
   readonly exact: true;
 }
@@ -77,7 +78,17 @@ export interface Signal<T = unknown, R = unknown> {
   readonly reply?: Schema<R>;
 }
 
-/** Declares a kind: `kind<Order, string>("order")`, or `kind("order", { payload: Order })` with a schema. */
+/**
+ * Declares a kind of task. Use `kind.workflow` for a handler with steps and waits, whose task waits for a fix after a bug.
+ * Use `kind.job` for ordinary code, whose task fails after its retries. `kind` itself presets no option.
+ *
+ * ```ts
+ * const order = kind.workflow<Order, string>("order");
+ * const mail = kind.job("mail", { payload: Mail, retries: 3 }); // with a schema
+ * worker.handle(order, ({ cents }, task) => task.step("charge", (step) => charge(cents, step.idempotencyKey)));
+ * worker.handle(mail, (letter, job) => send(letter, job.idempotencyKey));
+ * ```
+ */
 export function kind<P = unknown, R = unknown>(name: string, options?: KindOptions<P, R> & { readonly exact?: false }): Kind<P, R>; // first, so that `any` is not exact
 export function kind<P = unknown, R = unknown>(name: string, options: KindOptions<P, R> & { readonly exact: true }): ExactKind<P, R>;
 export function kind<P = unknown, R = unknown>(name: string, options?: KindOptions<P, R>): Kind<P, R>;

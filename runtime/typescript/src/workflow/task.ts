@@ -179,11 +179,11 @@ export interface Verdict {
 }
 
 /**
- * A task as its handler sees it.
+ * A task as its handler sees it. The handler of a `kind.workflow` gets a `SagaContext`, which has these calls and more.
  *
  * ```ts
- * worker.handle(order, async ({ cents }, task) => {
- *   const receipt = await task.step("charge", ({ signal }) => charge(cents, signal));
+ * worker.handle(kind.workflow<number, string>("order"), async (cents, task) => {
+ *   const receipt = await task.step("charge", (step) => charge(cents, step.idempotencyKey));
  *   await task.sleep("1d");
  *   return receipt;
  * });
@@ -241,6 +241,7 @@ export interface Task {
 
   /** Sets the state that readers of the task see from the next step or wait on. */
   publish(state: unknown): void;
+  /** Sets a tag, by which `client.tasks` finds the task. Later children inherit it. */
   tag(name: string, value: string): void;
   /** Returns a copy of the state of the task's key, if it has one. */
   keyState<T>(schema?: Schema<T>): Promise<T | undefined>;
@@ -337,7 +338,16 @@ export interface ExactContext extends TaskContext {
   unwind(): Promise<void>;
 }
 
-/** The task of an exact kind's handler, with all calls. `ExactContext` lacks `dropUndos`, so that a test's own one stays valid. */
+/**
+ * The task of a `kind.workflow` as its handler sees it, with all calls. `ExactContext` lacks `dropUndos`, so that a test's own one stays valid.
+ *
+ * ```ts
+ * async function handleOrder(cents: number, task: SagaContext): Promise<string> {
+ *   const receipt = await task.step("charge", (step) => charge(cents, step.idempotencyKey));
+ *   return `${receipt}, approved by ${await task.signal(approved)}`;
+ * }
+ * ```
+ */
 export interface SagaContext extends ExactContext {
   /** Lets all work so far stand: its undos never run, also those of failed and running calls. This stops no work, and never throws Cancelled. */
   dropUndos(): void;

@@ -141,9 +141,10 @@ class _BegunRequest:
 class AsyncTask(_BaseTask):
     """A task as its async handler sees it. The calls and the rules are those of Task.
 
-        @worker.handle(TRIP)
+        @worker.handle(mesh.Kind.workflow("trip", str, list[str]))
         async def trip(task: mesh.AsyncTask, city: str) -> list[str]:
-            room, seat = await asyncio.gather(task.step("room", book_room, city), task.step("seat", book_seat))
+            room, seat = await asyncio.gather(task.step("room", lambda: book_room(city, task.idempotency_key())),
+                                              task.step("seat", lambda: book_seat(city, task.idempotency_key())))
             await task.signal("approved")
             return [room, seat]
 

@@ -50,7 +50,13 @@ Work = Callable[..., Union["concurrent.futures.Future[T]", Coroutine[Any, Any, T
 
 
 class Task(_BaseTask):
-    """A task as its handler sees it.
+    """A task of a Kind.workflow() as its handler sees it.
+
+        @worker.handle(mesh.Kind.workflow("order", int, str))
+        def order(task: mesh.Task, cents: int) -> str:
+            receipt = task.step("charge", lambda: charge(cents, key=task.idempotency_key()))
+            task.sleep("1d")
+            return receipt
 
     After a failure or a wait, the handler runs again from its top, perhaps at another worker, and
     its calls return what they have returned before. So everything with a side effect, a clock or

@@ -91,6 +91,22 @@ class PackagesIT {
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void thePythonBlocksOfTheManualRun(MeshCluster cluster) throws Exception {
+    Languages.assumeExactPython();
+    Languages.assumePython("fastapi", "uvicorn", "pytest");
+    unittest(cluster, "", "manual");
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void theTypeScriptBlocksOfTheManualRun(MeshCluster cluster) throws Exception {
+    Languages.buildTypeScript();
+    String script = "MESH_URL=$1 node --test-reporter=tap dist/test/manual.js";
+    assertHas(
+        "# fail 0\n# cancelled 0\n# skipped 0\n",
+        shell(Languages.TYPESCRIPT, Runtimes.NEWEST_NODE.orDefault() + script, cluster.urls()));
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void bunAndDenoPassTheHistoriesAndRunAWorker(MeshCluster cluster) throws Exception {
     String setUp = Runtimes.BUN.orSkip() + Runtimes.DENO.orSkip();
     Languages.buildTypeScript();
