@@ -8,7 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -70,7 +70,7 @@ final class Upkeep implements AutoCloseable {
           .setCanceled(false); // RocksDB watches this flag only if it was set before the start
 
   /** The keyspaces whose next search is due whatever their schedule says. */
-  private final Set<Keyspace> urgent = ConcurrentHashMap.newKeySet();
+  private final Set<Keyspace> urgent = new ConcurrentSkipListSet<>();
 
   private final AtomicBoolean isStopped = new AtomicBoolean();
   private boolean hasWarned;
