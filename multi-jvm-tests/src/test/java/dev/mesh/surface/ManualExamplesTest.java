@@ -121,7 +121,7 @@ class ManualExamplesTest {
           Mesh mesh = peer.mesh().orElseThrow().ready().toCompletableFuture().join();
           Method run =
               classes
-                  .loadClass(program.packageName + ".Page")
+                  .loadClass(program.packageName + ".Blocks")
                   .getMethod("run", IntFunction.class, Mesh.class, String.class, DataSource.class);
           ReflectionSupport.invokeMethod(run, null, printer, mesh, peer.url(), database());
           for (String name : program.sources.keySet()) {

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * the compiler and a stack trace name lines of the page.
  *
  * <p>A block with imports and a class is a file of its own. The other blocks form the method {@code
- * Page.run}, where each is nested in the one before. So a block can use the variables of earlier
+ * Blocks.run}, where each is nested in the one before. So a block can use the variables of earlier
  * blocks, or declare them again. A block that declares a kind gets a new test kit as {@code
  * workflows}.
  *
@@ -43,11 +43,11 @@ final class PageProgram {
 
   private static final String HEAD =
       """
-      public class Page {
+      public class Blocks {
         static java.util.function.IntFunction<java.io.PrintStream> out;
         static Mesh mesh;
         static String url;
-        static ActorSystem<Void> system;
+        static ActorSystem<?> system;
         static DataSource dataSource;
         static Workflows workflows = WorkflowKit.create().workflows();
         static class Counter implements ReplicatedMachine {
@@ -82,7 +82,7 @@ final class PageProgram {
         fragments.add(block);
       }
     }
-    sources.put("Page", nest(fragments));
+    sources.put("Blocks", nest(fragments));
   }
 
   private String packageLine() {
@@ -127,9 +127,9 @@ final class PageProgram {
     for (String line : block.code().lines().toList()) {
       code.append(
               watch(line, number)
-                  .replace("System.out", "Page.out.apply(%d)".formatted(number))
-                  .replaceAll("Mesh\\.start\\(Path\\.of\\([^)]*\\)\\)", "Page.mesh")
-                  .replaceAll("\"http://(127\\.0\\.0\\.1|localhost):\\d+\"", "Page.url"))
+                  .replace("System.out", "Blocks.out.apply(%d)".formatted(number))
+                  .replaceAll("Mesh\\.start\\(Path\\.of\\([^)]*\\)\\)", "Blocks.mesh")
+                  .replaceAll("\"http://(127\\.0\\.0\\.1|localhost):\\d+\"", "Blocks.url"))
           .append('\n');
       number++;
     }
