@@ -142,7 +142,7 @@ class UpkeepTest {
   void estimatesTheSizeOfARange() {
     assertEquals(
         ROWS * ROW_BYTES,
-        store.diskBytes(Keyspace.MACHINE, utf8("a"), utf8("z")),
+        (double) store.diskBytes(Keyspace.MACHINE, utf8("a"), utf8("z")),
         4.0 * ROWS * ROW_BYTES / 10);
   }
 }

@@ -9,6 +9,7 @@ import dev.mesh.json.MeshJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
@@ -48,7 +49,7 @@ public final class Partner implements AutoCloseable {
     this.isDeclined = isDeclined;
     this.beforeAnswer = beforeAnswer;
     try {
-      server = HttpServer.create(new InetSocketAddress(HOST, 0), 0);
+      server = HttpServer.create(new InetSocketAddress(InetAddress.getAllByName(HOST)[0], 0), 0);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start a partner of the shop at " + HOST, e);
     }
