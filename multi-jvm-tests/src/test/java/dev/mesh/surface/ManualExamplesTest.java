@@ -1,6 +1,7 @@
 package dev.mesh.surface;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,6 +18,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,8 +54,10 @@ class ManualExamplesTest {
   private static final Pattern NOT_COMPILED =
       Pattern.compile("record Total\\(|EventSourcedProvider");
 
+  /** The block about pBFT would need four peers. */
   private static final Pattern RUNS =
-      Pattern.compile("workflows/.*|languages/(client|embedding|outbox)\\.md");
+      Pattern.compile(
+          "workflows/.*|coordination/(?!byzantine).*|languages/(client|embedding|outbox)\\.md");
 
   /** The words around the output in a comment, as in "false, because no invoice is open". */
   private static final Pattern REMARK = Pattern.compile("^(soon|at last:) |(, because|;) .*");
@@ -129,6 +133,11 @@ class ManualExamplesTest {
           }
         },
         program.page);
+    await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertPrinted(program, output));
+  }
+
+  private static void assertPrinted(
+      PageProgram program, Map<Integer, ByteArrayOutputStream> output) {
     program.comments.forEach(
         (line, comment) -> {
           String printed = output.getOrDefault(line, new ByteArrayOutputStream()).toString(UTF_8);

@@ -38,7 +38,7 @@ final class PageProgram {
   private static final Pattern LEFT_OPEN =
       Pattern.compile("(?m)^(?:Workflows|TaskOutbox) (\\w+) =");
   private static final Pattern PRINTS =
-      Pattern.compile(" *System\\.out\\.println\\(.*\\); +// (.*)");
+      Pattern.compile(" *(?:\\.thenAccept\\(\\w+ -> )?System\\.out\\.println\\(.*\\); +// (.*)");
   private static final Pattern THROWS = Pattern.compile("(.*;) +// (throws: .*)");
 
   private static final String HEAD =
