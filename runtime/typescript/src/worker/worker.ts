@@ -15,7 +15,7 @@ import type { Registered } from "./remote-run.js";
 export interface WorkerOptions {
   /** How many handlers run at a time, besides those of kinds with their own `concurrency`; 64 by default. A workflow that waits needs no slot. */
   readonly concurrency?: number;
-  /** The token's name by default, or else a unique one. Workers with different code need different names. */
+  /** The token's name by default, or else a unique one. Workers with different code may share a name. */
   readonly name?: string;
   readonly capabilities?: readonly string[];
   /** How long the tasks of a dead worker stay with it: 2 s to 10 minutes, 10 s by default. */

@@ -9,8 +9,7 @@ import java.util.Set;
  *
  * @param name shown as the peer of the worker's tasks: 1 to 100 characters of {@code
  *     [A-Za-z0-9._-]}. If empty, the worker has the name of its access token, or else a unique one.
- *     Workers with different code need different names, because a task avoids a name that cannot
- *     run it
+ *     Workers with different code may share a name
  * @param concurrency how many handlers run at a time, 1 to 10,000
  * @param capabilities the worker gets only tasks whose capabilities are all among these
  * @param sessionTimeout how long the tasks of a dead worker stay with it, 2 s to 10 minutes
