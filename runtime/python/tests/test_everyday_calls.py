@@ -20,6 +20,21 @@ from timing import PATIENCE, until
 
 
 class InKit(Case):
+    def test_another_task_gets_values_as_they_were_at_the_call(self) -> None:
+        async def sender(task: mesh.AsyncTask) -> Any:
+            value = {"cents": 1}
+            started = task.signal_or_start("start", "ada", "credit", value, kind=account, payload=value)
+            value["cents"] = 2
+            await started
+            told = task.signal_task("tell", "ada", "credit", value)
+            value["cents"] = 3
+            return await told
+
+        account = mesh.Kind.workflow("account")
+        self.kit.worker.handle(account)(lambda task: [task.payload, task.signal("credit"), task.signal("credit")])
+        self.result(sender)
+        self.assertEqual([1, 1, 2], [it["cents"] for it in self.kit.client.task("ada").result()])
+
     def test_each_sign_of_life_begins_the_heartbeat_time_out_again(self) -> None:
         def work(task: mesh.Task, pause: int) -> None:
             for beat in (task.heartbeat, lambda: task.emit("x"), lambda: task.save_checkpoint(1), task.heartbeat):

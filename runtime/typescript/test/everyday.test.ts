@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { type Client, type ExactContext, type ExactHandler, kind, type NotCompleted, PermanentFailure, StepStopped, Worker } from "../src/index.js";
+import { z } from "zod";
+import { type Client, type ExactContext, type ExactHandler, kind, type NotCompleted, PermanentFailure, signal, StepStopped, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { Ledger } from "./ledger.js";
 import { atPeer, through, unique } from "./peer.js";
@@ -112,6 +113,33 @@ async function reachOthers(client: Client, worker: Worker, start = () => {}): Pr
   assert.deepEqual(await client.run(sender, null, { headers: { user: "ada" } }), [second, true, true, false, false, false]);
   assert.deepEqual(await client.task(first).result(), [[1, "ada"], [2, "bob"]]);
 }
+
+test("another task gets values as they were at the call, also through an asynchronous schema", () => WorkflowKit.bothWays(async (kit) => {
+  const schema = z.object({ cents: z.array(z.number()), day: z.date() }).refine(() => Promise.resolve(true));
+  const [credit, account] = [signal("credit", { value: schema }), kind.workflow("account", { payload: schema })];
+  kit.worker.handle(account, async (payload, task) => {
+    const seen = [payload, await task.signal(credit), await task.signal(credit)];
+    return seen.map((it) => `${it.cents.join()}/${it.day.getTime()}`).join(" ");
+  });
+  kit.worker.handle(job, async (_, task) => {
+    const value = { cents: [0], day: new Date(0) };
+    const changed = <T>(call: T): T => (value.day.setTime(++value.cents[0]!), call);
+    const child = changed(task.child("own", account, value));
+    await changed(child.signal(credit, value));
+    await changed(child.signal(credit, value));
+    await changed(task.signalOrStart("start", account, value, { id: "ada" }, credit, value));
+    await changed(task.signalTask("tell", "ada", credit, value));
+    return child;
+  });
+  assert.deepEqual([await kit.client.run(job, null), await kit.client.task("ada").result()], ["0/0 1/1 2/2", "3/3 3/3 4/4"]);
+}));
+
+test("an object of a class is refused if it changes while an asynchronous schema works", async () => {
+  const [schema, error] = [z.object({ code: z.number() }).refine(() => Promise.resolve(true)), new Declined()];
+  const started = new WorkflowKit().client.start(kind.workflow("k", { payload: schema }), error);
+  error.code++;
+  await assert.rejects(started, /has changed since the call/);
+});
 
 test("a handler signals, starts and cancels other tasks in the kit", () => WorkflowKit.bothWays((kit) => reachOthers(kit.client, kit.worker)));
 

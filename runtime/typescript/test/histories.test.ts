@@ -10,6 +10,7 @@ import { freeze, thaw, unknownOutcome } from "../src/replay/history/failures.js"
 import type { OtherTasks } from "../src/replay/host/other-tasks.js";
 import type { WireEntry } from "../src/replay/host/pages.js";
 import type { End, Run, StepRequest } from "../src/replay/host/run.js";
+import { Encoded } from "../src/values/encoding.js";
 import { Cancelled, kind, MeshError, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, signal, StepStopped, TimedOut } from "../src/workflow/index.js";
 import type { ChildHandle, ExactRequest, Pending, RunningStep, SagaContext, Schema, Signal } from "../src/workflow/index.js";
 
@@ -300,6 +301,8 @@ function otherTasks(trace: string[]): OtherTasks {
     return taskId !== "missing" && taskId !== "ended";
   };
   return {
+    encodeSignal: () => new Encoded(() => ""),
+    encodePayload: () => new Encoded(() => ""),
     isOpen: async () => false,
     signal: (taskId, _name, _value, { id }) => send("signal", taskId, id),
     signalOrStart: (_kind, _payload, task, _name, _value, { id }) => send("start", task.id, id),

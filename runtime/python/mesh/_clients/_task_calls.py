@@ -15,6 +15,7 @@ from .._codec._typed import _read_as
 from .._core._errors import MeshError, NotCompleted, _log
 from .._core._modes import _Async, _call, _calls, _written
 from .._core._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field, _seconds, _waits
+from .._core._waiting import _Outcome
 from .._http._headers import _send_task, _with_checked_headers
 from .._http._interceptors import NewTask, _Around
 from .._http._large import _load_large, _needs_reference, _reference_in, _store_large
@@ -85,6 +86,9 @@ class _TaskCalls(_Peers):
         return self._data_of(payload, f"the payload of kind '{_name_in(kind)}'", hint, kind)
 
     def _data_of(self, value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
+        if isinstance(value, _Outcome):  # of an earlier call of this method
+            data: bytes = value.get()
+            return data
         is_plain = self._compat.is_0_4 and not getattr(receiver, "strict", False)
         return _write(value) if is_plain else _pack_at_client(value, name, hint, receiver)
 

@@ -15,6 +15,7 @@ import { describeLosses, isSibling, placeOf } from "./losses.js";
 import { project } from "./projection.js";
 import { parse, validate } from "./reading.js";
 import { bytes, inputFor, type Issue, pathOf, type Schema } from "./schema.js";
+import { snapshotOf, watchChanges } from "./snapshots.js";
 import { type Soon, soon } from "./soon.js";
 import { withoutTags } from "./tags.js";
 import { undeclaredAmong, wasWrittenBy04 } from "./undeclared.js";
@@ -62,10 +63,34 @@ interface Trial {
   readonly issues?: readonly Issue[];
 }
 
-/** Writes a value in the first form that reads back the same, or else in the closest one. Throws InvalidValue. */
+/** A value that was encoded ahead of its use. `encode` returns its data, or rejects with its refusal. */
+export class Encoded {
+  readonly data: Promise<Data>;
+
+  constructor(encodeNow: () => Soon<Data>) {
+    this.data = new Promise((resolve) => resolve(encodeNow()));
+    this.data.catch(() => undefined);
+  }
+}
+
+/** Writes a value as it is at this call, in the first form that reads back the same, or else in the closest one. Throws InvalidValue. */
 export function encode(what: string, value: unknown, schema: undefined, rules: Rules): string;
 export function encode(what: string, value: unknown, schema: Schema<unknown> | undefined, rules: Rules): Soon<Data>;
 export function encode(what: string, value: unknown, schema: Schema<unknown> | undefined, rules: Rules): Soon<Data> {
+  if (value instanceof Encoded) return value.data;
+  if (!schema || !isObject(value)) return encodeInPlace(what, value, schema, rules);
+  let isAsync = false;
+  const data = encodeInPlace(what, value, schema, Object.assign({}, rules, { warn: (it: string) => void (isAsync || rules.warn(it)) }));
+  if (!(data instanceof Promise)) return data;
+  // Only now is the schema known to be asynchronous. The caller may change the value meanwhile, so begin again with a copy.
+  isAsync = true;
+  data.catch(() => undefined);
+  const copy = snapshotOf(value);
+  const check = rules.projects ? watchChanges(what, copy) : undefined; // a projection would take a change for a stripped field
+  return Promise.resolve(encodeInPlace(what, copy, schema, rules)).finally(check);
+}
+
+function encodeInPlace(what: string, value: unknown, schema: Schema<unknown> | undefined, rules: Rules): Soon<Data> {
   if (schema === bytes) {
     if (!(value instanceof Uint8Array)) throw new InvalidValue(`${what} has the schema 'bytes', but is no Uint8Array; convert it`);
     return checkSize(what, new Uint8Array(value), rules);

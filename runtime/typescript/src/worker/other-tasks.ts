@@ -3,6 +3,8 @@ import type { TaskView } from "../client/views.js";
 import { route } from "../http/routes.js";
 import { hasCode, unless } from "../http/transport.js";
 import type { OtherTasks } from "../replay/host/other-tasks.js";
+import { encode, Encoded } from "../values/encoding.js";
+import { kindOf, signalOf } from "../workflow/kinds.js";
 
 const ENDED = ["completed", "failed", "cancelled", "expired"];
 
@@ -14,6 +16,14 @@ export function otherTasksOf(client: Client): OtherTasks {
   };
   return {
     isOpen,
+    encodeSignal: (given, value, kind) => new Encoded(() => {
+      const { name, value: schema } = signalOf(given);
+      return encode(`signal '${name}'`, value, schema, apiOf(client).rules(kind === undefined ? kind : kindOf(kind)));
+    }),
+    encodePayload: (kind, payload) => new Encoded(() => {
+      const its = kindOf(kind);
+      return encode(`the payload of '${its.name}'`, payload, its.payload, apiOf(client).rules(its));
+    }),
     async signal(id, name, value, sending) {
       try {
         await client.task(id).signal(name, value, sending);

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import copy
 from typing import Any, Callable
 
 from ..._codec._kinds import Kind, Signal, _Unnamed
 from ..._core._errors import MeshError, _refusal
 from ..._core._values import Json
+from ..._core._waiting import _outcome_of
 from ..._http._routes import _in_camel_case, _path
 from ..flow._names import _CallId
 from ..flow._pending import Pending
@@ -15,7 +17,10 @@ from ._step_calls import _start_step, _StepOptions
 
 
 class _OtherTask:
-    """One such step. Its work uses the worker's Client, and each of its tries gives the same result."""
+    """One such step. Its work uses the worker's Client, and each of its tries gives the same result.
+
+    The call packs its values, because the handler may change them before the work. Only the work raises a refusal.
+    """
 
     RETRIES = _Unnamed(1000)  # for a mesh that is unavailable; a refusal is permanent
 
@@ -29,13 +34,14 @@ class _OtherTask:
     def signal(self, signal: Signal[Any] | str, value: Any) -> Pending[bool]:
         def send() -> bool:
             try:
-                self._client.signal(self._id, signal, value, id=self._own.idempotency_key(), headers=self._own.headers)
+                self._client.signal(self._id, signal, data, id=self._own.idempotency_key(), headers=self._own.headers)
             except MeshError as error:
                 if error.status in (404, 410) or (error.status == 409 and not self._is_open()):
                     return False
                 raise
             return True
 
+        data = _outcome_of(lambda: self._client._signal_data(signal, value, None))
         return self._start(send)
 
     def cancel(self) -> Pending[bool]:
@@ -62,10 +68,13 @@ class _OtherTask:
             trace = {"traceparent": own.traceparent, "tracestate": own.tracestate}
             given = {**{name: it for name, it in trace.items() if it}, **_in_camel_case(fields)}
             given["taskHeaders"] = {**own.headers, **(given.get("taskHeaders") or {})}
-            self._client.signal_or_start(self._id, signal, value, kind=kind, payload=payload, id=own.idempotency_key(),
+            self._client.signal_or_start(self._id, signal, data, kind=kind, payload=packed, id=own.idempotency_key(),
                                          **given)
             return True
 
+        data = _outcome_of(lambda: self._client._signal_data(signal, value, kind))
+        packed = _outcome_of(lambda: self._client._payload_for(kind, payload))
+        fields = {name: copy.copy(it) if isinstance(it, (dict, list)) else it for name, it in fields.items()}
         return self._start(send)
 
     def _is_open(self) -> bool:

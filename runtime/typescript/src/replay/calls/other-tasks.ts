@@ -1,6 +1,7 @@
 /** The work of the steps that signal or cancel another task. */
 
 import { InvalidValue } from "../../values/errors.js";
+import { snapshotOf } from "../../values/snapshots.js";
 import { byLibrary, refusal } from "../../workflow/defects.js";
 import { MeshError } from "../../workflow/errors.js";
 import { checkOptions, type Kind, type Signal } from "../../workflow/kinds.js";
@@ -20,10 +21,9 @@ export function sendOptions(id: CallId | undefined, args: object): StepOptions<b
 
 export function signalling(door: Door, taskId: string, signal: Signal | string, value: unknown, options: SendOptions): Work {
   checkCall(door, "signalTask(name, taskId, signal, value)", taskId, options, ["id", "headers"]);
-  return workOf(door, (others, step) => {
-    const headers = { ...door.flow.host.headers, ...options.headers };
-    return others.signal(taskId, signal, value, { id: step.idempotencyKey, headers, signal: step.signal });
-  });
+  const data = door.flow.host.run.others?.encodeSignal(signal, value);
+  const headers = { ...door.flow.host.headers, ...options.headers };
+  return workOf(door, (others, step) => others.signal(taskId, signal, data, { id: step.idempotencyKey, headers, signal: step.signal }));
 }
 
 export function signallingOrStarting(
@@ -36,11 +36,14 @@ export function signallingOrStarting(
   options: SendOptions,
 ): Work {
   checkCall(door, "signalOrStart(name, kind, payload, { id: taskId }, signal, value)", task?.id, options, ["id", "headers"]);
+  const { host } = door.flow;
+  const [encodedPayload, data] = [host.run.others?.encodePayload(kind, payload), host.run.others?.encodeSignal(signal, value, kind)];
+  const [given, ofSignal] = snapshotOf([task, options.headers]) as [typeof task, typeof options.headers];
   return workOf(door, async (others, step) => {
-    const { headers: own, run: { claimed: { traceparent, tracestate } } } = door.flow.host;
-    const fields = { ...(task.traceparent === undefined && { traceparent, tracestate }), ...task, headers: { ...own, ...task.headers } };
-    const headers = options.headers && { ...fields.headers, ...options.headers };
-    await others.signalOrStart(kind, payload, fields, signal, value, { id: step.idempotencyKey, headers, signal: step.signal });
+    const { traceparent, tracestate } = host.run.claimed;
+    const fields = { ...(given.traceparent === undefined && { traceparent, tracestate }), ...given, headers: { ...host.headers, ...given.headers } };
+    const headers = ofSignal && { ...fields.headers, ...ofSignal };
+    await others.signalOrStart(kind, encodedPayload, fields, signal, data, { id: step.idempotencyKey, headers, signal: step.signal });
     return true;
   });
 }
