@@ -32,7 +32,7 @@
       <filelist dir="mesh/_checks" files="_inputs.py _traces.py _dry_run.py _dry_replay.py"/>
       <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _signal_calls.py _schedules.py _passes.py
           _handles.py _watches.py _memory.py _locks.py _client.py"/>
-      <filelist dir="mesh/_workers" files="_load.py _claims.py _slots.py _evictions.py _worker.py"/>
+      <filelist dir="mesh/_workers" files="_load.py _claims.py _slots.py _evictions.py _sigterm.py _worker.py"/>
       <filterchain>
         <tokenfilter>
           <filetokenizer/>

@@ -189,6 +189,29 @@ class Connections(Case):
         self.assertEqual(['"parent"'], results)
 
 
+class Forks(Case):
+    def test_sigterm_ends_a_fork_of_a_serving_worker_at_any_time(self) -> None:
+        process = self.python("""
+            import asyncio, multiprocessing, signal
+            worker = mesh.Worker(lease_process=False)
+            worker.handle("k")(lambda task: None)
+            def fork(pause):
+                child = multiprocessing.get_context("fork").Process(target=time.sleep, args=(5,))
+                child.start()
+                time.sleep(pause)
+                child.terminate()
+                child.join()
+                print(child.exitcode, signal.pthread_sigmask(signal.SIG_BLOCK, []))
+            async def main():
+                serving = asyncio.create_task(worker.serve())
+                for pause in (0, 0.1):
+                    await asyncio.to_thread(fork, pause)
+                os.kill(os.getpid(), signal.SIGTERM)
+                await serving
+            asyncio.run(main())""")
+        self.assertEqual(("-15 set()\n" * 2, 0), (process.communicate(timeout=PATIENCE)[0], process.returncode))
+
+
 class LargeValues(Case):
     def run_of(self, handler: mesh.Handler, **claimed: Any) -> Any:
         claimed = {"id": "t", "kind": "k", "token": 1, "attempt": 1, "notes": True, **claimed}

@@ -36,6 +36,7 @@ from .._replay.host._run import _Line, _Run
 from .._stored._entries import _EntryKind, _kind_of
 from .._stored._old_releases import _Compat, _Feature
 from ._evictions import _Evictions
+from ._sigterm import _Sigterm
 from ._slots import _Slots
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
@@ -147,14 +148,14 @@ class Worker:
 
     async def serve(self) -> None:
         """Works on this event loop until a cancel or stop(), or a SIGTERM that the program does not handle."""
-        terminations: list[int] = []
+        sigterm = _Sigterm()
         with contextlib.ExitStack() as undo:
             is_main = threading.current_thread() is threading.main_thread()
             if is_main and signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
-                signal.signal(signal.SIGTERM, lambda number, frame: terminations.append(number))
+                signal.signal(signal.SIGTERM, sigterm)
                 undo.callback(signal.signal, signal.SIGTERM, signal.SIG_DFL)
             async with self:
-                while not (terminations or self._stopping.is_set()):
+                while not (sigterm.has_come or self._stopping.is_set()):
                     await asyncio.sleep(0.1)
 
     def run(self) -> None:
