@@ -115,6 +115,22 @@ class Timers(Case):
 
 
 class Branches(Case):
+    def test_the_last_undos_share_the_locks_of_their_handler(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            async def call(name: str, item: int, **options: Any) -> None:
+                async with lock:
+                    await task.step(name, self.effects.append, name, id=item, **options)
+
+            def undo(was: Any) -> Any:
+                return asyncio.gather(call("refund", 1), call("restock", 1))
+
+            lock = asyncio.Semaphore(1)
+            await asyncio.gather(call("charge", 1, undo=undo), call("mail", 1))
+            raise mesh.PermanentFailure("sold out")
+
+        self.assertRaisesRegex(mesh.NotCompleted, "sold out", self.result, handler)
+        self.assertEqual(["charge", "mail", "refund", "restock"], self.effects)
+
     def test_the_semaphore_of_an_installed_package_works_under_a_time_out(self) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:
             calls = [functools.partial(task.step, "pay", int, it, id=it) for it in range(6)]

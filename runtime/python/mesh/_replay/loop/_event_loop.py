@@ -70,13 +70,11 @@ class _HandlerLoop(asyncio.AbstractEventLoop):
 
     Only the run wakes it, so an empty queue means that the handler is idle. It fires no timer and moves no clock by
     itself; _ExactHost does both from the history.
-
-    new_task: makes an asyncio task from a coroutine and the options of create_task()
     """
 
     SLICE = 1000  # the callbacks after which the worker's loop gets its turn
 
-    def __init__(self, run: _Run, new_task: Callable[..., asyncio.Task[Any]]) -> None:
+    def __init__(self, run: _Run) -> None:
         self.outer = asyncio.get_running_loop()
         self.ready: collections.deque[_Callback] = collections.deque()
         self.new_timers: list[_LoopTimer] = []
@@ -84,7 +82,7 @@ class _HandlerLoop(asyncio.AbstractEventLoop):
         self.is_paused = False  # whether run_ready() returns after the present callback
         self.is_ending = False
         self._run = run
-        self._new_task: Callable[..., asyncio.Task[Any]] | None = new_task  # until the loop is closed
+        self._new_task: Callable[..., asyncio.Task[Any]] | None = None  # while the loop is open
         self._running: _Callback | None = None
         self._put_off: list[_Callback] = []  # until the next turn
         self._dropped_generators: list[AsyncGenerator[Any, Any]] = []
@@ -93,6 +91,13 @@ class _HandlerLoop(asyncio.AbstractEventLoop):
             gc.callbacks.append(_hide_loop_from_finalizers)
 
     # -- for the run
+
+    def open(self, new_task: Callable[..., asyncio.Task[Any]]) -> None:
+        """Opens the loop for the handler, and again for the last undos, which may use the handler's locks.
+
+        new_task: makes an asyncio task from a coroutine and the options of create_task()
+        """
+        self._new_task, self.is_ending, self.now, self._numbers = new_task, False, 0.0, 0
 
     def run_ready(self, caller: asyncio.Task[Any]) -> None:
         """Runs one slice of the queue inside a task of the worker's loop. Raises the exception of a callback."""

@@ -10,7 +10,7 @@ from ..._core._waiting import _Outcome, _outcome_of, _settle
 from ..calls._awaiting import _NO_BRANCH, AsyncPending
 from ..flow._flow import _Flow
 from ..flow._tries import _awaited_value_of, _Step
-from ._event_loop import _RULE_5
+from ._event_loop import _RULE_5, _HandlerLoop
 from ._exact_host import _ExactHost
 from ._loop_tasks import _LoopTask
 
@@ -30,13 +30,14 @@ class _ExactDriver:
         self.flow = flow
         self.unawaited: dict[AsyncPending[Any], None] = {}
         self._run = flow.run
+        self._loop = _HandlerLoop(flow.run)  # type: ignore[abstract]  # nobody starts or stops it
         self._main: _LoopTask | None = None
         self._end: _Outcome | None = None  # of the handler itself
         self._has_cancelled_rest = False
 
     async def call(self, handler: Callable[[], Any]) -> _Outcome:
         """Gives the handler its turns until it has ended. The undos of an ending get a call of their own."""
-        self._host, self._has_cancelled_rest = _ExactHost(self.flow), False
+        self._host, self._has_cancelled_rest = _ExactHost(self.flow, self._loop), False
         self.unawaited.clear()
         flow, host = self.flow, self._host
         flow.host, flow.is_handler, flow.note_call = host, host.is_handler, self._note_call

@@ -16,7 +16,7 @@ from ..flow._mailbox import _Hearing
 from ..flow._pending import Pending, _Effect
 from ..flow._tries import _Step
 from ..flow._turns import _Wait
-from ._event_loop import _RULE_5
+from ._event_loop import _RULE_5, _HandlerLoop
 from ._loop_tasks import _LoopTask, _LoopTasks
 from ._loop_timers import _DurableTimers
 from ._race_losers import _RaceLosers
@@ -28,10 +28,10 @@ class _ExactHost(_Host):
     MAX_SLICES = 1000  # in one turn; a branch that needs more polls for something that only a later turn can bring
     MAX_UNWINDINGS = 100  # for branches that catch their cancels, and wait again
 
-    def __init__(self, flow: _Flow) -> None:
+    def __init__(self, flow: _Flow, loop: _HandlerLoop) -> None:
         super().__init__(flow.mailbox)
-        self.tasks = _LoopTasks(flow.run, self._awaits_cancel)
-        self.loop = flow.run.handler_loop = self.tasks.loop
+        self.tasks = _LoopTasks(loop, self._awaits_cancel)
+        self.loop = flow.run.handler_loop = loop
         self.timers = _DurableTimers(flow, self.loop)
         self.calls: dict[_Wait, asyncio.Future[_Outcome]] = {}  # the open waits of the branches
         self.own_task = cast("asyncio.Task[Any]", asyncio.current_task())  # that of the run, on the worker's loop

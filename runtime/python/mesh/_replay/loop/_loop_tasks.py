@@ -9,7 +9,6 @@ from typing import Any, Callable, Coroutine, Generator, Iterator
 
 from ..._core._blocks import _block
 from ..flow._scopes import _branch_variable
-from ..host._run import _Run
 from ._event_loop import _RULE_5, _HandlerLoop, _LoopTimer
 
 # The blocks of uncancellable() around the caller. A time-out that was set inside a block may cut that block.
@@ -138,8 +137,9 @@ class _LoopTasks:
     awaits_cancel: says whether a branch of a clean-up has yet to get Cancelled at its turn
     """
 
-    def __init__(self, run: _Run, awaits_cancel: Callable[[_LoopTask], bool]) -> None:
-        self.loop = _HandlerLoop(run, self._add)  # type: ignore[abstract]  # nobody starts or stops it
+    def __init__(self, loop: _HandlerLoop, awaits_cancel: Callable[[_LoopTask], bool]) -> None:
+        self.loop = loop
+        loop.open(self._add)
         self.awaits_cancel = awaits_cancel
         self.new_branch: Callable[..., _LoopTask] = _LoopTask
         self.open: dict[_LoopTask, None] = {}  # oldest first
