@@ -6,6 +6,7 @@ import collections
 import dataclasses
 import importlib.util
 import unittest
+from datetime import datetime, timezone
 from typing import Any, Optional, Union
 
 import internals
@@ -15,7 +16,19 @@ from test_values import Kit, Payment, Refund
 if not importlib.util.find_spec("pydantic_core"):
     raise unittest.SkipTest("Pydantic is not installed")
 
-from pydantic import BaseModel, Field, RootModel, SecretStr, field_serializer
+import pydantic.dataclasses
+from pydantic import (
+    AliasChoices,
+    AliasPath,
+    AwareDatetime,
+    BaseModel,
+    Field,
+    JsonValue,
+    RootModel,
+    SecretStr,
+    field_serializer,
+)
+from typing_extensions import LiteralString, Self, TypeGuard
 
 
 class User(BaseModel):
@@ -50,7 +63,33 @@ class Team:
     users: list[Optional[User]]
 
 
+class Answer(BaseModel):
+    cents: int = Field(validation_alias="amountCents")
+    paid_at: datetime = Field(validation_alias=AliasPath("events", 1, "at"), serialization_alias="paidAt")
+    currency: str = Field("USD", validation_alias=AliasChoices("unit", "code"))
+
+
+class Receipt(BaseModel):
+    cents: int = Field(serialization_alias="amountCents")
+    answers: list[Answer] = Field(alias="Answers")
+
+
+@pydantic.dataclasses.dataclass
+class Fee:
+    cents: int = Field(alias="amountCents")
+
+
+class Month(BaseModel):
+    receipts: dict[str, Receipt]
+
+
+@dataclasses.dataclass
+class Folder:
+    inner: list[Self]
+
+
 ADA = Account(name="Ada")
+NOON = datetime(2030, 1, 1, 12, tzinfo=timezone.utc)
 
 
 class DeclaredTypes(Kit):
@@ -88,6 +127,36 @@ class DeclaredTypes(Kit):
         self.assertRaisesRegex(mesh.NotCompleted, remedy, task.result)
         both = list[Union[Payment, Refund, User, Account]]
         self.assertEqual([refund, ADA], self.start(lambda task: [refund, ADA], None, Any, both, exact=True).result())
+
+    def check_step(self, hint: Any, value: Any) -> None:
+        def handler(task: mesh.Task) -> None:
+            seen.append(task.step("load", work))
+            task.sleep(1)
+
+        def work() -> Any:
+            return value
+
+        seen: list[Any] = []
+        work.__annotations__["return"] = hint
+        with self.subTest(hint=hint):
+            self.start(handler, None, Any, Any, exact=True).result()
+            self.assertEqual([value, value], seen[:2])
+
+    def test_a_model_may_be_dumped_by_other_aliases_than_it_reads(self) -> None:
+        answer = Answer.model_validate({"amountCents": 5, "events": [{}, {"at": NOON}], "code": "EUR"})
+        month = Month(receipts={"a": (receipt := Receipt(cents=5, Answers=[answer]))})
+        for hint, value in ((Answer, answer), (Optional[Receipt], receipt), (list[Month], [month]),
+                            (Fee, Fee(amountCents=5))):
+            self.check_step(hint, value)
+        task = self.start(lambda task: receipt, None, Any, Receipt, exact=True)
+        self.assertEqual(receipt, task.result())
+        self.assertEqual(receipt.model_dump(mode="json", by_alias=True), self.client.task(task.id).result())
+
+    def test_an_annotation_need_not_name_the_class_of_its_value(self) -> None:
+        for hint, value in ((Self, Folder([])), (Optional[Self], ADA), (Folder, Folder([Folder([])])),
+                            (LiteralString, "a"), (TypeGuard[str], True), (JsonValue, {"a": [1, {"b": None}, 1.5]}),
+                            (AwareDatetime, NOON), (list[AwareDatetime], [NOON])):
+            self.check_step(hint, value)
 
     def test_a_masked_secret_is_refused(self) -> None:
         kind = mesh.Kind("k", Login, exact=True)

@@ -106,6 +106,24 @@ class PeerCase(Case):
 
 
 class InKit(Case):
+    def test_work_that_is_cancelled_by_others_or_exits_has_failed(self) -> None:
+        async def send(error: BaseException) -> None:
+            self.effects.append("send")
+            raise error
+
+        async def order(task: Any) -> None:
+            await got(self.book(task, "a"))
+            await got(task.step("send", send, error, **options))
+
+        for error in (asyncio.CancelledError(), SystemExit(2)):
+            for options, status, effects in (({"final_failure": True}, "failed", "+a send -a"),
+                                             ({"retries": 1}, "failed", "+a send send -a"),
+                                             ({"at_most_once": True}, "stuck", "+a send")):
+                with self.subTest(error=error, options=options):
+                    self.setUp()
+                    self.start(order)
+                    self.check(status, effects)
+
     def test_an_undo_has_the_variables_of_its_call(self) -> None:
         async def order(task: Any) -> None:
             async def undo(was: Any) -> None:

@@ -17,6 +17,7 @@ if sys.version_info >= (3, 14):
     import annotationlib
 
 _UNIONS = (Union, getattr(types, "UnionType", Union))
+_SPECIAL_FORMS = {"Self": Any, "LiteralString": str, "TypeGuard": bool, "TypeIs": bool}
 
 
 class _OldUnions(ast.NodeTransformer):
@@ -145,6 +146,19 @@ def _keys_of_field(model: Any, name: str) -> list[str]:
     return [it for it in aliases if isinstance(it, str)]
 
 
+def _input_paths(model: Any) -> dict[str, list[Any]]:
+    """Returns the keys in a model's dump that the model does not read, each with the path that it reads instead."""
+    paths, is_model = {}, _is_model(model)  # a dataclass of Pydantic is written by the names of its fields
+    reads_aliases = not is_model or model.model_config.get("validate_by_alias", True)
+    for name, field in (model.model_fields if is_model else getattr(model, "__pydantic_fields__", {})).items():
+        alias = (reads_aliases and field.validation_alias) or name
+        key = (is_model and field.serialization_alias) or name
+        read = [getattr(it, "path", [it]) for it in getattr(alias, "choices", [alias])]
+        if [key] not in read:
+            paths[key] = read[0]
+    return paths
+
+
 def _is_record(kind: Any) -> bool:
     """Returns whether a class is a dataclass, a model or a named tuple."""
     return dataclasses.is_dataclass(kind) or _is_model(kind) or hasattr(kind, "_fields")
@@ -160,15 +174,26 @@ def _base_and_arguments(hint: Any) -> tuple[Any, tuple[Any, ...]]:
 
 
 def _bare(hint: Any) -> Any:
-    """Returns the type behind Annotated, Final, NewType or an alias. An open type variable is Any."""
+    """Returns the type behind Annotated, Final, NewType or an alias. Self and an open type variable are Any."""
     if hint is Any or hint is object or isinstance(hint, TypeVar):
         return Any
     if type(hint) is type:
         return hint
-    if typing.get_origin(hint) in (typing.Annotated, typing.Final):
-        return _bare(typing.get_args(hint)[0])
-    meant = getattr(hint, "__supertype__", None) or getattr(hint, "__value__", None)
+    form = typing.get_origin(hint) or hint
+    if form is typing.Annotated or form is typing.Final:
+        return _bare((*typing.get_args(hint), Any)[0])
+    if type(form).__module__.startswith("typing") and getattr(form, "__name__", "") in _SPECIAL_FORMS:
+        return _SPECIAL_FORMS[form.__name__]
+    meant = getattr(hint, "__supertype__", None) or (hasattr(form, "__value__") and _value_of_alias(form))
     return _bare(meant) if meant else hint
+
+
+@functools.lru_cache(maxsize=1024)
+def _value_of_alias(alias: Any) -> Any:
+    """Returns the type that an alias stands for. An alias that contains itself may do so by a text."""
+    with contextlib.suppress(TypeError, KeyError):
+        return _resolved(alias.__value__, vars(sys.modules[alias.__module__]))
+    return alias.__value__
 
 
 def _options_of(hint: Any) -> list[Any]:

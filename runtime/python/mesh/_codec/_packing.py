@@ -41,7 +41,7 @@ class _Place(NamedTuple):
     only_warns: bool = False  # whether even a strict kind accepts a value whose JSON lacks something
     is_known_to_0_4: bool = True  # whether MESH_COMPAT=0.4 applies
     only_declared: bool = False  # whether nothing beyond the declared type is stored
-    may_skip_validation: bool = False  # of a model that _builds_itself
+    may_skip_validation: bool = False  # of a model that _builds_itself, or has _input_paths
 
 
 class _Packed(NamedTuple):

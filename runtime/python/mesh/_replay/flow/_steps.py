@@ -444,6 +444,8 @@ class _Steps:
         step.is_interrupted, step.has_grace, step.async_work = False, False, None
         if isinstance(outcome, _GivenUp) and step.is_at_most_once and self.run.mode.is_exact:
             outcome = Cancelled(f"step '{step.name}' was stopped before it began")
+        elif self.run.mode.is_exact and not (is_abandoned or self.run.is_over()):
+            outcome = step.outcome_for(outcome)
         history, used = self.history, step.retried - step.forgiven
         is_cancelled = step.is_cancelled and not step.is_at_most_once
         self.try_note.note_end(step, outcome, is_cancelled or is_interrupted)

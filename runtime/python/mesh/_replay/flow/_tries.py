@@ -12,7 +12,7 @@ import time
 import typing
 from typing import Any, Awaitable, Callable, ContextManager, Coroutine, NamedTuple
 
-from ..._codec._hints import _function_in, _hint_of
+from ..._codec._hints import _function_in, _hint_of, _is_model
 from ..._codec._json_forms import _write_json
 from ..._codec._mocks import _RESULT_OF_MOCK, _without_mock
 from ..._codec._packing import _Place
@@ -32,6 +32,7 @@ from ._pending import _Effect, _StepHandle, _Waits
 from ._variables import _StepVariables
 
 _BUILT_IN_VALUES = frozenset((str, int, float, bool, bytes, list, dict, type(None)))  # spares the search for an await
+_ANY_CLASS = typing.TypeVar("_ANY_CLASS")  # as a declared type, it lets a value keep its own class
 
 
 class _Failure(NamedTuple):
@@ -157,6 +158,15 @@ class _Step(_Effect[Any], _StepHandle[Any]):
     def stopped(self) -> StepStopped:
         return StepStopped(f"the handler has cancelled step '{self.name}'")
 
+    def outcome_for(self, end: bytes | BaseException) -> bytes | BaseException:
+        """Turns an exit, or a cancel that is not the library's, into a failure that a handler can catch."""
+        if not isinstance(end, (asyncio.CancelledError, SystemExit)) or isinstance(end, _GivenUp):
+            return end
+        why = f"the work of step '{self.name}' has raised {end!r:.200}"
+        error = OutcomeUnknown(f"{why}; check whether it has had its effect") if self.is_at_most_once else (
+            RuntimeError(why))
+        return error.with_traceback(end.__traceback__)
+
     def never_retries(self, error: object) -> bool:
         return isinstance(error, (StepStopped, *self.do_not_retry)) and not isinstance(error, (Cancelled, WrongVersion))
 
@@ -175,6 +185,13 @@ class _Step(_Effect[Any], _StepHandle[Any]):
         return _EntryKind.UNSEEN.numbered(self.name, self.unseen + later)
 
 
+def _has_mere_check(hint: Any) -> bool:
+    """Returns whether a type has a class like Pydantic's AwareDatetime, which only checks values of another class."""
+    if getattr(hint, "__module__", "").startswith("pydantic.") and getattr(hint, "__bases__", ()) == (object,):
+        return hasattr(hint, "__get_pydantic_core_schema__") and not _is_model(hint)
+    return type(hint) is not type and any(map(_has_mere_check, typing.get_args(hint)))
+
+
 def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
     """Returns the type of a step's result. An annotation that is not trusted counts only beyond plain JSON."""
     try:
@@ -184,6 +201,8 @@ def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
         return Any
     if hint is Any or hint is None:
         return Any
+    if is_trusted and _has_mere_check(hint):
+        return _ANY_CLASS
     if is_trusted and type(hint) is type:
         return hint
     origin = typing.get_origin(hint)
