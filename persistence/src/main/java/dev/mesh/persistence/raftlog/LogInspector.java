@@ -115,6 +115,15 @@ public final class LogInspector implements AutoCloseable {
     return new Inspection(group).run();
   }
 
+  /**
+   * Checks the checksums of all rows, which the inspection of a group does not read.
+   *
+   * @throws StoreException if a row is damaged
+   */
+  public void checkRows() {
+    store.verify();
+  }
+
   @Override
   public void close() {
     store.close();

@@ -1,6 +1,8 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.failures.Failures;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -29,6 +31,19 @@ final class BlobFiles {
 
   BlobFiles(RocksFiles files) {
     this.files = files;
+  }
+
+  /** Refuses a store that lacks a blob file. RocksDB would notice that only when it reads one. */
+  static void checkPresent(RocksFiles files) {
+    for (String name : files.liveFiles()) {
+      Path file = Path.of(files.folder().toString(), name);
+      // A compaction may have deleted the file since the first list.
+      if (name.endsWith(".blob") && !Files.exists(file) && files.liveFiles().contains(name)) {
+        throw new StoreException(
+            "the store in %s is damaged: %s is missing; if the folder is a copy, copy all its files again; otherwise move it away, and the peer joins again as a newcomer"
+                .formatted(files.folder(), file.getFileName()));
+      }
+    }
   }
 
   /** Lets later flushes write blob files. Existing ones are read in any case. */

@@ -98,6 +98,15 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
     return folder;
   }
 
+  /**
+   * Reads all rows, and so checks their checksums. Blocks.
+   *
+   * @throws StoreException if a row is damaged
+   */
+  public void verify() {
+    files.verify();
+  }
+
   @Override
   public byte[] get(Keyspace keyspace, byte[] key) {
     return reader.get(keyspace, key);

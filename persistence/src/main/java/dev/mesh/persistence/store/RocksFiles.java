@@ -124,6 +124,7 @@ final class RocksFiles implements Engine, AutoCloseable {
         open(folder, new RocksOptions(settings, mark.isPresent()), keyspaces, opening);
     try {
       SyncedMark.check(folder, mark, files.sequence());
+      BlobFiles.checkPresent(files);
       return files;
     } catch (StoreException e) {
       files.close();
@@ -351,6 +352,35 @@ final class RocksFiles implements Engine, AutoCloseable {
             throw new StoreException("RocksDB has no property '%s'".formatted(name), e);
           }
         });
+  }
+
+  /** Returns the names of the files that the database consists of now. */
+  List<String> liveFiles() {
+    try {
+      return db.getLiveFiles(/* flushMemtable= */ false).files;
+    } catch (RocksDBException e) {
+      throw new StoreException(
+          "cannot list the files in %s (%s)".formatted(folder, e.getMessage()), e);
+    }
+  }
+
+  /** Reads all rows. RocksDB's own check leaves out the blob files. */
+  void verify() {
+    for (Keyspace keyspace : families.keySet()) {
+      try (ReadOptions once = new ReadOptions().setFillCache(false);
+          RocksIterator rows = iterate(once, keyspace)) {
+        rows.seekToFirst();
+        while (rows.isValid()) {
+          rows.next();
+        }
+        rows.status();
+      } catch (RocksDBException e) {
+        throw new StoreException(
+            "the store in %s is damaged (%s); move the data folder of its peer away, and that peer joins again as a newcomer"
+                .formatted(folder, e.getMessage()),
+            e);
+      }
+    }
   }
 
   void checkpoint(Path target) {

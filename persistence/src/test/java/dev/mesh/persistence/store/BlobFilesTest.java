@@ -4,9 +4,13 @@ import static dev.mesh.persistence.store.StoreFixtures.settings;
 import static dev.mesh.persistence.store.StoreFixtures.utf8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -14,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the tests of the upkeep with blob files, and adds what is special about those files. */
@@ -81,6 +86,38 @@ class BlobFilesTest extends UpkeepTest {
 
     assertTrue(store.sizes().files() < 1.2 * ROWS * ROW_BYTES, store.sizes().toString());
     assertEquals(ROW_BYTES, store.get(Keyspace.MACHINE, utf8("row1")).length);
+  }
+
+  @Test
+  void aStoreThatLacksOneDoesNotOpen(@TempDir Path copy) throws IOException {
+    store.checkpoint(copy.resolve(Store.FILES));
+    String name = files(".blob").findFirst().orElseThrow().getName();
+    Files.delete(copy.resolve(Store.FILES).resolve(name));
+
+    for (Executable opening :
+        List.<Executable>of(
+            () -> Store.open(copy, settings()), () -> ReadOnlyStore.open(copy, settings()))) {
+      String message = assertThrows(StoreException.class, opening).getMessage();
+      assertTrue(message.contains(name + " is missing"), message);
+    }
+  }
+
+  @Test
+  void aCheckOfAllRowsFindsADamagedValue() throws IOException {
+    File blob = files(".blob").findFirst().orElseThrow();
+    store.close();
+    try (ReadOnlyStore sound = ReadOnlyStore.open(folder, settings())) {
+      sound.verify();
+    }
+    try (RandomAccessFile file = new RandomAccessFile(blob, "rw")) {
+      file.seek(file.length() / 2);
+      file.writeLong(0);
+    }
+
+    try (ReadOnlyStore damaged = ReadOnlyStore.open(folder, settings())) {
+      String message = assertThrows(StoreException.class, damaged::verify).getMessage();
+      assertTrue(message.contains("is damaged"), message);
+    }
   }
 
   @Test

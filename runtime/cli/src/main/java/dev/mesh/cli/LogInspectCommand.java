@@ -96,6 +96,9 @@ final class LogInspectCommand implements Callable<Integer> {
       }
       folder.withArray("groups").add(LogText.json(found));
     }
+    if (problems == 0) {
+      inspector.checkRows();
+    }
     if (json) {
       console.print(folder.put("problems", problems));
     } else {

@@ -9,6 +9,7 @@ import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.ReadOnlyStore;
+import dev.mesh.persistence.store.StoreException;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -119,6 +120,9 @@ public record BackupFolder(Path root) {
         Migrator.installed(),
         (it, copy) ->
             exact.add(new Manifest.Group(it.number(), it.name(), copy.index(), it.peer())));
+    for (String peer : planned.groups().stream().map(Manifest.Group::peer).distinct().toList()) {
+      checkRows(draft, peer);
+    }
     exact.sort(Comparator.comparingInt(Manifest.Group::number));
     Manifest manifest =
         new Manifest(
@@ -129,6 +133,18 @@ public record BackupFolder(Path root) {
             pbftGroups,
             planned.files());
     Files.write(draft.resolve(MANIFEST), JsonValues.write(manifest).toArray());
+  }
+
+  /** A file may have been damaged on its peer's disk, before that peer computed its checksum. */
+  private static void checkRows(Path draft, String peer) throws IOException {
+    try (ReadOnlyStore store =
+        ReadOnlyStore.openCheckpoint(
+            draft.resolve(peer), storeSettings(), draft, Migrator.installed())) {
+      store.verify();
+    } catch (StoreException e) {
+      throw new IOException(
+          "the copy of peer '%s' could not be restored: %s".formatted(peer, e.getMessage()), e);
+    }
   }
 
   /** Deletes the remains of interrupted backups or restores in a folder. */
