@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -42,6 +43,27 @@ class ScopedTokensTest {
 
   private static String child(String name, String fields) {
     return "{ name: \"child:%s\", check: c, task { %s } }".formatted(name, fields);
+  }
+
+  @Test
+  void aTeamHearsOfDeletionsInAKindThatItMayStart() {
+    shop.submit("shop.gone", "billing.mail", "");
+    shop.delete("/v1/tasks/shop.gone").ok();
+    peer.admin.post("/v1/tasks/shop.gone/repairs", "action: delete").ok();
+
+    assertEquals(List.of("billing.mail"), deletedKindsFor(shop));
+    assertEquals(List.of(), deletedKindsFor(peer.token("other", "team: other")));
+  }
+
+  private static List<String> deletedKindsFor(User user) {
+    String path = "/v1/ended-tasks?kind=billing.mail";
+    JsonNode page = user.get(path).ok();
+    List<String> kinds = new ArrayList<>(page.path("deleted").findValuesAsText("kind"));
+    while (page.path("more").asBoolean()) {
+      page = user.get(path + "&after=" + page.path("cursor").asText()).ok();
+      kinds.addAll(page.path("deleted").findValuesAsText("kind"));
+    }
+    return kinds;
   }
 
   @Test

@@ -88,6 +88,11 @@ public record Call(
     return caller.scope().map(it -> it.owns(name)).orElse(true);
   }
 
+  /** Returns whether the caller's scope, if it has one, lets it start tasks of this kind. */
+  public boolean mayStart(String kind) {
+    return caller.scope().map(it -> it.mayStart(kind)).orElse(true);
+  }
+
   public Optional<String> header(String name) {
     return exchange.header(name);
   }

@@ -47,7 +47,10 @@ public record RetentionRoutes(ServedPeer mesh) {
             .thenApply(all -> all.stream().filter(it -> call.owns(it.kind())).toList()));
   }
 
-  /** A team gets the tasks with its ids or of its kinds, and the deletions of its kinds. */
+  /**
+   * A team gets the tasks with its ids or of its kinds, and the deletions of the kinds that it owns
+   * or may start.
+   */
   private CompletionStage<Response> ends(Call call) {
     Set<String> kinds = new TreeSet<>(call.query().getOrDefault("kind", List.of()));
     return mesh.workLists()
@@ -59,7 +62,11 @@ public record RetentionRoutes(ServedPeer mesh) {
                         .filter(it -> call.owns(it.id()) || call.owns(it.kind()))
                         .toList(),
                     all.deleted().stream()
-                        .filter(it -> it.kind().map(call::owns).orElse(true))
+                        .filter(
+                            it ->
+                                it.kind()
+                                    .map(kind -> call.owns(kind) || call.mayStart(kind))
+                                    .orElse(true))
                         .toList(),
                     all.cursor(),
                     all.more()))
