@@ -394,10 +394,13 @@ public final class Signals {
 
   /** Returns the verdict on a signal that a task knows already, with this value or another. */
   Optional<Verdict> verdictOnRepeat(TaskRecord task, HistoryEntry signal, Optional<String> id) {
+    Optional<String> sent = id.map(it -> EntryNames.sent(EntryNames.signalOf(signal.name()), it));
+    if (sent.filter(it -> rules.reusedIds.wasDeletedEarly(task.id(), it)).isPresent()) {
+      return Optional.of(Verdict.EXISTS); // an earlier task with this id has used the signal
+    }
     Optional<Predicate<HistoryEntry>> isSame =
-        id.isPresent()
-            ? checksumOf(task, EntryNames.sent(EntryNames.signalOf(signal.name()), id.get()))
-                .map(known -> it -> Requests.checksumOf(it) == known)
+        sent.isPresent()
+            ? checksumOf(task, sent.get()).map(known -> it -> Requests.checksumOf(it) == known)
             : task.history()
                 .find(signal.name())
                 .map(known -> it -> it.result().equals(known.result()));

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.KindRetention.Source;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.RetentionRisk;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -213,6 +214,9 @@ class EarlyDeletionsTest {
     assertEquals(
         Reason.GONE, assertInstanceOf(Answer.Refused.class, signalOrStart("first")).reason());
     assertInstanceOf(Answer.Posted.class, signalOrStart("second"));
+    History ofNextTask = desk.view("cart").record().history();
+    signalOrStart("first");
+    assertEquals(ofNextTask, desk.view("cart").record().history());
   }
 
   @Test
