@@ -283,7 +283,9 @@ public enum Behaviour {
   LISTS_OF_ENDS(LEVEL_5),
 
   /** A store keeps large values in blob files. Before, each compaction copies them. */
-  BLOB_FILES(LEVEL_5);
+  BLOB_FILES(LEVEL_5),
+  /** A child's seed follows from its parent's. Before, a restore can change a child's keys. */
+  SEEDS_OF_CHILDREN(LEVEL_5);
 
   private final int level;
 

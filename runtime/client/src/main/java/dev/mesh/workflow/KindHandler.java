@@ -40,6 +40,9 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, ?> handler) implemen
       throw new UnsupportedOperationException("this run gives no child the id " + id);
     }
 
+    /** Notes that the children of this kind are jobs. */
+    default void noteJobKind(String kind) {}
+
     /** Awaits the work that the handler has returned, and returns its value. */
     Object valueOf(Object returned) throws Exception;
 

@@ -102,6 +102,9 @@ public final class TypedTask<R> {
       if (hasOwnId) {
         run.keepChildId(task.id());
       }
+      if (kind.isJob()) {
+        run.noteJobKind(kind.name());
+      }
     }
     return task;
   }

@@ -6,21 +6,31 @@ import java.util.regex.Pattern;
 
 /**
  * The value of an entry {@link EntryKind#ANNOUNCED}: {@code KEY}, and then {@code undo}, {@code
- * once} or both.
+ * once} or both. From level 5 on, a child that is a job has {@code - undo job}.
  */
-public record Announcement(String key, boolean hasUndo, boolean isAtMostOnce) {
-  public static final Announcement OF_CHILD = new Announcement("-", true, false);
+public record Announcement(String key, boolean hasUndo, boolean isAtMostOnce, boolean isJob) {
 
   /** The values that a worker may send. */
-  public static final Pattern FORM = Pattern.compile("[!-~]{1,64} (undo|once|undo once)");
+  public static final Pattern FORM =
+      Pattern.compile("[!-~]{1,64} (undo|once|undo once)|- undo job");
+
+  public static Announcement ofStep(String key, boolean hasUndo, boolean isAtMostOnce) {
+    return new Announcement(key, hasUndo, isAtMostOnce, /* isJob= */ false);
+  }
+
+  public static Announcement ofChild(boolean isJob) {
+    return new Announcement("-", /* hasUndo= */ true, /* isAtMostOnce= */ false, isJob);
+  }
 
   public static Announcement of(Bytes value) {
     List<String> words = List.of(value.asUtf8().split(" ", -1));
     List<String> marks = words.subList(1, words.size());
-    return new Announcement(words.get(0), marks.contains("undo"), marks.contains("once"));
+    return new Announcement(
+        words.get(0), marks.contains("undo"), marks.contains("once"), marks.contains("job"));
   }
 
   public Bytes toBytes() {
-    return Bytes.utf8(key + (hasUndo ? " undo" : "") + (isAtMostOnce ? " once" : ""));
+    return Bytes.utf8(
+        key + (hasUndo ? " undo" : "") + (isAtMostOnce ? " once" : "") + (isJob ? " job" : ""));
   }
 }

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.Tenant;
 import java.util.List;
@@ -58,8 +59,12 @@ public sealed interface Letter {
     }
   }
 
-  /** Submits a child to the ledger of its key. The spec names the caller. */
-  record Start(String task, TaskContent content) implements Letter {}
+  /**
+   * Submits a child to the ledger of its key. The spec names the caller.
+   *
+   * @param seed empty below level 5
+   */
+  record Start(String task, TaskContent content, Optional<Seed> seed) implements Letter {}
 
   /** Cancels the task of a {@link Start}. */
   record Stop(String task, String caller) implements Letter {}
@@ -130,7 +135,7 @@ public sealed interface Letter {
   record Terminate(String task, String by, String proxy) implements Letter {}
 
   /** Tells the task of a {@link Start} that its parent has an undo for it. It needs level 5. */
-  record HasUndo(String task, String caller) implements Letter {}
+  record HasUndo(String task, String caller, boolean isJob) implements Letter {}
 
   /** Retries the failed child behind a proxy. It needs level 4. */
   record Retry(String task, String caller) implements Letter {}
@@ -190,6 +195,7 @@ public sealed interface Letter {
   int MARK = 20;
   int RETRY = 25;
   int HAS_UNDO = 26;
+  int START_WITH_SEED = 27;
 
   /** Returns the large value that the letter's payload or result refers to. */
   default Optional<LargeValue> largeValue() {
@@ -246,7 +252,8 @@ public sealed interface Letter {
         it.asker().writeTo(out);
       }
     } else if (this instanceof Start it) {
-      it.content().writeTo(out.u8(START).text(it.task()));
+      it.content().writeTo(out.u8(it.seed().isPresent() ? START_WITH_SEED : START).text(it.task()));
+      it.seed().ifPresent(seed -> seed.writeTo(out));
     } else if (this instanceof Stop it) {
       out.u8(STOP).text(it.task()).text(it.caller());
     } else if (this instanceof Returned it) {
@@ -280,7 +287,7 @@ public sealed interface Letter {
     } else if (this instanceof Terminate it) {
       out.u8(TERMINATE).text(it.task()).text(it.by()).text(it.proxy());
     } else if (this instanceof HasUndo it) {
-      out.u8(HAS_UNDO).text(it.task()).text(it.caller());
+      out.u8(HAS_UNDO).text(it.task()).text(it.caller()).flag(it.isJob());
     } else if (this instanceof Retry it) {
       out.u8(RETRY).text(it.task()).text(it.caller());
     } else if (this instanceof Mark it) {
@@ -307,7 +314,9 @@ public sealed interface Letter {
               Place.readFrom(in),
               in.i64(),
               code == ASK ? Asker.PLAIN : Asker.readFrom(in));
-      case START -> new Start(in.text(), TaskContent.readFrom(in));
+      case START -> new Start(in.text(), TaskContent.readFrom(in), Optional.empty());
+      case START_WITH_SEED ->
+          new Start(in.text(), TaskContent.readFrom(in), Optional.of(Seed.readFrom(in)));
       case STOP -> new Stop(in.text(), in.text());
       case RETURNED ->
           new Returned(
@@ -323,7 +332,7 @@ public sealed interface Letter {
           new Signal(in.text(), in.text(), in.text(), in.text(), in.bytes(), Headers.readFrom(in));
       case WARN -> new Warn(in.text(), in.text());
       case TERMINATE -> new Terminate(in.text(), in.text(), in.text());
-      case HAS_UNDO -> new HasUndo(in.text(), in.text());
+      case HAS_UNDO -> new HasUndo(in.text(), in.text(), in.flag());
       case RETRY -> new Retry(in.text(), in.text());
       case MARK -> new Mark(in.text(), in.text(), in.text(), in.text());
       case GRANT -> new Grant(in.i64(), in.text());

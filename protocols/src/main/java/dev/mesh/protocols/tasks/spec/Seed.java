@@ -7,9 +7,9 @@ import java.util.HexFormat;
 /**
  * The 128 bits from which a task's steps derive their idempotency keys. A seed is no secret.
  *
- * <p>The first seed follows from the submission, so most tasks store none. A manual retry and a
- * clean-up keep the seed; continuing as new and a rerun change it. Open tasks depend on these
- * functions: do not change them.
+ * <p>The first seed follows from the submission, or for a child from its parent's seed. A manual
+ * retry and a clean-up keep the seed; continuing as new and a rerun change it. Open tasks depend on
+ * these functions: do not change them.
  */
 public record Seed(IdHash bits) {
   /** Returns the first seed of a task. A restore gives an order out again, but at a later time. */
@@ -20,6 +20,11 @@ public record Seed(IdHash bits) {
   /** Returns the next seed. A task that continues once more after a restore gets the same one. */
   public Seed continued() {
     return of(text() + " continued");
+  }
+
+  /** Returns the seed of a child. A call that is repeated after a restore gets the same one. */
+  public Seed ofChild(String parent, String call) {
+    return of(text() + " child " + parent + " " + call);
   }
 
   /** Returns the seed after a rerun. The id tells a task from its clean-up. */

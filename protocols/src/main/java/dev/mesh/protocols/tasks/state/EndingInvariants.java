@@ -46,6 +46,7 @@ record EndingInvariants(LedgerState state, List<TaskRow> tasks) {
               .filter(
                   it ->
                       it.isAbandoned()
+                          || it.ties().undo() == TaskRow.Undo.OF_SPARED_JOB
                           || it.record().stop().isPresent()
                           || state.mail.hasWorkLeft())
               .isPresent();

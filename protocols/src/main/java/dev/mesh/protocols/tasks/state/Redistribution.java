@@ -189,7 +189,7 @@ public final class Redistribution {
     task =
         task.with(
             new TaskRow.Ties(
-                false, old.ties().isContinued(), old.ties().owner(), old.ties().hasUndo()));
+                false, old.ties().isContinued(), old.ties().owner(), old.ties().undo()));
     task = task.requeued(old.requeuedAt() == 0 ? 0 : old.requeuedAt() + offset);
     task =
         old.spec().queueing().isEmpty() && !old.seat().isUnwanted()

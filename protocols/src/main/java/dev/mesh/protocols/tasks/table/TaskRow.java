@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -136,11 +137,24 @@ public record TaskRow(
    *
    * @param isWatched whether other tasks wait, or have waited, for this one
    * @param isContinued whether the task has started afresh under its id
-   * @param hasUndo whether the task is a child whose parent undoes its result, from level 5 on
    */
-  public record Ties(
-      boolean isWatched, boolean isContinued, Optional<Owner> owner, boolean hasUndo) {
-    static final Ties NONE = new Ties(false, false, Optional.empty(), false);
+  public record Ties(boolean isWatched, boolean isContinued, Optional<Owner> owner, Undo undo) {
+    static final Ties NONE = new Ties(false, false, Optional.empty(), Undo.NONE);
+
+    public boolean hasUndo() {
+      return undo != Undo.NONE;
+    }
+  }
+
+  /** Whether a task is a child whose parent undoes its result, from level 5 on. */
+  public enum Undo {
+    NONE,
+    /** The child may also undo its own steps. */
+    OF_CHILD,
+    /** The child is a job, which cannot undo itself. */
+    OF_JOB,
+    /** Such a job had begun when its parent cancelled it, and so goes on. */
+    OF_SPARED_JOB
   }
 
   /**
@@ -183,6 +197,11 @@ public record TaskRow(
   public TaskRow with(TaskRecord next) {
     return new TaskRow(
         next, spec, kind, since, page, waits, ties, permit, seat, requeuedAt, unreadBytes);
+  }
+
+  /** Returns a new task with the seed that its parent has given it, if there is one. */
+  public TaskRow withSeed(Optional<Seed> seed) {
+    return seed.map(it -> with(record.with(it))).orElse(this);
   }
 
   public TaskRow with(Waits next) {
@@ -296,19 +315,19 @@ public record TaskRow(
   }
 
   public TaskRow watched() {
-    return with(new Ties(true, ties.isContinued(), ties.owner(), ties.hasUndo()));
+    return with(new Ties(true, ties.isContinued(), ties.owner(), ties.undo()));
   }
 
   public TaskRow continued() {
-    return with(new Ties(ties.isWatched(), true, ties.owner(), ties.hasUndo()));
+    return with(new Ties(ties.isWatched(), true, ties.owner(), ties.undo()));
   }
 
   public TaskRow ownedBy(Owner owner) {
-    return with(new Ties(ties.isWatched(), ties.isContinued(), Optional.of(owner), ties.hasUndo()));
+    return with(new Ties(ties.isWatched(), ties.isContinued(), Optional.of(owner), ties.undo()));
   }
 
-  public TaskRow withUndo() {
-    return with(new Ties(ties.isWatched(), ties.isContinued(), ties.owner(), true));
+  public TaskRow with(Undo undo) {
+    return with(new Ties(ties.isWatched(), ties.isContinued(), ties.owner(), undo));
   }
 
   public boolean isChildOf(String parent) {

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.table.TaskRow.Owner;
 import dev.mesh.protocols.tasks.table.TaskRow.Permit;
 import dev.mesh.protocols.tasks.table.TaskRow.Ties;
+import dev.mesh.protocols.tasks.table.TaskRow.Undo;
 import dev.mesh.protocols.tasks.table.TaskRow.Unfit;
 import dev.mesh.protocols.tasks.table.TaskRow.Waits;
 import java.util.List;
@@ -29,7 +30,11 @@ final class TaskRowCodec {
   // The bits of a row's marks.
   private static final int SHELVED = 1;
   private static final int WOKEN = 2;
-  private static final int HAS_UNDO = 4;
+  private static final int UNDO_SHIFT = 2;
+
+  /** The values of the two bits at {@link #UNDO_SHIFT}. */
+  private static final List<Undo> UNDOS =
+      List.of(Undo.NONE, Undo.OF_CHILD, Undo.OF_JOB, Undo.OF_SPARED_JOB);
 
   private TaskRowCodec() {}
 
@@ -65,7 +70,7 @@ final class TaskRowCodec {
     int marks =
         (row.permit().isShelved() ? SHELVED : 0)
             | (row.waits().isWoken() ? WOKEN : 0)
-            | (row.ties().hasUndo() ? HAS_UNDO : 0);
+            | (UNDOS.indexOf(row.ties().undo()) << UNDO_SHIFT);
     if (row.requeuedAt() != 0 || marks != 0 || hasSeat) {
       out.i64(row.requeuedAt()).u8(marks);
     }
@@ -95,7 +100,7 @@ final class TaskRowCodec {
                 in.flag(),
                 in.flag(),
                 in.optional(it -> new Owner(it.text(), it.text(), it.flag())),
-                false));
+                Undo.NONE));
     Permit permit = new Permit(in.i64(), in.flag(), in.i64(), false);
     boolean hasDataRow = in.flag();
     boolean stillWaits = in.flag();
@@ -105,7 +110,7 @@ final class TaskRowCodec {
     row =
         row.with(new Permit(permit.ticket(), permit.isHeld(), permit.at(), (marks & SHELVED) != 0))
             .with(row.waits().woken((marks & WOKEN) != 0));
-    row = (marks & HAS_UNDO) != 0 ? row.withUndo() : row;
+    row = row.with(UNDOS.get((marks >> UNDO_SHIFT) & 3));
     row = in.hasMore() ? row.with(Seat.readFrom(in)) : row;
     if (!hasDataRow) {
       return row;

@@ -23,6 +23,7 @@ import dev.mesh.protocols.tasks.spec.IdHash;
 import dev.mesh.protocols.tasks.spec.OwnId;
 import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.Queueing;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
@@ -146,8 +147,8 @@ public final class ChildProxies {
                 .formatted(key.isEmpty() ? "an id of its own" : "a key"));
   }
 
-  /** Starts a child, and returns its proxy. */
-  TaskRow start(String parent, TaskContent child, Serial.Caller caller) {
+  /** Starts a child, and returns its proxy. The proxy keeps the seed for its child. */
+  TaskRow start(String parent, TaskContent child, Serial.Caller caller, Optional<Seed> seed) {
     TaskSpec spec = child.readSpec();
     Queueing asked = spec.queueing();
     Queueing keyed = spec.serial().map(it -> asked.with(it.calledBy(caller))).orElse(asked);
@@ -157,8 +158,8 @@ public final class ChildProxies {
                 parent, caller.task(), entry.wall(), caller.isAttached(), caller.waitsForFix()));
     TaskSpec called =
         spec.with(asked.ownId().map(it -> keyed.with(new OwnId(it.id(), origin))).orElse(keyed));
-    return withNewChild(
-        tasks.newTask(caller.task(), child.with(SPEC.with(Queueing.ofProxyFor(called)))));
+    TaskContent proxy = child.with(SPEC.with(Queueing.ofProxyFor(called)));
+    return withNewChild(tasks.newTask(caller.task(), proxy).withSeed(seed));
   }
 
   private static String keyedId(TaskRow proxy) {
@@ -195,9 +196,11 @@ public final class ChildProxies {
     if (proxy.seat().stage() == Seat.Stage.STOPPING) {
       mail.send(entry.ledger().homeOf(id), new Letter.Stop(id, proxy.id()));
     } else if (proxy.seat().stage() == Seat.Stage.OUTSIDE) {
+      Optional<Seed> seed =
+          proxy.record().storedSeed().filter(any -> entry.ledgerHas(Behaviour.SEEDS_OF_CHILDREN));
       mail.send(
           entry.ledger().homeOf(id),
-          new Letter.Start(id, proxy.record().content().with(calledBy(proxy))));
+          new Letter.Start(id, proxy.record().content().with(calledBy(proxy)), seed));
       passUndoOn(proxy);
     }
     return proxy;
@@ -206,7 +209,8 @@ public final class ChildProxies {
   void passUndoOn(TaskRow proxy) {
     if (proxy.ties().hasUndo()) {
       String id = childOf(proxy.record()).orElseThrow();
-      mail.send(entry.ledger().homeOf(id), new Letter.HasUndo(id, proxy.id()));
+      boolean isJob = proxy.ties().undo() == TaskRow.Undo.OF_JOB;
+      mail.send(entry.ledger().homeOf(id), new Letter.HasUndo(id, proxy.id(), isJob));
     }
   }
 
@@ -220,8 +224,13 @@ public final class ChildProxies {
     if (followsChild && hasCompletedChild(proxy.record())) {
       return proxy.at(Seat.Stage.RETURNED);
     }
+    // A new child must not have the keys of the one before, whose steps may be undone.
+    Optional<Seed> seed =
+        Optional.of(proxy.record().seed().continued())
+            .filter(any -> entry.has(Behaviour.SEEDS_OF_CHILDREN));
     TaskRow open =
         proxy
+            .withSeed(seed)
             .at(Seat.Stage.OUTSIDE)
             .with(
                 proxy
@@ -411,7 +420,7 @@ public final class ChildProxies {
     } else if (key.isPresent() && keyRows.waiting(key.get()) >= bounds.keyQueue()) {
       refuse(letter.task(), queueing, whyFull(key.get(), bounds));
     } else {
-      TaskRow child = tasks.newTask(letter.task(), letter.content());
+      TaskRow child = tasks.newTask(letter.task(), letter.content()).withSeed(letter.seed());
       tasks.accept(waitsForFix(child.id(), queueing) ? FixWaits.inheriting(child) : child);
     }
   }

@@ -1,6 +1,8 @@
 package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Announcement;
+import dev.mesh.protocols.tasks.history.Defects;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -10,6 +12,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow.Undo;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import java.util.Optional;
 
@@ -26,6 +29,9 @@ import java.util.Optional;
  *   <tr><td>fails, or is not exact after all</td><td>is stopped by the leader, see {@link Cleanups}</td></tr>
  *   <tr><td>is lost or given back</td><td>runs again</td></tr>
  * </table>
+ *
+ * <p>A job cannot undo itself, whatever it has stored. So its parent's cancel {@link #spares} a job
+ * that has begun, until that job ends or waits for a fix.
  */
 public final class EarlyStops {
   private final WorkflowRules rules;
@@ -45,7 +51,7 @@ public final class EarlyStops {
       Children.startOf(history, EntryKind.ANNOUNCED.subjectOf(command.name()))
           .flatMap(it -> tasks.find(it.id()))
           .filter(it -> it.isChildOf(parent.id()))
-          .ifPresent(this::mark);
+          .ifPresent(it -> mark(it, Announcement.of(command.value()).isJob()));
     }
   }
 
@@ -54,15 +60,31 @@ public final class EarlyStops {
     Optional<TaskRow> child =
         tasks.find(letter.task()).filter(it -> OwnIds.isBehind(it.record(), letter.caller()));
     entry.charge(child.map(TaskRow::weight).orElse(0));
-    child.ifPresent(this::mark);
+    child.ifPresent(it -> mark(it, letter.isJob()));
   }
 
-  private void mark(TaskRow child) {
-    TaskRow marked = child.withUndo();
+  private void mark(TaskRow child, boolean isJob) {
+    if (child.ties().hasUndo()) {
+      return;
+    }
+    TaskRow marked = child.with(isJob ? Undo.OF_JOB : Undo.OF_CHILD);
     tasks.replaceKept(child, marked);
     if (child.isProxy()) {
       rules.proxies.passUndoOn(marked);
     }
+  }
+
+  /** Returns whether a child goes on although its parent cancels it. */
+  static boolean spares(TaskRow child) {
+    TaskRecord job = child.record();
+    return (child.ties().undo() == Undo.OF_JOB || child.ties().undo() == Undo.OF_SPARED_JOB)
+        && job.award().isPresent()
+        && Defects.since(job.history()).isEmpty();
+  }
+
+  /** Returns a task that begins to wait for a fix, with the cancel that has spared it so far. */
+  static TaskRow noLongerSpared(TaskRow task) {
+    return task.ties().undo() == Undo.OF_SPARED_JOB ? task.with(task.seat().unwanted()) : task;
   }
 
   /** Returns a task whose stop waits for its run; empty if the task ends at once. */

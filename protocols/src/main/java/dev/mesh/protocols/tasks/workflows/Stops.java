@@ -157,7 +157,12 @@ public final class Stops {
    */
   void cancelChild(TaskRow child, TaskRow abandoned) {
     entry.charge(child.weight());
-    tasks.replaceKept(child, child.record().isStuck() ? cancelled(abandoned, "") : abandoned);
+    if (child.record().isStuck()) {
+      tasks.replaceKept(child, cancelled(abandoned, ""));
+    } else {
+      tasks.replaceKept(
+          child, EarlyStops.spares(child) ? child.with(TaskRow.Undo.OF_SPARED_JOB) : abandoned);
+    }
   }
 
   /** Returns the entries that an exact task takes along when it continues as new. */

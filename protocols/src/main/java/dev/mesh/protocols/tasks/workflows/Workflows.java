@@ -197,14 +197,18 @@ public final class Workflows {
       return refused(history, command.name(), child, why.get());
     }
     boolean inherits = FixWaits.isInheritedBy(command, history);
+    Optional<Seed> seed =
+        Optional.of(parent.record().seed().ofChild(parent.id(), command.name()))
+            .filter(any -> entry.has(Behaviour.SEEDS_OF_CHILDREN));
     TaskRow task =
         hasProxy
             ? rules.proxies.start(
                 parent.id(),
                 content,
                 new Serial.Caller(
-                    id, !command.isDetached(), heldKeys, rules.stops.isExact(history), inherits))
-            : Siblings.newChild(entry, tasks, parent.id(), history, id, content);
+                    id, !command.isDetached(), heldKeys, rules.stops.isExact(history), inherits),
+                seed)
+            : Siblings.newChild(entry, tasks, parent.id(), history, id, content).withSeed(seed);
     why =
         tasks
             .unknownPredecessor(task)

@@ -19,8 +19,10 @@ import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EarlyStopsTest {
   private static final StepCommand UNDO =
       new StepCommand.Store("announced:child:a", Bytes.utf8("- undo"));
+  private static final StepCommand UNDO_OF_JOB =
+      new StepCommand.Store("announced:child:a", Bytes.utf8("- undo job"));
 
   private final ProgramFixture program = new ProgramFixture();
   private final DeskFixture desk = program.desk;
@@ -82,6 +86,51 @@ class EarlyStopsTest {
     assertEquals(Phase.RUNNING, program.cancel(run.id()));
     assertInstanceOf(Answer.Taken.class, program.report(run, Outcome.STEP, store("state:")));
     assertResultCounts(run);
+  }
+
+  @Test
+  void aJobThatHasBegunGoesOnThroughItsRetries() {
+    AwardedTask run = start(UNDO_OF_JOB);
+    program.await(run, "timer:pause", EXACT, new StepCommand.StartTimer("timer:pause", 1_000, ""));
+    program.cancel("t");
+    desk.pass(2_000);
+    desk.restart();
+
+    AwardedTask retry = program.claim(run.id());
+    assertFalse(desk.view(run.id()).record().isStopping());
+    program.report(retry, Outcome.SUCCESS, Bytes.utf8("4A"));
+    assertEquals(Phase.COMPLETED, phaseOf(run));
+    assertEquals(List.of("child:a=4A"), program.entries("t", "child:"));
+  }
+
+  @Test
+  void aJobGetsTheCancelOnceItWaitsForAFix() {
+    child.retries(0);
+    AwardedTask run = cancelled(UNDO_OF_JOB);
+    program.report(
+        run, Outcome.STEP, EXACT, new StepCommand.Store("note:fix", Bytes.utf8("parent")));
+    assertEquals(Phase.RUNNING, phaseOf(run));
+    assertFalse(desk.view(run.id()).record().isStopping());
+
+    program.report(run, Outcome.FAILURE);
+    desk.pass(100);
+    assertTrue(desk.view(run.id()).record().isStopping());
+  }
+
+  @Test
+  void aJobThatHasNotBegunIsCancelled() {
+    program.await(
+        program.start("t"), "signal:go", EXACT, DeskFixture.child("a", child, 0), UNDO_OF_JOB);
+    program.cancel("t");
+    desk.pass(1_000);
+    assertEquals(1, program.entries("t", "ended:child:a").size());
+  }
+
+  @Test
+  void theSeedOfAChildDependsOnlyOnItsParentAndItsCall() {
+    AwardedTask run = start(UNDO);
+    Seed parent = desk.view("t").record().seed();
+    assertEquals(Optional.of(parent.ofChild("t", "child:a")), run.seed());
   }
 
   @Test

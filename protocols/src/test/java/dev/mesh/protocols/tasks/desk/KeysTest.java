@@ -204,7 +204,9 @@ class KeysTest {
             .calledBy(new Serial.Caller("p:child", true, List.of(), false, false));
     Letter start =
         new Letter.Start(
-            "k~child", TaskContent.of(spec.with(spec.queueing().with(called)), Bytes.EMPTY));
+            "k~child",
+            TaskContent.of(spec.with(spec.queueing().with(called)), Bytes.EMPTY),
+            Optional.empty());
     desk.call(new Call.Deliver(desk.nextCall(), new Letter.Batch(1, 1, List.of(start))));
     desk.end(A, desk.award(A), Outcome.SUSPENDED, History.Wait.forSignal("go").toBytes());
     desk.call(new Call.Cancel(desk.nextCall(), "k~child"));

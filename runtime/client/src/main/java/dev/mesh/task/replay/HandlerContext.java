@@ -314,6 +314,11 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits T
   }
 
   @Override
+  public void noteJobKind(String kind) {
+    parts.childCalls.noteJobKind(kind);
+  }
+
+  @Override
   public String childId(String name) {
     return parts.childCalls.childId(name, CallId.NONE);
   }

@@ -36,6 +36,10 @@ public final class CallChecks {
     return rules.get().waitsForFix() && Behaviour.WAITS_FOR_FIX.isAt(host.level());
   }
 
+  boolean mayAnnounceJobs() {
+    return Behaviour.SETTLED_CHILDREN.isAt(host.level());
+  }
+
   public int maxResult() {
     return Math.min(task.maxResult(), values.maxBytes());
   }

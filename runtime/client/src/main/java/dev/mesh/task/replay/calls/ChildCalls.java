@@ -55,6 +55,7 @@ public final class ChildCalls {
   /** The task ids that the handler has chosen for children. The id of any other task is random. */
   private final Set<String> chosenIds = ConcurrentHashMap.newKeySet();
 
+  private final Set<String> jobKinds = ConcurrentHashMap.newKeySet();
   private final Map<String, String> ownIdsByEntry = new HashMap<>();
   private final InterceptedRun run;
 
@@ -87,6 +88,12 @@ public final class ChildCalls {
     chosenIds.add(id);
   }
 
+  public void noteJobKind(String kind) {
+    if (calls.checks().mayAnnounceJobs()) {
+      jobKinds.add(kind);
+    }
+  }
+
   public Pending<byte[]> start(String name, CallId id, boolean isDetached, Task child) {
     return calls.handles().of(startNamed(name, id, isDetached, child), Bytes::toArray);
   }
@@ -100,7 +107,7 @@ public final class ChildCalls {
             () -> {
               String entry = calls.names().ofChild(name, id, child);
               if (request(entry, child.kind(), ownedBond(), child) && history.hasExactMark()) {
-                history.announce(entry, Announcement.OF_CHILD);
+                history.announce(entry, Announcement.ofChild(jobKinds.contains(child.kind())));
               }
               StartedCall started = new StartedCall.Child(entry, cancels.isShielded());
               Handles.Handle<R> handle = calls.handles().typed(started.outcome(), type);

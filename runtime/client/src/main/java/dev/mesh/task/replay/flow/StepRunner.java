@@ -286,7 +286,8 @@ public final class StepRunner {
           && step.announcedKey.isEmpty()) {
         step.announcedKey = Optional.of(tries.keyToAnnounce(step));
         history.announce(
-            step.name, new Announcement(step.announcedKey.get(), step.hasUndo, step.isAtMostOnce));
+            step.name,
+            Announcement.ofStep(step.announcedKey.get(), step.hasUndo, step.isAtMostOnce));
       }
     }
   }
