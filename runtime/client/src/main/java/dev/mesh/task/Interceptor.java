@@ -86,10 +86,11 @@ public interface Interceptor {
   }
 
   /**
-   * Wraps a run of a handler, on the handler's thread. A workflow runs again after each wait.
+   * Wraps a run of a handler, on the handler's thread. A workflow runs again after each wait. The
+   * undos that follow the end of a handler come here in a call of their own.
    *
    * @param next throws an {@link Exception} if the handler fails, and an {@link Error} if the run
-   *     ends to wait
+   *     ends to wait, and after those undos
    */
   default void run(Run run, Next next) throws Exception {
     next.run();

@@ -193,7 +193,7 @@ final class RunParts {
     notices = new Notices(history, steps, present);
     started = new StartedCalls(history);
     intercepted =
-        new InterceptedRun(() -> this.task, id, scopes, host.interceptors(), steps.sources);
+        new InterceptedRun(() -> this.task, id, scopes, host.interceptors(), steps.sources, end);
     cancels = new Cancellation(history, steps, end, () -> ends().cancels(), scopes);
     ReadTypes types = new ReadTypes(history);
     Supplier<CallNaming> naming = () -> plugins().naming();
@@ -296,6 +296,7 @@ final class RunParts {
             settling,
             undos,
             threads,
+            intercepted,
             failures,
             keyState,
             report,

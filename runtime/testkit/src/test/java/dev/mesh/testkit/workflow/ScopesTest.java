@@ -6,11 +6,18 @@ import dev.mesh.task.Interceptor;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Listener;
 import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +70,116 @@ class ScopesTest extends SagaFixture {
     assertEquals(TaskStatus.CANCELLED, cancel());
     assertEffects("pay", "pay", "south", "north");
     assertEquals(List.of(), kit.view("t").warnings());
+  }
+
+  private void interceptRuns(Callable<?> before, List<String> ends) {
+    kit.intercept(
+        new Interceptor() {
+          @Override
+          public void run(Run run, Next next) throws Exception {
+            before.call();
+            TENANT.set(TENANT.get() == null ? "north" : "nested");
+            try {
+              next.run();
+              ends.add("result");
+            } catch (IllegalArgumentException e) {
+              ends.add("failure");
+              throw new PermanentFailure("invalid");
+            } catch (Exception e) {
+              ends.add("failure");
+              throw e;
+            } finally {
+              TENANT.remove();
+            }
+          }
+        });
+  }
+
+  private Step<String> lostCharge(Steps steps) {
+    return Step.of(
+            "charge",
+            String.class,
+            () -> {
+              effects.add("+" + TENANT.get());
+              throw new IOException("no answer");
+            })
+        .retries(0)
+        .undo(was -> steps.step("refund", () -> effects.add("-" + TENANT.get())));
+  }
+
+  private void chargeInVain(Steps steps) throws Exception {
+    try {
+      steps.step(lostCharge(steps));
+    } catch (IOException lost) {
+      steps.publish("unpaid");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cancel", "failure", "translated", "return", "continue"})
+  void undosRunInsideTheInterceptors(String ending) {
+    interceptRuns(() -> "", new ArrayList<>());
+    Kind<Boolean, String> kind = Kind.workflow("order", Boolean.class, String.class);
+    kit.workflows()
+        .handle(
+            kind,
+            (isFirst, steps) -> {
+              if (!isFirst) {
+                return "";
+              }
+              chargeInVain(steps);
+              return switch (ending) {
+                case "cancel" -> steps.signal(GO);
+                case "failure" -> throw new PermanentFailure("sold out");
+                case "translated" -> throw new IllegalArgumentException();
+                case "continue" -> steps.continueAsNew(false);
+                default -> "";
+              };
+            });
+    kit.workflows().start(kind.task(true).id("t"));
+    kit.runFor(HOUR);
+    if (ending.equals("cancel")) {
+      cancel();
+    }
+
+    assertEffects("+north", "-north");
+  }
+
+  @Test
+  void anInterceptorSeesNoResultOfUndos() {
+    List<String> ends = new ArrayList<>();
+    interceptRuns(() -> "", ends);
+    start(EXACT, (it, steps) -> "" + steps.step(lostCharge(steps).finalFailure()));
+    kit.runFor(HOUR);
+
+    assertEffects("+north", "-north");
+    assertEquals(Set.of("failure"), Set.copyOf(ends));
+  }
+
+  @Test
+  void undosWaitForAnInterceptorThatFails() {
+    kit = WorkflowKit.create().checks(false); // a dry replay would get the failure
+    List<String> ends = new ArrayList<>();
+    interceptRuns(
+        () -> {
+          if (ends.equals(List.of("result"))) {
+            ends.add("refusal");
+            throw new IOException("no tenants");
+          }
+          return "";
+        },
+        ends);
+    TaskHandle<String> task =
+        start(
+            EXACT,
+            (it, steps) -> {
+              chargeInVain(steps);
+              return "done";
+            });
+
+    assertEquals("done", task.result());
+    assertEquals(List.of("result", "refusal", "result"), ends);
+    assertEffects("+north", "-north");
   }
 
   @Test

@@ -6,6 +6,7 @@ import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.replay.flow.CallNames;
 import dev.mesh.task.replay.flow.RunThreads;
 import dev.mesh.task.replay.flow.Scopes;
+import dev.mesh.task.replay.history.RunEnd;
 import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.usercode.Interceptors;
@@ -13,19 +14,46 @@ import dev.mesh.task.usercode.Interrupter;
 import dev.mesh.task.usercode.ThreadContext;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
  * A run as interceptors see it. It has no call that touches the history, so an interceptor may come
  * or go while tasks are open.
  */
-public record InterceptedRun(
-    Supplier<RunInput> task,
-    Supplier<String> shownId,
-    Scopes scopes,
-    Interceptors interceptors,
-    ChunkSources tries)
-    implements Interceptor.Run {
+public final class InterceptedRun implements Interceptor.Run {
+  /** Ends the pass of the undos like a wait, because a return would stand for a result. */
+  private static final class UndosEnded extends Error {
+    private static final long serialVersionUID = 1L;
+
+    UndosEnded() {
+      super("the undos of this run have ended; do not catch this error", null, false, false);
+    }
+  }
+
+  private final Supplier<RunInput> task;
+  private final Supplier<String> shownId;
+  private final Scopes scopes;
+  private final Interceptors interceptors;
+  private final ChunkSources tries;
+  private final RunEnd end;
+  private volatile boolean isInside;
+
+  public InterceptedRun(
+      Supplier<RunInput> task,
+      Supplier<String> shownId,
+      Scopes scopes,
+      Interceptors interceptors,
+      ChunkSources tries,
+      RunEnd end) {
+    this.task = task;
+    this.shownId = shownId;
+    this.scopes = scopes;
+    this.interceptors = interceptors;
+    this.tries = tries;
+    this.end = end;
+  }
+
   public <T, E extends Throwable> T callHandler(Interceptors.Work<T, E> handler) throws E {
     if (interceptors.isEmpty()) {
       return handler.call();
@@ -34,8 +62,49 @@ public record InterceptedRun(
         this,
         () -> {
           scopes.main.carried.noteHandler(RunThreads.guard);
-          return handler.call();
+          isInside = true;
+          try {
+            return handler.call();
+          } finally {
+            isInside = false;
+          }
         });
+  }
+
+  /**
+   * Runs undos inside the interceptors. After the handler, that takes a second pass, because the
+   * end of the first one decides whether anything is undone.
+   */
+  public void callUndos(Runnable undos) {
+    if (isInside || interceptors.isEmpty()) {
+      undos.run();
+      return;
+    }
+    AtomicReference<Runnable> outcome = new AtomicReference<>();
+    try {
+      callHandler(
+          () -> {
+            outcome.set(outcomeOf(undos));
+            throw new UndosEnded();
+          });
+    } catch (Exception | Error thrown) {
+      if (outcome.get() == null) {
+        throw end.workerFailed("pass its interceptors for the undos", thrown);
+      }
+    }
+    outcome.get().run();
+  }
+
+  /** Runs code, and returns an action that returns or throws as that code did. */
+  private static Runnable outcomeOf(Runnable code) {
+    try {
+      code.run();
+      return () -> {};
+    } catch (RuntimeException | Error thrown) {
+      return () -> {
+        throw thrown;
+      };
+    }
   }
 
   /** Returns the work of a step inside the interceptors, with the context of this thread. */

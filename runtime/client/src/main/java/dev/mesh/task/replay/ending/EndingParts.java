@@ -1,5 +1,6 @@
 package dev.mesh.task.replay.ending;
 
+import dev.mesh.task.replay.calls.InterceptedRun;
 import dev.mesh.task.replay.calls.KeyState;
 import dev.mesh.task.replay.flow.Border;
 import dev.mesh.task.replay.flow.CallGate;
@@ -35,20 +36,25 @@ public record EndingParts(
     Settling settling,
     Undos undos,
     RunThreads threads,
+    InterceptedRun intercepted,
     StoredFailures failures,
     KeyState keyState,
     RunReport report,
     Listeners listeners,
     RunHost host) {
   /**
-   * Runs undos after the handler has left, so that a framework clears what they leave on the
-   * thread.
+   * Runs undos after the handler has left. They get the interceptors, and a framework clears what
+   * they leave on the thread.
    */
   public void guarded(Runnable runUndos) {
     threads.guarded(
         "an undo",
         () -> {
-          runUndos.run();
+          if (undos.openCalls().isEmpty()) {
+            runUndos.run();
+          } else {
+            intercepted.callUndos(runUndos);
+          }
           return runUndos;
         });
   }

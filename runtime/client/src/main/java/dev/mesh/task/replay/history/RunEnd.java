@@ -101,7 +101,7 @@ public final class RunEnd {
    * Ends the attempt because a call of the worker has failed, on any thread. The handler must not
    * compensate for that.
    */
-  public Error workerFailed(String what, Exception why) {
+  public Error workerFailed(String what, Throwable why) {
     Outcome outcome = why instanceof CancellationException ? Outcome.STEP : Outcome.FAILURE;
     String error =
         "the worker could not %s: %s"
