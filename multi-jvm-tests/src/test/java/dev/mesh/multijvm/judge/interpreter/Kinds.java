@@ -24,6 +24,9 @@ public final class Kinds {
   static final Duration BACKOFF = Duration.ofMillis(50);
   static final ThreadLocal<String> TENANT = ThreadLocal.withInitial(() -> "nobody");
 
+  /** The task whose interceptor this thread is in. Nothing carries that value. */
+  static final ThreadLocal<String> INTERCEPTED = new ThreadLocal<>();
+
   /** Outlasts a short hold of the partner in a kit, and any hold at a peer, but no deadline. */
   private static final Duration GRACE = Duration.ofMillis(1_500);
 
@@ -96,6 +99,19 @@ public final class Kinds {
               next.run();
             } finally {
               TENANT.remove();
+            }
+          }
+        });
+    workflows.intercept(
+        new Interceptor() {
+          @Override
+          public void run(Interceptor.Run run, Next next) throws Exception {
+            String outer = INTERCEPTED.get(); // the kit may run a task inside another's step
+            INTERCEPTED.set(run.id());
+            try {
+              next.run();
+            } finally {
+              INTERCEPTED.set(outer);
             }
           }
         });

@@ -238,6 +238,9 @@ final class Starts {
     String tenant = Kinds.TENANT.get();
     Undo<T> undo =
         was -> {
+          if (!steps.id().equals(Kinds.INTERCEPTED.get())) {
+            throw new IllegalStateException("an undo runs outside its interceptor");
+          }
           ObjectNode undone = Json.of("at", frame.address(node, scope), "tenant", tenant);
           undone
               .put("key", was.key())
