@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Handler;
@@ -359,6 +360,29 @@ class WaitForFixTest {
     assertWaits(order);
     isBad = false;
     assertUndone(order);
+  }
+
+  @Test
+  void aTypoAfterTheCancelDoesNotSkipTheCleanup() {
+    TaskHandle<String> order =
+        start(
+            (none, steps) -> {
+              try {
+                return steps.signal(GO);
+              } catch (Cancelled e) {
+                typo();
+                steps.uncancellable(() -> steps.step("release", () -> bank.add("release")));
+                throw e;
+              }
+            });
+    kit.runUntilIdle();
+    order.cancel();
+
+    String error = assertWaits(order).getMessage();
+    assertTrue(error.contains("or make it the cause"), error);
+    isBad = false;
+    assertThrows(TasksException.class, order::result);
+    assertEquals(List.of("charge", "release", "refund"), bank);
   }
 
   @ParameterizedTest

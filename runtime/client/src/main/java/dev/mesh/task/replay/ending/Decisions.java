@@ -62,6 +62,19 @@ record Decisions(RunHistory history, StoredFailures failures, StartedCalls start
                     .isEmpty()));
   }
 
+  /**
+   * Returns the end of the error for a defect that may stand for the cancel, or an empty text. Such
+   * an exception is no decision, because it may as well be a typo in front of a clean-up.
+   */
+  String adviceAfterCancel(Throwable defect) {
+    return history.has(EntryKind.CANCELLED)
+            && history.isReplayed()
+            && !history.has(EntryKind.UNWIND)
+            && failures.sourcesOf(defect).isEmpty()
+        ? "; the handler has got its cancel, so if this exception stands for it, throw the Cancelled itself, or make it the cause"
+        : "";
+  }
+
   /** Returns the end of the error for a failure of this call, which each try would replay. */
   String adviceOn(String call) {
     return history.has(EntryKind.FAILED.entry(call)) || isRefusedChild(call)

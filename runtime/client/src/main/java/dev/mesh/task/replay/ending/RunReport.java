@@ -373,6 +373,7 @@ public final class RunReport {
     tally(failure, error);
     if (!isWrongVersion && verdict == Verdict.NONE && isDefect(failure)) {
       error += replayedCall(failure).map(decisions::adviceOn).orElse("");
+      error += decisions.adviceAfterCancel(failure);
     } else {
       error += refusedChild(failure).map(decisions::adviceOn).orElse("");
     }
