@@ -53,6 +53,11 @@ final class SpringThreads implements ThreadGuard {
   }
 
   @Override
+  public boolean isInTransaction() {
+    return Transactions.isOpen();
+  }
+
+  @Override
   public ThreadGuard snapshot() {
     List<Runnable> values =
         VARIABLES.stream().filter(Variable::isCarried).map(Variable::save).toList();

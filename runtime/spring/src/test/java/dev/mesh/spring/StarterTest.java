@@ -407,6 +407,25 @@ class StarterTest {
   }
 
   @Test
+  void refusesACheckpointThatWouldOutliveARollback() {
+    run(Task.of("import", true));
+
+    String message =
+        assertThrows(CompletionException.class, () -> run(Task.of("import", false))).getMessage();
+    assertTrue(message.contains("saves a checkpoint inside a transaction"), message);
+  }
+
+  @Test
+  void onlyWarnsAnOlderKindOfSuchACheckpoint() {
+    var task =
+        mesh.workflows().start(Kind.of("older-import", Void.class, Void.class).exact().task(null));
+    task.result();
+
+    String warnings = task.view().warnings().toString();
+    assertTrue(warnings.contains("saves a checkpoint inside a transaction"), warnings);
+  }
+
+  @Test
   void keepsTransactionsThatUndoNoStep() {
     run(Task.of("reads"));
     for (String kind : List.of("commits", "plain", "inside", "trusted")) {

@@ -2,6 +2,8 @@ package dev.mesh.spring;
 
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.TaskContext;
+import dev.mesh.task.steps.Checkpoint;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Job;
 import dev.mesh.workflow.Steps;
 import java.time.Duration;
@@ -110,6 +112,29 @@ class TransactionalHandlers {
       throw new IllegalStateException("once");
     }
     return List.of(job.tryNumber());
+  }
+
+  @MeshHandler(value = "import", job = true)
+  public void imports(boolean isReadOnly, Job job) throws Exception {
+    saveInTransaction(job.checkpoint(), isReadOnly);
+  }
+
+  @MeshHandler(value = "older-import", exact = true)
+  public void importsInStep(Steps steps) throws Exception {
+    steps.step(Step.resumable("pages", Boolean.class, it -> saveInTransaction(it, false)));
+  }
+
+  private static boolean saveInTransaction(Checkpoint checkpoint, boolean isReadOnly)
+      throws InterruptedException {
+    TransactionTemplate definition = new TransactionTemplate();
+    definition.setReadOnly(isReadOnly);
+    TransactionStatus transaction = MANAGER.getTransaction(definition);
+    try {
+      checkpoint.save(1);
+      return true;
+    } finally {
+      MANAGER.rollback(transaction);
+    }
   }
 
   @MeshHandler("plain")

@@ -251,7 +251,7 @@ final class RunParts {
         new StepCalls(
             calls,
             steps,
-            new Checkpoints(history, unsent, host, calls),
+            new Checkpoints(history, unsent, host, calls, present, warnings),
             cancels,
             present,
             intercepted::wrapStep,

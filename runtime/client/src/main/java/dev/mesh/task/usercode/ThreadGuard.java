@@ -16,6 +16,11 @@ public interface ThreadGuard {
 
   Scope enter();
 
+  /** Returns whether this thread is in a transaction that may write. */
+  default boolean isInTransaction() {
+    return false;
+  }
+
   /** Returns a guard that gives any thread the state that this thread has now, such as a user. */
   default ThreadGuard snapshot() {
     return NONE;

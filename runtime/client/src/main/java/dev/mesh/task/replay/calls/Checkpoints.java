@@ -9,7 +9,10 @@ import dev.mesh.json.roundtrip.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.failure.Refusals;
+import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.history.HandlerRules;
 import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.RunWarnings;
 import dev.mesh.task.replay.history.UnsentRequests;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.steps.Checkpoint;
@@ -17,8 +20,10 @@ import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.workflow.Kind;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The checkpoints of a run's open steps. They share one note, a JSON object. Thread-safe. */
 public final class Checkpoints {
@@ -30,13 +35,23 @@ public final class Checkpoints {
   private final UnsentRequests unsent;
   private final RunHost host;
   private final Calls calls;
+  private final Supplier<HandlerRules> rules;
+  private final RunWarnings warnings;
 
   /** The JSON of each value as a text, so that no number is changed; null until {@link #load}. */
   private ObjectNode byStep;
 
   private boolean hasWarned;
 
-  public Checkpoints(RunHistory history, UnsentRequests unsent, RunHost host, Calls calls) {
+  public Checkpoints(
+      RunHistory history,
+      UnsentRequests unsent,
+      RunHost host,
+      Calls calls,
+      Supplier<HandlerRules> rules,
+      RunWarnings warnings) {
+    this.rules = rules;
+    this.warnings = warnings;
     this.calls = calls;
     this.history = history;
     this.unsent = unsent;
@@ -58,6 +73,7 @@ public final class Checkpoints {
 
       @Override
       public void save(Object value) throws InterruptedException {
+        checkOutsideTransaction(step);
         String json = jsonOf(step, value);
         // A try that has timed out must not move the next one past text that is withdrawn.
         attempt.unlessEnded(() -> put(step, json));
@@ -66,6 +82,21 @@ public final class Checkpoints {
         attempt.beat();
       }
     };
+  }
+
+  /** Only warns the exact kinds of release 0.6, whose transactions may have no writes. */
+  private void checkOutsideTransaction(String step) {
+    if (!rules.get().hasExactKind() || !RunThreads.guard.isInTransaction()) {
+      return;
+    }
+    String problem =
+        "step '%s' saves a checkpoint inside a transaction, so after a rollback its next try would skip work; save after the commit, or make the transaction read-only"
+            .formatted(step);
+    Kind<?, ?> kind = rules.get().policy().orElseThrow().kind();
+    if (kind.isJob() || kind.waitsForFix()) {
+      throw calls.end().refuse(problem);
+    }
+    warnings.add(problem);
   }
 
   private String jsonOf(String step, Object value) {
