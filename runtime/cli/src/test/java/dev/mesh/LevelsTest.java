@@ -21,6 +21,7 @@ class LevelsTest {
           "../../protocols",
           "../../persistence",
           "../client",
+          "../langchain4j",
           "../peer",
           "../server",
           "../spring",

@@ -258,6 +258,8 @@ public enum Behaviour {
   CLIENT_DETAILS(LEVEL_5),
   /** A cancel reaches a listener beside {@code uncancellable}. Before, that block shields it. */
   LISTENER_SCOPES(LEVEL_5),
+  /** A Java listener or undo is outside the agent's call that it pauses. Before, it is inside. */
+  AGENT_SCOPES(LEVEL_5),
   /** A wait can end at any further event. Before, it ends only at those that it lists. */
   WIDE_WAITS(LEVEL_5),
   /** An exact task gets each accepted signal. Before, a first, stuck or ending one may not. */

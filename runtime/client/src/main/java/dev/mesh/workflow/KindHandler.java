@@ -51,6 +51,12 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, ?> handler) implemen
 
     /** Returns the try whose work this thread does. */
     WorkingTry workingTry();
+
+    /** Returns the identity of the code that runs now: the main flow, a listener or an undo. */
+    Object scope();
+
+    /** Returns the feature level of the mesh, which may rise during a run. */
+    int level();
   }
 
   public KindHandler {

@@ -43,6 +43,9 @@ final class AgentCall {
   /** The text that has passed the latest output guardrail. */
   Optional<String> guardedText = Optional.empty();
 
+  /** The main flow, listener or undo that runs this call; null until {@link #run}. */
+  Object scope;
+
   ToolCalls.Turn tools = new ToolCalls.Turn(List.of());
   boolean hasFailed;
   int turn;
@@ -58,9 +61,10 @@ final class AgentCall {
     this.steps = steps;
     this.method = method;
     this.run = AgentRun.of(steps);
-    this.prefix = serviceId.map(it -> it + "-").or(() -> run.call.map(it -> it.prefix)).orElse("");
+    Optional<AgentCall> around = run.callAround(steps);
+    this.prefix = serviceId.map(it -> it + "-").or(() -> around.map(it -> it.prefix)).orElse("");
     this.id = run.nextId("call", prefix);
-    this.isInGuardedCall = run.call.filter(it -> it.withholdsText).isPresent();
+    this.isInGuardedCall = around.filter(it -> it.withholdsText).isPresent();
     this.withholdsText = isGuarded || isInGuardedCall;
   }
 
@@ -78,6 +82,7 @@ final class AgentCall {
   Object run(Body body) throws Throwable {
     Optional<AgentCall> outer = run.call;
     run.call = Optional.of(this);
+    scope = AgentRun.scopeOf(steps);
     try {
       Object result = body.run();
       Escapes.checkRunGoesOn(steps);

@@ -80,8 +80,8 @@ final class SessionStore implements ChatMemoryStore {
     }
 
     private void joinCall() {
-      Optional<AgentCall> call = AgentRun.of(steps).call;
-      if (!isInCall && call.isPresent()) {
+      Optional<AgentCall> call = isInCall ? Optional.empty() : AgentRun.of(steps).callAround(steps);
+      if (call.isPresent()) {
         isInCall = true;
         call.get().atEnd.add(this::leaveCall);
       }

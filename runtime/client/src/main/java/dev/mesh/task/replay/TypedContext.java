@@ -98,6 +98,16 @@ public abstract sealed class TypedContext extends HandlerContext permits Handler
   }
 
   @Override
+  public Object scope() {
+    return parts.scopes.current();
+  }
+
+  @Override
+  public int level() {
+    return parts.host.level();
+  }
+
+  @Override
   public Door door() {
     return parts.host.door();
   }
