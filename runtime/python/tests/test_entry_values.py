@@ -13,6 +13,7 @@ class EntryValues(unittest.TestCase):
             "k undo once": internals._Announcement("k", has_undo=True, is_at_most_once=True),
             "k once": internals._Announcement("k", is_at_most_once=True),
             "- undo": internals._Announcement(has_undo=True),
+            "- undo job": internals._Announcement(has_undo=True, is_job=True),
             "t:a ship attached": internals._StartedChild("t:a", "ship", is_attached=True),
             "t:a ship detached": internals._StartedChild("t:a", "ship", is_attached=False),
             "return": internals._Reason("return"),

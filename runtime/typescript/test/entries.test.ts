@@ -36,6 +36,7 @@ test("each value with several parts has the form of the specification", () => {
     "k undo once": { key: "k", hasUndo: true, isAtMostOnce: true },
     "k once": { key: "k", hasUndo: false, isAtMostOnce: true },
     "- undo": { key: undefined, hasUndo: true, isAtMostOnce: false },
+    "- undo job": { key: undefined, hasUndo: true, isAtMostOnce: false, isJob: true },
   });
   checkForms(values.writeChildStart, values.readChildStart, {
     "t:a ship attached": { id: "t:a", check: "ship", isAttached: true },

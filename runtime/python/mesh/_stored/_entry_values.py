@@ -15,14 +15,15 @@ class _Announcement(NamedTuple):
     key: str = "-"  # a child has no idempotency key
     has_undo: bool = False
     is_at_most_once: bool = False
+    is_job: bool = False
 
     @staticmethod
     def parse(text: str) -> _Announcement:
         words = text.split()[1:]
-        return _Announcement(text.partition(" ")[0], "undo" in words, "once" in words)
+        return _Announcement(text.partition(" ")[0], "undo" in words, "once" in words, "job" in words)
 
     def encode(self) -> bytes:
-        return (self.key + " undo" * self.has_undo + " once" * self.is_at_most_once).encode()
+        return (self.key + " undo" * self.has_undo + " once" * self.is_at_most_once + " job" * self.is_job).encode()
 
 
 class _FixMark(NamedTuple):

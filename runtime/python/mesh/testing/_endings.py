@@ -15,7 +15,7 @@ _CANCEL, _UNWIND = _EntryKind.CANCEL.entry(), _EntryKind.UNWIND.entry()
 
 def _skipped_undos(task: _Record) -> list[str]:
     calls = [_EntryKind.ANNOUNCED.subject(it) for it in reversed(task.history) if _kind_of(it) is _EntryKind.ANNOUNCED]
-    return [it for it in calls if task.has_undo_for(it)
+    return [it for it in calls if task.announcement_of(it).has_undo
             and not task.history.keys() & {_EntryKind.UNDONE.entry(it), _EntryKind.STANDS.entry(it)}]
 
 
@@ -96,7 +96,7 @@ class _EndingLedger(_Ledger):
 
     def stop(self, task: _Record, status: str) -> list[_Record]:
         if task.token and not task.has_begun and task.has_exact_kind and (
-                task.parent and task.parent.has_undo_for(task.entry)):
+                task.parent and task.parent.announcement_of(task.entry).has_undo):
             task.put_off_stop, task.deadline = task.put_off_stop or status, math.inf
             return [task]
         if not task.has_exact_mark():
@@ -126,6 +126,9 @@ class _EndingLedger(_Ledger):
             why = f"task '{child.id}' has ended as cancelled for this parent, and runs for those that it has replaced"
             self._tell_parent(child, _EntryKind.ENDED.entry(child.entry), why.encode())
             child.parent, child.is_attached = None, False
+        elif child.attempt and not child.defective_since and child.parent and (
+                child.parent.announcement_of(child.entry).is_job):
+            child.is_spared = True
         elif not child.end:
             self.stop(child, "cancelled")
 

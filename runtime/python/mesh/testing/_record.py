@@ -198,6 +198,7 @@ class _Record:
         self.has_exact_kind = False  # by the handler of its latest run
         self.stops_as = ""  # the status with which an exact task ends after its cancel
         self.put_off_stop = ""  # the same status, while the run of a child without entries may still complete
+        self.is_spared = False  # whether this job goes on after its parent's cancel
         self.has_new_cancel = False  # whether that cancel has come after the latest claim
         self.defective_since: float | None = None  # the beginning of its wait for a fix
         self.is_settled = False  # whether its last run has left nothing to stop or to undo
@@ -221,8 +222,8 @@ class _Record:
             return f"the parent of task '{self.id}' has gone on without it"
         return ""
 
-    def has_undo_for(self, call: str) -> bool:
-        return _Announcement.parse(self.history.get(_EntryKind.ANNOUNCED.entry(call), b"").decode()).has_undo
+    def announcement_of(self, call: str) -> _Announcement:
+        return _Announcement.parse(self.history.get(_EntryKind.ANNOUNCED.entry(call), b"").decode())
 
     def has_ended_for_good(self) -> bool:
         return bool(self.end) and not self.awaits_retry()

@@ -48,6 +48,11 @@ export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value:
   return "";
 }
 
+/** Returns whether a child goes on although its parent cancels it. A job cannot undo itself. */
+export function spares({ attempt, defectSince, entry, parent }: TaskRecord): boolean {
+  return attempt > 0 && defectSince === undefined && readAnnouncement(parent?.text(ANNOUNCED.of(entry)) ?? "").isJob === true;
+}
+
 /** Returns whether a child with an undo works, although its history shows nothing of that. */
 export function mayActUnseen({ entry, hasBegun, parent, token }: TaskRecord): boolean {
   return token > 0 && !hasBegun && readAnnouncement(parent?.text(ANNOUNCED.of(entry)) ?? "").hasUndo;

@@ -11,7 +11,7 @@ import type { End, StepRequest } from "../replay/host/run.js";
 import { type Data, dataOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
 import type { Kind } from "../workflow/kinds.js";
-import { applyEntry, cancelExact, mayActUnseen, whyNoRetry } from "./endings.js";
+import { applyEntry, cancelExact, mayActUnseen, spares, whyNoRetry } from "./endings.js";
 import { awaitedChildren, findDeadlock, idWithKey, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { storeAnswer } from "./mailbox.js";
 import { passSignalsOn } from "./next-tasks.js";
@@ -296,7 +296,11 @@ export class Ledger {
     if (task.isStopPutOff && !task.hasExactMark) return this.endStopped(task, task.stopsAs);
     if (task.hasUnseenCancel && !task.history.has(UNWIND.entry) && !task.history.has(CANCELLED.entry)) return;
     if (task.isDefect(end) && end.wrongVersion) rollBack(task);
-    if (task.isDefect(end)) return task.waitForFix(this.now);
+    if (task.isDefect(end)) {
+      task.waitForFix(this.now);
+      if (task.isSpared) this.stopChild(task);
+      return;
+    }
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;
@@ -409,7 +413,8 @@ export class Ledger {
     if (child.hasReplaced) {
       tellParent(child, ENDED, `task '${child.id}' has ended as cancelled`);
       [child.parent, child.isAttached] = [undefined, false];
-    } else if (child.hasExactMark) cancelExact(this, child, "cancelled", false);
+    } else if (spares(child)) child.isSpared = true;
+    else if (child.hasExactMark) cancelExact(this, child, "cancelled", false);
     else this.stop(child, "cancelled");
   }
 

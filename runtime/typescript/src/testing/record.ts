@@ -149,6 +149,8 @@ export class TaskRecord {
   stopsAs: "cancelled" | "expired" = "cancelled";
   /** Whether a cancel waits for the first report of this child, whose parent may have to undo it. */
   isStopPutOff = false;
+  /** Whether this job goes on after its parent's cancel. */
+  isSpared = false;
   /** Whether the cancel has come during the present run. */
   hasUnseenCancel = false;
   /** The value of the latest run's `note:settled`. */

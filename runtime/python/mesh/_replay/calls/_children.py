@@ -54,6 +54,7 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
     except (TypeError, ValueError) as error:
         raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
     flow.run.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
+    is_job = isinstance(kind, Kind) and kind._is_job and flow.run.has(_Feature.SETTLED_CHILDREN)
     kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, hint)
     if task_id is not None:
         _choose_id(flow, entry, task_id, fields)
@@ -61,7 +62,7 @@ def _start_child(flow: _Flow, name: str, kind: Kind[Any, Any] | str, payload: An
         _intercept_child(flow, entry, {**fields, "kind": kind},
                          _ChildStart(is_detached, data, flow.is_handler(), task_id))
         if undo and flow.run.mode.is_exact:
-            flow.history.store(_EntryKind.ANNOUNCED.entry(entry), _Announcement(has_undo=True).encode())
+            flow.history.store(_EntryKind.ANNOUNCED.entry(entry), _Announcement(has_undo=True, is_job=is_job).encode())
     else:
         earlier = _StartedChild.parse(flow.history.text(_EntryKind.START.entry(entry)))
         if earlier.check != kind:

@@ -7,7 +7,7 @@ import { InvalidValue } from "../../values/errors.js";
 import type { Schema } from "../../values/schema.js";
 import type { Soon } from "../../values/soon.js";
 import { refusal } from "../../workflow/defects.js";
-import { checkOptions, checkRange, type Kind, kindOf, type Signal } from "../../workflow/kinds.js";
+import { checkOptions, checkRange, isJob, type Kind, kindOf, type Signal } from "../../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../../workflow/options.js";
 import { checkPolicy } from "../../workflow/policies.js";
 import type { CallOptions, ChildHandle, ExactChildOptions, Pending, Vote } from "../../workflow/task.js";
@@ -45,7 +45,9 @@ export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | st
     const isNew = !history.has(START.of(entry));
     const source = new ChildTask(entry, its.result, !detached, wholeId(door.flow, entry, taskId, fields.key));
     requestChild(door.flow, source, its.name, fields, data, taskId);
-    if (undo && isNew && host.mode.isExact) history.store(ANNOUNCED.of(entry), writeAnnouncement({ hasUndo: true, isAtMostOnce: false }));
+    if (undo && isNew && host.mode.isExact) {
+      history.store(ANNOUNCED.of(entry), writeAnnouncement({ hasUndo: true, isAtMostOnce: false, isJob: host.isAtLevel5 && isJob(its) }));
+    }
     door.flow.addStarted(source, source.isOwned);
     if (undo) addUndo(door.flow, source, id, undo);
     return source;

@@ -14,15 +14,17 @@ export interface Announcement {
   readonly key?: string;
   readonly hasUndo: boolean;
   readonly isAtMostOnce: boolean;
+  readonly isJob?: boolean;
 }
 
-export function writeAnnouncement({ key = "-", hasUndo, isAtMostOnce }: Announcement): string {
-  return `${key}${hasUndo ? " undo" : ""}${isAtMostOnce ? " once" : ""}`;
+export function writeAnnouncement({ key = "-", hasUndo, isAtMostOnce, isJob }: Announcement): string {
+  return `${key}${hasUndo ? " undo" : ""}${isAtMostOnce ? " once" : ""}${isJob ? " job" : ""}`;
 }
 
 export function readAnnouncement(text: string): Announcement {
   const [key, ...words] = text.split(" ");
-  return { key: key && key !== "-" ? key : undefined, hasUndo: words.includes("undo"), isAtMostOnce: words.includes("once") };
+  const marks = { hasUndo: words.includes("undo"), isAtMostOnce: words.includes("once"), ...(words.includes("job") && { isJob: true }) };
+  return { key: key && key !== "-" ? key : undefined, ...marks };
 }
 
 /** The value of START for a child. */

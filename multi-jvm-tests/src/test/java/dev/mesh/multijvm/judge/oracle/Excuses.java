@@ -1,6 +1,5 @@
 package dev.mesh.multijvm.judge.oracle;
 
-import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.world.Log;
@@ -61,13 +60,13 @@ final class Excuses {
             .isPresent();
   }
 
-  /** A job that has not returned its result has none for an undo, and cannot undo itself. */
+  /** A job that has failed or expired has no result for an undo. Its parent's cancel spares it. */
   static boolean isUnfinishedJob(Log log, Run.Entry child) {
     return child.node().isJob()
         && (log.isRough()
-            || child.node().hasBug(Bug.UNFIT_RESULT)
+            || child.node().has(Option.BUG)
             || log.lastRun(child.address())
-                .filter(it -> it.outcome(it.frame).equals("ok"))
+                .filter(it -> log.viewsOf(it.task).get(0).is("cancelled"))
                 .isEmpty());
   }
 
