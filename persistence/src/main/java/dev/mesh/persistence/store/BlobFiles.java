@@ -1,8 +1,8 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.failures.Failures;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.File;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -33,16 +33,20 @@ final class BlobFiles {
     this.files = files;
   }
 
-  /** Refuses a store that lacks a blob file. RocksDB would notice that only when it reads one. */
-  static void checkPresent(RocksFiles files) {
-    for (String name : files.liveFiles()) {
-      Path file = Path.of(files.folder().toString(), name);
-      // A compaction may have deleted the file since the first list.
-      if (name.endsWith(".blob") && !Files.exists(file) && files.liveFiles().contains(name)) {
-        throw new StoreException(
-            "the store in %s is damaged: %s is missing; if the folder is a copy, copy all its files again; otherwise move it away, and the peer joins again as a newcomer"
-                .formatted(files.folder(), file.getFileName()));
-      }
+  /** Refuses a store whose blob files are missing or cut short. RocksDB opens them only to read. */
+  static void checkSizes(RocksFiles files) {
+    List<String> names = files.liveFiles();
+    long expected = files.property("rocksdb.live-blob-file-size");
+    long found =
+        names.stream()
+            .filter(it -> it.endsWith(".blob"))
+            .mapToLong(it -> new File(files.folder().toFile(), it).length())
+            .sum();
+    // A flush or a compaction may have changed the files meanwhile.
+    if (found < expected && names.equals(files.liveFiles())) {
+      throw new StoreException(
+          "the store in %s is damaged: its files *.blob have %d of %d bytes; if the folder is a copy, copy all its files again; otherwise move it away, and the peer joins again as a newcomer"
+              .formatted(files.folder(), found, expected));
     }
   }
 

@@ -124,7 +124,7 @@ final class RocksFiles implements Engine, AutoCloseable {
         open(folder, new RocksOptions(settings, mark.isPresent()), keyspaces, opening);
     try {
       SyncedMark.check(folder, mark, files.sequence());
-      BlobFiles.checkPresent(files);
+      BlobFiles.checkSizes(files);
       return files;
     } catch (StoreException e) {
       files.close();

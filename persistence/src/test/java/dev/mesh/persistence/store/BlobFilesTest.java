@@ -20,6 +20,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests of the upkeep with blob files, and adds what is special about those files. */
 class BlobFilesTest extends UpkeepTest {
@@ -88,17 +90,24 @@ class BlobFilesTest extends UpkeepTest {
     assertEquals(ROW_BYTES, store.get(Keyspace.MACHINE, utf8("row1")).length);
   }
 
-  @Test
-  void aStoreThatLacksOneDoesNotOpen(@TempDir Path copy) throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStoreDoesNotOpenIfOneIsMissingOrShort(boolean isShort, @TempDir Path copy)
+      throws IOException {
     store.checkpoint(copy.resolve(Store.FILES));
     String name = files(".blob").findFirst().orElseThrow().getName();
-    Files.delete(copy.resolve(Store.FILES).resolve(name));
+    Path blob = copy.resolve(Store.FILES).resolve(name);
+    byte[] whole = Files.readAllBytes(blob);
+    Files.delete(blob); // a link to the store's own file
+    if (isShort) {
+      Files.write(blob, Arrays.copyOf(whole, whole.length - 1));
+    }
 
     for (Executable opening :
         List.<Executable>of(
             () -> Store.open(copy, settings()), () -> ReadOnlyStore.open(copy, settings()))) {
       String message = assertThrows(StoreException.class, opening).getMessage();
-      assertTrue(message.contains(name + " is missing"), message);
+      assertTrue(message.contains("its files *.blob have"), message);
     }
   }
 
