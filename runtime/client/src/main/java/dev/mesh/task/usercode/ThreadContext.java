@@ -59,7 +59,7 @@ public final class ThreadContext {
   public <T> void add(ThreadLocal<T> variable) {
     if (!variables.contains(variable)) {
       variables.add(variable);
-      hooks.add((work, warn) -> within(new Binding<>(variable, variable.get()), work, warn));
+      hooks.add((work, warn) -> carrying(variable, work, warn));
     }
   }
 
@@ -68,7 +68,23 @@ public final class ThreadContext {
     Binding<T> binding = new Binding<>(variable, value);
     bindings.add(binding);
     restoresOfThisThread().push(binding.set());
-    hooks.add((work, warn) -> within(new Binding<>(variable, variable.get()), work, warn));
+    hooks.add((work, warn) -> carrying(variable, work, warn));
+  }
+
+  /**
+   * Gives work the value that a variable has now. If an interceptor has bound that value, the work
+   * gets the latest such value, because the pass for the undos may have replaced a closed resource.
+   */
+  private <T> Callable<byte[]> carrying(
+      ThreadLocal<T> variable, Callable<byte[]> work, Consumer<String> warn) {
+    Binding<T> seen = new Binding<>(variable, variable.get());
+    return latestOf(variable).filter(seen::equals).isPresent()
+        ? () -> within(latestOf(variable).orElseThrow(), work, warn).call()
+        : within(seen, work, warn);
+  }
+
+  private Optional<Binding<?>> latestOf(ThreadLocal<?> variable) {
+    return bindings.stream().filter(it -> it.variable().equals(variable)).reduce((a, b) -> b);
   }
 
   /** Notes the context that the interceptors have given the handler's thread. */

@@ -146,6 +146,41 @@ class ScopesTest extends SagaFixture {
   }
 
   @Test
+  void anUndoGetsTheValueThatAnInterceptorCarriesNow() {
+    List<Object> open = new ArrayList<>();
+    ThreadLocal<Object> resource = new ThreadLocal<>();
+    kit.intercept(
+        new Interceptor() {
+          @Override
+          public void run(Run run, Next next) throws Exception {
+            Object mine = new Object();
+            open.add(mine);
+            try {
+              run.carry(resource, mine);
+              next.run();
+            } finally {
+              open.remove(mine);
+            }
+          }
+        });
+    start(
+        EXACT,
+        (it, steps) -> {
+          steps.step(
+              Step.of("charge", () -> {})
+                  .undo(
+                      was ->
+                          steps.step(
+                              "refund",
+                              () -> effects.add("open: " + open.contains(resource.get())))));
+          return steps.signal(GO);
+        });
+    cancel();
+
+    assertEffects("open: true");
+  }
+
+  @Test
   void anInterceptorSeesNoResultOfUndos() {
     List<String> ends = new ArrayList<>();
     interceptRuns(() -> "", ends);
