@@ -90,7 +90,7 @@ public final class Checkpoints {
       return;
     }
     String problem =
-        "step '%s' saves a checkpoint inside a transaction, so after a rollback its next try would skip work; save after the commit, or make the transaction read-only"
+        "step '%s' saves a checkpoint inside a transaction, so after a rollback its next try would skip work; save it outside the transaction and its callbacks, or make the transaction read-only"
             .formatted(step);
     Kind<?, ?> kind = rules.get().policy().orElseThrow().kind();
     if (kind.isJob() || kind.waitsForFix()) {
