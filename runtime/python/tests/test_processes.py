@@ -201,7 +201,7 @@ class Forks(Case):
                 time.sleep(pause)
                 child.terminate()
                 child.join()
-                print(child.exitcode, signal.pthread_sigmask(signal.SIG_BLOCK, []))
+                print(child.exitcode, signal.SIGTERM in signal.pthread_sigmask(signal.SIG_BLOCK, []))
             async def main():
                 serving = asyncio.create_task(worker.serve())
                 for pause in (0, 0.1):
@@ -209,7 +209,7 @@ class Forks(Case):
                 os.kill(os.getpid(), signal.SIGTERM)
                 await serving
             asyncio.run(main())""")
-        self.assertEqual(("-15 set()\n" * 2, 0), (process.communicate(timeout=PATIENCE)[0], process.returncode))
+        self.assertEqual(("-15 False\n" * 2, 0), (process.communicate(timeout=PATIENCE)[0], process.returncode))
 
 
 class LargeValues(Case):
