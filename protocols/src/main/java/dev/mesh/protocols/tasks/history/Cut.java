@@ -57,7 +57,7 @@ public record Cut(History history, int position, List<String> again, List<String
             .filter(it -> !it.isDetached())
             .ifPresent(it -> orphans.add(it.id()));
       } else if (!step.kind().has(Trait.OF_LAST_RUN)
-          && (i < cut || !isOutcomeFrom(history, cut, name))) {
+          && (i < cut || !(step.kind() == EntryKind.STANDS || isOutcomeFrom(history, cut, name)))) {
         kept.add(step);
       }
     }
@@ -77,7 +77,7 @@ public record Cut(History history, int position, List<String> again, List<String
   public Cut ofExactHistory() {
     List<String> calls =
         again.stream()
-            .filter(it -> !it.equals(EntryNames.EXACT) && !EntryKind.STANDS.matches(it))
+            .filter(it -> !it.equals(EntryNames.EXACT))
             .filter(it -> !EntryKind.UNDONE.matches(it) && !EntryKind.UNWIND.matches(it))
             .toList();
     return new Cut(history.without(EntryKind.BEGUN), position, calls, orphans);

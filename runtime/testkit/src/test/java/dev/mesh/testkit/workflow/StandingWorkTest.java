@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
@@ -35,6 +36,33 @@ class StandingWorkTest extends SagaFixture {
 
     assertEquals(TaskStatus.CANCELLED, cancel());
     assertEffects("pay", "gift", "ungift");
+  }
+
+  @Test
+  void aRerunFromAnEarlierCallRestoresADroppedUndo() {
+    TaskHandle<String> task =
+        start(
+            EXACT,
+            (it, steps) -> {
+              steps.step(booking(steps, "pay", 0));
+              steps.signal(GO);
+              steps.dropUndos();
+              return steps.step(booking(steps, "gift", 0)) + steps.signal(GO);
+            });
+    task.signal(GO, "ship");
+    kit.runUntilIdle();
+    kit.workflows()
+        .handle(
+            EXACT,
+            (it, steps) -> {
+              steps.step(booking(steps, "pay", 0));
+              steps.sleep(HOUR);
+              return "";
+            });
+    task.repair(TaskRepair.rerunFrom("signal:go"));
+
+    assertEquals(TaskStatus.CANCELLED, cancel());
+    assertEffects("pay", "gift", "unpay");
   }
 
   @Test
