@@ -56,6 +56,9 @@ class _EndingLedger(_Ledger):
                 self._cancel_children(task)
             elif is_new and _EntryKind.STOP.wraps(name, _EntryKind.CHILD):
                 self._cancel_child(self._child_of(task, kind.subject(name)))
+            elif is_new and _EntryKind.STANDS.wraps(name, _EntryKind.CHILD):
+                if (child := self._child_of(task, kind.subject(name))).is_spared:
+                    self._cancel_child(child)
             elif is_new and kind is _EntryKind.SEND:
                 self._send(task, name, value)
         if task.put_off_stop and task.has_exact_mark():
@@ -126,8 +129,8 @@ class _EndingLedger(_Ledger):
             why = f"task '{child.id}' has ended as cancelled for this parent, and runs for those that it has replaced"
             self._tell_parent(child, _EntryKind.ENDED.entry(child.entry), why.encode())
             child.parent, child.is_attached = None, False
-        elif child.attempt and not child.defective_since and child.parent and (
-                child.parent.announcement_of(child.entry).is_job):
+        elif child.attempt and child.parent and child.parent.announcement_of(child.entry).is_job and (
+                _EntryKind.STANDS.entry(child.entry) not in child.parent.history):
             child.is_spared = True
         elif not child.end:
             self.stop(child, "cancelled")

@@ -64,6 +64,4 @@ class _FixLedger(_EndingLedger):
         task.defective_since = task.defective_since or self.now
         pause = min(max(self.now - task.defective_since, self.FIRST_PAUSE_MILLIS), self.LONGEST_PAUSE_MILLIS)
         task.error, task.token, task.not_before, self.defective = error, 0, self.now + pause, task
-        if task.is_spared:
-            self._cancel_child(task)
         return True

@@ -40,6 +40,11 @@ export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value:
   if (name === NEXT_KEY_STATE.entry && task.key) ledger.states.set(task.key, value);
   if (task.history.has(name)) return value;
   if (UNWIND.has(name)) cancelChildren(ledger, task);
+  const spared = STANDS.has(name) && task.children.find((it) => it.isSpared && STANDS.of(it.entry) === name);
+  if (spared) {
+    task.store(name, value);
+    ledger.stopChild(spared);
+  }
   const child = (STOP.wraps(name, CHILD) || SEND.wraps(name, CHILD)) && task.children.findLast((it) => it.entry === CHILD.of(partOf(name, 2)));
   if (!child) return value;
   if (STOP.has(name)) ledger.stopChild(child);
@@ -49,8 +54,8 @@ export function applyEntry(ledger: Tasks, task: TaskRecord, name: string, value:
 }
 
 /** Returns whether a child goes on although its parent cancels it. A job cannot undo itself. */
-export function spares({ attempt, defectSince, entry, parent }: TaskRecord): boolean {
-  return attempt > 0 && defectSince === undefined && readAnnouncement(parent?.text(ANNOUNCED.of(entry)) ?? "").isJob === true;
+export function spares({ attempt, entry, parent }: TaskRecord): boolean {
+  return attempt > 0 && !parent?.history.has(STANDS.of(entry)) && readAnnouncement(parent?.text(ANNOUNCED.of(entry)) ?? "").isJob === true;
 }
 
 /** Returns whether a child with an undo works, although its history shows nothing of that. */

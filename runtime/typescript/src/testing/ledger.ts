@@ -296,11 +296,7 @@ export class Ledger {
     if (task.isStopPutOff && !task.hasExactMark) return this.endStopped(task, task.stopsAs);
     if (task.hasUnseenCancel && !task.history.has(UNWIND.entry) && !task.history.has(CANCELLED.entry)) return;
     if (task.isDefect(end) && end.wrongVersion) rollBack(task);
-    if (task.isDefect(end)) {
-      task.waitForFix(this.now);
-      if (task.isSpared) this.stopChild(task);
-      return;
-    }
+    if (task.isDefect(end)) return task.waitForFix(this.now);
     if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;

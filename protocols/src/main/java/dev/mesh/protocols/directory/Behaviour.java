@@ -286,8 +286,8 @@ public enum Behaviour {
 
   /** A store keeps large values in blob files. Before, each compaction copies them. */
   BLOB_FILES(LEVEL_5),
-  /** A child's seed follows from its parent's. Before, a restore can change a child's keys. */
-  SEEDS_OF_CHILDREN(LEVEL_5);
+  /** A child or a next task gets its seed from its origin. Before, a restore changes its keys. */
+  DERIVED_SEEDS(LEVEL_5);
 
   private final int level;
 

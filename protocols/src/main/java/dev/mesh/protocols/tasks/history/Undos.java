@@ -45,6 +45,14 @@ public final class Undos {
         .isPresent();
   }
 
+  /** Returns whether a call with an undo is a child that is a job. */
+  public static boolean isJob(History history, String call) {
+    return history
+        .find(EntryKind.ANNOUNCED.entry(call))
+        .filter(it -> Announcement.of(it.result()).isJob())
+        .isPresent();
+  }
+
   /** Returns the position from which the calls belong to an unfinished undo, or else the end. */
   public static int startOfCurrent(History history) {
     List<HistoryEntry> entries = history.entries();

@@ -23,8 +23,20 @@ public record Seed(IdHash bits) {
   }
 
   /** Returns the seed of a child. A call that is repeated after a restore gets the same one. */
-  public Seed ofChild(String parent, String call) {
-    return of(text() + " child " + parent + " " + call);
+  public Seed ofChild(String call) {
+    return of(text() + " child " + call);
+  }
+
+  /** Returns the seed of the child that a retry starts in place of this one. */
+  public Seed replaced() {
+    return of(text() + " replaced");
+  }
+
+  /**
+   * Returns the seed of the next task, which the mesh starts for a signal that this one has left.
+   */
+  public Seed ofNextTask(String sentEntry) {
+    return of(text() + " next " + sentEntry);
   }
 
   /** Returns the seed after a rerun. The id tells a task from its clean-up. */

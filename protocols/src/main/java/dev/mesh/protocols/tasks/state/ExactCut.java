@@ -82,11 +82,18 @@ record ExactCut(TaskRecord task, Cut cut) {
     return Cut.isWork(entry.name());
   }
 
-  /** Returns the calls that lose their undos. A child without an outcome is cancelled instead. */
+  /**
+   * Returns the calls that lose their undos. A child without an outcome is cancelled instead, and
+   * undoes itself unless it is a job.
+   */
   List<String> skips() {
     return Undos.pending(task.history()).stream()
         .filter(it -> !cut.history().has(EntryKind.ANNOUNCED.entry(it)))
-        .filter(it -> !EntryKind.of(it).isChild() || task.history().hasOutcome(it))
+        .filter(
+            it ->
+                !EntryKind.of(it).isChild()
+                    || task.history().hasOutcome(it)
+                    || Undos.isJob(task.history(), it))
         .toList();
   }
 

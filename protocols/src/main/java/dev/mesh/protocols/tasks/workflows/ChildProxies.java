@@ -197,7 +197,7 @@ public final class ChildProxies {
       mail.send(entry.ledger().homeOf(id), new Letter.Stop(id, proxy.id()));
     } else if (proxy.seat().stage() == Seat.Stage.OUTSIDE) {
       Optional<Seed> seed =
-          proxy.record().storedSeed().filter(any -> entry.ledgerHas(Behaviour.SEEDS_OF_CHILDREN));
+          proxy.record().storedSeed().filter(any -> entry.ledgerHas(Behaviour.DERIVED_SEEDS));
       mail.send(
           entry.ledger().homeOf(id),
           new Letter.Start(id, proxy.record().content().with(calledBy(proxy)), seed));
@@ -226,8 +226,8 @@ public final class ChildProxies {
     }
     // A new child must not have the keys of the one before, whose steps may be undone.
     Optional<Seed> seed =
-        Optional.of(proxy.record().seed().continued())
-            .filter(any -> entry.has(Behaviour.SEEDS_OF_CHILDREN));
+        Optional.of(proxy.record().seed().replaced())
+            .filter(any -> entry.has(Behaviour.DERIVED_SEEDS));
     TaskRow open =
         proxy
             .withSeed(seed)
@@ -330,8 +330,15 @@ public final class ChildProxies {
 
   /** Returns the end of a proxy's child. Without one, passes the cancel on to that child. */
   public Optional<End> stop(TaskRow proxy) {
-    if (proxy.seat().stage() == Seat.Stage.OUTSIDE) {
-      tasks.replace(proxy, asked(proxy.at(Seat.Stage.STOPPING)));
+    boolean isOutside = proxy.seat().stage() == Seat.Stage.OUTSIDE;
+    boolean isByParent = isOutside && proxy.isAbandoned();
+    boolean reachesJob = proxy.ties().undo() == TaskRow.Undo.OF_JOB && !isByParent;
+    TaskRow next = reachesJob ? proxy.with(TaskRow.Undo.OF_CHILD) : proxy;
+    if (reachesJob) {
+      passUndoOn(next);
+    }
+    if (isOutside || reachesJob) {
+      tasks.replace(proxy, isOutside ? asked(next.at(Seat.Stage.STOPPING)) : next);
     }
     return endOfChild(proxy.record())
         .map(it -> new End(it.status(), it.output(), 0, entry.wall(), it.isPermanent()));

@@ -2,7 +2,6 @@ package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.Announcement;
-import dev.mesh.protocols.tasks.history.Defects;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -31,7 +30,7 @@ import java.util.Optional;
  * </table>
  *
  * <p>A job cannot undo itself, whatever it has stored. So its parent's cancel {@link #spares} a job
- * that has begun, until that job ends or waits for a fix.
+ * that has begun, unless the parent drops its undo.
  */
 public final class EarlyStops {
   private final WorkflowRules rules;
@@ -44,14 +43,18 @@ public final class EarlyStops {
     this.tasks = tasks;
   }
 
-  /** Marks the child whose undo a parent announces with a command. */
+  /** Marks the child whose undo a parent announces or drops with a command. */
   void follow(TaskRow parent, History history, StepCommand.Store command) {
-    if (EntryKind.ANNOUNCED.kindOfSubject(command.name()).isChild()
+    EntryKind kind = command.kind();
+    boolean isOfUndo = kind == EntryKind.ANNOUNCED || kind == EntryKind.STANDS;
+    if (isOfUndo
+        && kind.kindOfSubject(command.name()).isChild()
         && entry.has(Behaviour.SETTLED_CHILDREN)) {
-      Children.startOf(history, EntryKind.ANNOUNCED.subjectOf(command.name()))
+      boolean isJob = kind == EntryKind.ANNOUNCED && Announcement.of(command.value()).isJob();
+      Children.startOf(history, kind.subjectOf(command.name()))
           .flatMap(it -> tasks.find(it.id()))
           .filter(it -> it.isChildOf(parent.id()))
-          .ifPresent(it -> mark(it, Announcement.of(command.value()).isJob()));
+          .ifPresent(it -> mark(it, isJob));
     }
   }
 
@@ -63,11 +66,15 @@ public final class EarlyStops {
     child.ifPresent(it -> mark(it, letter.isJob()));
   }
 
+  /** A job that is marked as an ordinary child gets the cancel that has spared it so far. */
   private void mark(TaskRow child, boolean isJob) {
-    if (child.ties().hasUndo()) {
+    if (isJob && child.ties().hasUndo()) {
       return;
     }
     TaskRow marked = child.with(isJob ? Undo.OF_JOB : Undo.OF_CHILD);
+    if (child.ties().undo() == Undo.OF_SPARED_JOB) {
+      marked = marked.with(marked.seat().unwanted());
+    }
     tasks.replaceKept(child, marked);
     if (child.isProxy()) {
       rules.proxies.passUndoOn(marked);
@@ -76,15 +83,8 @@ public final class EarlyStops {
 
   /** Returns whether a child goes on although its parent cancels it. */
   static boolean spares(TaskRow child) {
-    TaskRecord job = child.record();
     return (child.ties().undo() == Undo.OF_JOB || child.ties().undo() == Undo.OF_SPARED_JOB)
-        && job.award().isPresent()
-        && Defects.since(job.history()).isEmpty();
-  }
-
-  /** Returns a task that begins to wait for a fix, with the cancel that has spared it so far. */
-  static TaskRow noLongerSpared(TaskRow task) {
-    return task.ties().undo() == Undo.OF_SPARED_JOB ? task.with(task.seat().unwanted()) : task;
+        && child.record().award().isPresent();
   }
 
   /** Returns a task whose stop waits for its run; empty if the task ends at once. */

@@ -82,9 +82,7 @@ public final class FixWaits {
     TaskRow next = task.fit().with(before.waiting(TaskRecord.Award.State.FAILED, tries));
     History kept =
         change.cause() == Cause.WRONG_VERSION ? Rollback.of(before.history()) : before.history();
-    return isStopped
-        ? sound(next)
-        : EarlyStops.noLongerSpared(next.with(Defects.noted(kept, now.wall())));
+    return isStopped ? sound(next) : next.with(Defects.noted(kept, now.wall()));
   }
 
   public static TaskRow onTry(TaskRow task, Stamp now) {

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.history.Unread;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Seed;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
@@ -86,7 +87,8 @@ public final class NextTasks {
         known,
         content,
         before,
-        entry.has(Behaviour.NEXT_TASKS) ? StartingSignals.asFirst(pair) : pair);
+        entry.has(Behaviour.NEXT_TASKS) ? StartingSignals.asFirst(pair) : pair,
+        Optional.empty());
   }
 
   /**
@@ -97,7 +99,8 @@ public final class NextTasks {
       Optional<TaskRecord> earlier,
       TaskContent content,
       History last,
-      List<HistoryEntry> signals) {
+      List<HistoryEntry> signals,
+      Optional<Seed> seed) {
     String kind = earlier.map(TaskRecord::content).orElse(content).readKind();
     History before =
         rules.compat.has(kind, Behaviour.NEXT_TASKS)
@@ -117,7 +120,7 @@ public final class NextTasks {
     if (signals.size() > 2 || !backlog.isEmpty()) { // a single signal is never passed on
       history = StartingSignals.withNextTask(history, content, entry.wall());
     }
-    TaskRow task = tasks.newTask(id, content);
+    TaskRow task = tasks.newTask(id, content).withSeed(seed);
     task = task.with(rules.windows.fitted(task, ended, history));
     tasks.accept(task);
     attachments.moveStreams(task);
@@ -174,7 +177,10 @@ public final class NextTasks {
         && rules.exactKinds.covers(content.readKind(), ended.history())) {
       content = content.with(content.readSpec().with(Requests.headersIn(left.get(0))));
     }
-    accept(id, Optional.of(ended), content, rest, StartingSignals.asFirst(left));
+    Optional<Seed> seed =
+        Optional.of(ended.seed().ofNextTask(left.get(0).name()))
+            .filter(any -> entry.has(Behaviour.DERIVED_SEEDS));
+    accept(id, Optional.of(ended), content, rest, StartingSignals.asFirst(left), seed);
     entry.charge(bounds.pageWeight());
   }
 

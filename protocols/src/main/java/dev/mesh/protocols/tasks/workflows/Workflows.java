@@ -198,8 +198,8 @@ public final class Workflows {
     }
     boolean inherits = FixWaits.isInheritedBy(command, history);
     Optional<Seed> seed =
-        Optional.of(parent.record().seed().ofChild(parent.id(), command.name()))
-            .filter(any -> entry.has(Behaviour.SEEDS_OF_CHILDREN));
+        Optional.of(parent.record().seed().ofChild(command.name()))
+            .filter(any -> entry.has(Behaviour.DERIVED_SEEDS));
     TaskRow task =
         hasProxy
             ? rules.proxies.start(

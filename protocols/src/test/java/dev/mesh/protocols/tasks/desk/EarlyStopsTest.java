@@ -104,17 +104,42 @@ class EarlyStopsTest {
   }
 
   @Test
-  void aJobGetsTheCancelOnceItWaitsForAFix() {
+  void aJobGoesOnWhileItWaitsForAFix() {
     child.retries(0);
     AwardedTask run = cancelled(UNDO_OF_JOB);
     program.report(
-        run, Outcome.STEP, EXACT, new StepCommand.Store("note:fix", Bytes.utf8("parent")));
-    assertEquals(Phase.RUNNING, phaseOf(run));
+        run, Outcome.FAILURE, EXACT, new StepCommand.Store("note:fix", Bytes.utf8("parent")));
+    assertEquals(Phase.QUEUED, phaseOf(run));
     assertFalse(desk.view(run.id()).record().isStopping());
+  }
 
-    program.report(run, Outcome.FAILURE);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aJobGetsTheCancelThatNamesItsCall(boolean isSpared) {
+    AwardedTask run = isSpared ? cancelled(UNDO_OF_JOB) : start(UNDO_OF_JOB);
+    program.report(run, Outcome.STEP, EXACT);
+    desk.pass(100);
+    desk.call(new Call.Cancel(desk.nextCall(), "t:a"));
     desk.pass(100);
     assertTrue(desk.view(run.id()).record().isStopping());
+  }
+
+  @Test
+  void aJobGetsTheCancelOnceItsUndoIsDropped() {
+    AwardedTask run = cancelled(UNDO_OF_JOB);
+    program.report(run, Outcome.STEP, EXACT);
+    desk.pass(100);
+    program.await(program.claim("t"), "child:a", store("stands:child:a"));
+    desk.pass(100);
+    assertTrue(desk.view(run.id()).record().isStopping());
+  }
+
+  @Test
+  void aRerunListsAnOpenJobAsNotUndone() {
+    start(UNDO_OF_JOB);
+    Repair rerun = new Repair(Repair.Action.RERUN, "", "", "ada", 0);
+    Answer answer = program.call(new OperatorCall.PlanRepair(desk.nextCall(), "t", rerun));
+    assertEquals(List.of("child:a"), ((Answer.Planned) answer).plan().skips());
   }
 
   @Test
@@ -130,7 +155,7 @@ class EarlyStopsTest {
   void theSeedOfAChildDependsOnlyOnItsParentAndItsCall() {
     AwardedTask run = start(UNDO);
     Seed parent = desk.view("t").record().seed();
-    assertEquals(Optional.of(parent.ofChild("t", "child:a")), run.seed());
+    assertEquals(Optional.of(parent.ofChild("child:a")), run.seed());
   }
 
   @Test

@@ -57,6 +57,14 @@ class ExactKindsTest {
   }
 
   @Test
+  void eachOriginGivesAnotherSeed() {
+    Seed seed = Seed.ofSubmission("t", 1_000, 7);
+    List<Seed> all =
+        List.of(seed, seed.continued(), seed.replaced(), seed.ofChild("a"), seed.ofNextTask("a"));
+    assertEquals(all, all.stream().distinct().toList());
+  }
+
+  @Test
   void level3NeitherSendsNorStoresASeed() {
     desk.level = Build.LEVEL_3;
     program.continueAsNew(program.start("t"), List.of());

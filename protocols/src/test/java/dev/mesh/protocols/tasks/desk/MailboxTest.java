@@ -21,6 +21,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Posted.Fate;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.spec.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -82,6 +83,14 @@ class MailboxTest {
     TaskRecord next = task.view("t");
     assertEquals(MailDesk.user("bob"), next.content().readHeaders());
     assertEquals(Headers.NONE, Requests.headersIn(next.history().find("sent:a:ada").orElseThrow()));
+  }
+
+  @Test
+  void theSeedOfTheNextTaskFollowsFromTheTaskBeforeAndTheSignal() {
+    Stream.of("ada", "bob").forEach(it -> task.post("a", it, "1", true));
+    Seed first = task.view("t").seed();
+    task.report(task.run(), Outcome.SUCCESS, EXACT, ASIDE);
+    assertEquals(first.ofNextTask("sent:a:bob"), task.view("t").seed());
   }
 
   @Test
