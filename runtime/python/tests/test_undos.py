@@ -106,23 +106,22 @@ class PeerCase(Case):
 
 
 class InKit(Case):
-    def test_work_that_is_cancelled_by_others_or_exits_has_failed(self) -> None:
-        async def send(error: BaseException) -> None:
+    def test_the_end_of_a_process_or_a_loop_is_no_failure_of_a_step(self) -> None:
+        async def send() -> None:
             self.effects.append("send")
-            raise error
+            if self.effects.count("send") == 1:
+                raise error
 
         async def order(task: Any) -> None:
             await got(self.book(task, "a"))
-            await got(task.step("send", send, error, **options))
+            await got(task.step("send", send, retries=0, final_failure=True))
 
         for error in (asyncio.CancelledError(), SystemExit(2)):
-            for options, status, effects in (({"final_failure": True}, "failed", "+a send -a"),
-                                             ({"retries": 1}, "failed", "+a send send -a"),
-                                             ({"at_most_once": True}, "stuck", "+a send")):
-                with self.subTest(error=error, options=options):
-                    self.setUp()
-                    self.start(order)
-                    self.check(status, effects)
+            with self.subTest(error=error):
+                self.setUp()
+                self.start(order, retries=1)
+                self.assertRegex(self.task.get()["error"], f"{type(error).__name__}.*step 'send'.*raise an Exception")
+                self.check("completed", "+a send send")
 
     def test_an_undo_has_the_variables_of_its_call(self) -> None:
         async def order(task: Any) -> None:

@@ -444,8 +444,6 @@ class _Steps:
         step.is_interrupted, step.has_grace, step.async_work = False, False, None
         if isinstance(outcome, _GivenUp) and step.is_at_most_once and self.run.mode.is_exact:
             outcome = Cancelled(f"step '{step.name}' was stopped before it began")
-        elif self.run.mode.is_exact and not (is_abandoned or self.run.is_over()):
-            outcome = step.outcome_for(outcome)
         history, used = self.history, step.retried - step.forgiven
         is_cancelled = step.is_cancelled and not step.is_at_most_once
         self.try_note.note_end(step, outcome, is_cancelled or is_interrupted)
@@ -455,8 +453,9 @@ class _Steps:
             self._fail(step, step.stopped())
         elif is_interrupted or isinstance(outcome, asyncio.CancelledError if is_abandoned else _GivenUp):
             self._restore(step)
-        elif not isinstance(outcome, Exception):
-            raise self.run.leave({"error": _describe(outcome)})
+        elif not isinstance(outcome, Exception):  # a process that shuts down raises the same, so no undo may follow
+            raise self.run.leave({"error": f"{_describe(outcome)} (this has ended the run in step '{step.name}'; stop"
+                                           " the worker before its loop, or let the work raise an Exception)"})
         elif used < step.retries and not (isinstance(outcome, (PermanentFailure, WrongVersion))
                                           or step.never_retries(outcome)):
             pause = min(step.backoff[0] * 2 ** min(used, 31), step.backoff[1])

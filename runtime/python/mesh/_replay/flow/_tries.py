@@ -158,15 +158,6 @@ class _Step(_Effect[Any], _StepHandle[Any]):
     def stopped(self) -> StepStopped:
         return StepStopped(f"the handler has cancelled step '{self.name}'")
 
-    def outcome_for(self, end: bytes | BaseException) -> bytes | BaseException:
-        """Turns an exit, or a cancel that is not the library's, into a failure that a handler can catch."""
-        if not isinstance(end, (asyncio.CancelledError, SystemExit)) or isinstance(end, _GivenUp):
-            return end
-        why = f"the work of step '{self.name}' has raised {end!r:.200}"
-        error = OutcomeUnknown(f"{why}; check whether it has had its effect") if self.is_at_most_once else (
-            RuntimeError(why))
-        return error.with_traceback(end.__traceback__)
-
     def never_retries(self, error: object) -> bool:
         return isinstance(error, (StepStopped, *self.do_not_retry)) and not isinstance(error, (Cancelled, WrongVersion))
 
