@@ -64,23 +64,24 @@ class Team:
 
 
 class Answer(BaseModel):
-    cents: int = Field(validation_alias="amountCents")
-    paid_at: datetime = Field(validation_alias=AliasPath("events", 1, "at"), serialization_alias="paidAt")
-    currency: str = Field("USD", validation_alias=AliasChoices("unit", "code"))
+    cents: int = Field(validation_alias=AliasPath("amounts", 0))
 
 
-class Receipt(BaseModel):
-    cents: int = Field(serialization_alias="amountCents")
-    answers: list[Answer] = Field(alias="Answers")
+class Payout(BaseModel):
+    cents: int = Field(0, serialization_alias="amountCents")
+
+
+class Month(BaseModel):
+    payouts: list[Payout]
 
 
 @pydantic.dataclasses.dataclass
 class Fee:
-    cents: int = Field(alias="amountCents")
+    cents: int = Field(0, alias="amountCents")
 
 
-class Month(BaseModel):
-    receipts: dict[str, Receipt]
+class Mended(BaseModel):
+    cents: int = Field(0, serialization_alias="amountCents", validation_alias=AliasChoices("cents", "amountCents"))
 
 
 @dataclasses.dataclass
@@ -142,15 +143,22 @@ class DeclaredTypes(Kit):
             self.start(handler, None, Any, Any, exact=True).result()
             self.assertEqual([value, value], seen[:2])
 
-    def test_a_model_may_be_dumped_by_other_aliases_than_it_reads(self) -> None:
-        answer = Answer.model_validate({"amountCents": 5, "events": [{}, {"at": NOON}], "code": "EUR"})
-        month = Month(receipts={"a": (receipt := Receipt(cents=5, Answers=[answer]))})
-        for hint, value in ((Answer, answer), (Optional[Receipt], receipt), (list[Month], [month]),
-                            (Fee, Fee(amountCents=5))):
-            self.check_step(hint, value)
-        task = self.start(lambda task: receipt, None, Any, Receipt, exact=True)
-        self.assertEqual(receipt, task.result())
-        self.assertEqual(receipt.model_dump(mode="json", by_alias=True), self.client.task(task.id).result())
+    def test_a_field_that_is_not_read_as_it_is_written_is_refused_by_name(self) -> None:
+        for hint, value, field, key in ((Answer, Answer.model_validate({"amounts": [5]}), "Answer.cents", "cents"),
+                                        (Optional[Payout], Payout(cents=5), "Payout.cents", "amountCents"),
+                                        (Month, Month(payouts=[Payout(cents=5)]), "Payout.cents", "amountCents"),
+                                        (Fee, Fee(amountCents=5), "Fee.cents", "cents")):
+            def handler(task: mesh.Task, *, hint: Any = hint, value: Any = value) -> None:
+                task.child("pay", mesh.Kind("pay", hint, exact=True), value)
+
+            with self.subTest(hint=hint):
+                remedy = f"{field} is written as '{key}'.*AliasChoices"
+                self.assertRaisesRegex(ValueError, remedy, self.client.submit, mesh.Kind("k", hint, exact=True), value)
+                task = self.start(handler, None, Any, Any, exact=True)
+                self.assertRaisesRegex(mesh.NotCompleted, remedy, task.result)
+        task = self.start(lambda task: task.step("load", lambda: value, returns=Fee), None, Any, Any, exact=True)
+        self.assertRaisesRegex(mesh.NotCompleted, remedy, task.result)
+        self.check_step(Mended, Mended(cents=5))
 
     def test_an_annotation_need_not_name_the_class_of_its_value(self) -> None:
         for hint, value in ((Self, Folder([])), (Optional[Self], ADA), (Folder, Folder([Folder([])])),

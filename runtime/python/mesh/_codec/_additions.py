@@ -88,7 +88,7 @@ def _has_foreign_additions(data: bytes) -> bool:
 def _changes_value(tag: Json) -> bool:
     """Returns whether a tag gives a reader another value, beyond the record of which fields were set."""
     fields = tag.get("fields", {}).values()
-    return (not tag.keys().isdisjoint(("is", "zone", "factory", "built", "ready", "dumped"))
+    return (not tag.keys().isdisjoint(("is", "zone", "factory", "built", "ready"))
             or any(map(_changes_value, (*tag.get("in", ()), *tag.get("keys", ()))))
             or any("json" in it or not it["tags"] or _changes_value(it["tags"]) for it in fields))
 

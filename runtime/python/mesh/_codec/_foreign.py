@@ -1,4 +1,4 @@
-"""Turns the forms of Java and TypeScript into those of this library, and a model's dump into its input."""
+"""Turns the forms that only Java or TypeScript write into those of this library."""
 
 from __future__ import annotations
 
@@ -52,24 +52,3 @@ def _mend_for_model(value: Any, error: Any) -> Any:
                 holder, key = part, step
         holder[key] = _own_form(holder[key], _KINDS_IN_ERRORS.get(issue["type"].split("_")[0]))
     return root[0]
-
-
-def _as_input(dump: dict[str, Any], paths: dict[str, list[Any]]) -> Any:
-    """Moves some fields of a model's dump, each to its path."""
-    given = {key: it for key, it in dump.items() if key not in paths}
-    for key, path in paths.items():
-        given = _with_part(given, path, dump[key]) if key in dump else given
-    return given
-
-
-def _with_part(whole: Any, path: list[Any], part: Any) -> Any:
-    """Returns a copy of a dict or a list with a part at a path. Makes the dicts and lists on the way."""
-    if not path:
-        return part
-    key, *rest = path
-    if isinstance(key, str):
-        return {**(whole or {}), key: _with_part((whole or {}).get(key), rest, part)}
-    items = list(whole or ())
-    items += [None] * (max(key + 1, -key) - len(items))
-    items[key] = _with_part(items[key], rest, part)
-    return items

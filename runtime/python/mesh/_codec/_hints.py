@@ -146,17 +146,17 @@ def _keys_of_field(model: Any, name: str) -> list[str]:
     return [it for it in aliases if isinstance(it, str)]
 
 
-def _input_paths(model: Any) -> dict[str, list[Any]]:
-    """Returns the keys in a model's dump that the model does not read, each with the path that it reads instead."""
-    paths, is_model = {}, _is_model(model)  # a dataclass of Pydantic is written by the names of its fields
-    reads_aliases = not is_model or model.model_config.get("validate_by_alias", True)
-    for name, field in (model.model_fields if is_model else getattr(model, "__pydantic_fields__", {})).items():
-        alias = (reads_aliases and field.validation_alias) or name
+def _unread_keys(record: Any) -> dict[str, str]:
+    """Returns the fields of a Pydantic class that it does not read from the key that they are written to."""
+    unread, is_model = {}, _is_model(record)  # a dataclass of Pydantic is written by the names of its fields
+    config = record.model_config if is_model else getattr(record, "__pydantic_config__", {})
+    for name, field in (record.model_fields if is_model else getattr(record, "__pydantic_fields__", {})).items():
+        alias = (config.get("validate_by_alias", True) and field.validation_alias) or name
         key = (is_model and field.serialization_alias) or name
-        read = [getattr(it, "path", [it]) for it in getattr(alias, "choices", [alias])]
-        if [key] not in read:
-            paths[key] = read[0]
-    return paths
+        reads_name = config.get("populate_by_name") or config.get("validate_by_name")
+        if key not in getattr(alias, "choices", [alias]) and not (key == name and reads_name):
+            unread[name] = key
+    return unread
 
 
 def _is_record(kind: Any) -> bool:

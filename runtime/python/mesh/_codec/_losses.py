@@ -22,6 +22,7 @@ from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order
 _DECLARE = "declare a type that describes it, or convert it yourself"
 _KEEP_IN_FIELD = "keep it in an ordinary field, which its class reads as it writes it"
 _LOSES_UNSET = "forgets which of its fields were set"
+_OTHER_VALUE = "arrives with another value"
 _DROPPED = "is dropped"
 _BECOMES_TEXT = "becomes a plain str"  # of a key; it only asks for additions, and is no reason to refuse or to warn
 _KEY_OF = "a key of "
@@ -85,7 +86,7 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
     elif conversion := _conversion_of(kind):
         is_unequal = _has_equality(kind) and (value == copy) is False  # an array gives an array
         if is_unequal or any(_differences(conversion.write(value), conversion.write(copy))):
-            yield _Loss(path, "arrives with another value", "let its registered functions write and read all of it")
+            yield _Loss(path, _OTHER_VALUE, "let its registered functions write and read all of it")
     elif only_declared and _is_model(kind):
         skipped = _fields_left_to_dump(kind)
         for name, it in {**_fields_in(value), **(value.model_extra or {})}.items():
@@ -101,7 +102,7 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
     elif isinstance(value, (datetime, time_of_day)) and _zone_of(value) != _zone_of(copy):
         yield _Loss(path, "loses its time zone", "use a ZoneInfo or a fixed offset")
     elif not _is_equal(value, copy):
-        yield _Loss(path, "arrives with another value", _KEEP_IN_FIELD)
+        yield _Loss(path, _OTHER_VALUE, _KEEP_IN_FIELD)
 
 
 def _set_fields(model: Any) -> set[str]:

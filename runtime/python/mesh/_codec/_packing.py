@@ -12,10 +12,10 @@ from typing import Any, Callable, Container, Iterable, NamedTuple
 from .._core._values import _MAX_LARGE_BYTES, _decode
 from ._additions import _STANDARD, _split_additions, _with_additions
 from ._conversions import _conversion_of
-from ._hints import _is_model, _is_record, _options_of
+from ._hints import _classes_in, _is_model, _is_record, _options_of, _unread_keys
 from ._json_forms import _class_of, _fields_in, _write, _write_json
 from ._kinds import Kind
-from ._losses import _BECOMES_TEXT, _LOSES_UNSET, _differences, _log_once, _Loss, _masked, _path_to
+from ._losses import _BECOMES_TEXT, _LOSES_UNSET, _OTHER_VALUE, _differences, _log_once, _Loss, _masked, _path_to
 from ._projection import _projected
 from ._simple import _is_simple
 from ._tagger import _Tagger, _Undeclared
@@ -41,7 +41,7 @@ class _Place(NamedTuple):
     only_warns: bool = False  # whether even a strict kind accepts a value whose JSON lacks something
     is_known_to_0_4: bool = True  # whether MESH_COMPAT=0.4 applies
     only_declared: bool = False  # whether nothing beyond the declared type is stored
-    may_skip_validation: bool = False  # of a model that _builds_itself, or has _input_paths
+    may_skip_validation: bool = False  # of a model that _builds_itself
 
 
 class _Packed(NamedTuple):
@@ -67,6 +67,9 @@ def _pack(value: Any, place: _Place) -> _Packed:
     packed = _pack_for(value, place)
     if packed.losses and place.may_skip_validation and not (built := _pack_for(value, place, True)).losses:
         packed = built
+    if packed.losses and (remedy := _remedy_for_aliases(type(value) if place.hint is Any else place.hint)):
+        packed = packed._replace(losses=[it._replace(remedy=f"{remedy}, or {it.remedy}")
+                                         if it.change in (_UNREADABLE, _OTHER_VALUE) else it for it in packed.losses])
     if place.only_declared:
         return _Packed(packed.data, [*packed.losses, *(it._replace(change=_UNDECLARED) for it in packed.hidden)])
     if not packed.losses or place.undeclared is _Undeclared.ALL:
@@ -74,6 +77,16 @@ def _pack(value: Any, place: _Place) -> _Packed:
     if_strict = {(it.path, it.change) for it in _pack_for(value, place._replace(undeclared=_Undeclared.ALL)).losses}
     return _Packed(packed.data, [it if (it.path, it.change) in if_strict or it.is_fatal
                                  else it._replace(remedy=_DECLARE_OR_STRICT) for it in packed.losses], packed.hidden)
+
+
+def _remedy_for_aliases(hint: Any) -> str:
+    """Names a field in a type that Pydantic cannot read back; empty if there is none."""
+    with contextlib.suppress(TypeError):  # the type cannot be hashed
+        for record in sorted(_classes_in(hint), key=str):
+            for name, key in _unread_keys(record).items():
+                return (f"{record.__name__}.{name} is written as '{key}', but not read from there, so add that key to"
+                        " its validation_alias with AliasChoices")
+    return ""
 
 
 def _pack_for(value: Any, place: _Place, skips_validation: bool = False) -> _Packed:

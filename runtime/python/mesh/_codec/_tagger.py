@@ -20,7 +20,6 @@ from ._hints import (
     _fields_left_to_dump,
     _hints_of_fields,
     _hints_of_items,
-    _input_paths,
     _is_model,
     _is_record,
     _is_typed_dict,
@@ -135,8 +134,7 @@ class _Tagger:
             if _is_record(base) or _is_typed_dict(base):
                 fields = {} if _is_model(base) else _hints_of_fields(hint)
                 kept = [it for it in value if it not in fields] if dataclasses.is_dataclass(base) else []
-                return {"in": [self.tags(it, fields.get(key, Any)) for key, it in value.items()], "kept": kept,
-                        "dumped": self._skips_validation and not _is_model(base) and bool(_input_paths(base))}
+                return {"in": [self.tags(it, fields.get(key, Any)) for key, it in value.items()], "kept": kept}
             keys, values = (*args, Any, Any)[:2]
             factory = getattr(value, "default_factory", None)
             return {"in": [self.tags(it, values) for it in value.values()],
@@ -167,11 +165,9 @@ class _Tagger:
         kind: Any = type(model)
         if _builds_itself(kind):
             return {"built": kind.__name__}
-        return {"dumped": bool(_input_paths(kind)),
-                "ready": {field.serialization_alias or name: [name, self.tags(getattr(model, name), field.annotation)]
+        return {"ready": {field.serialization_alias or name: [name, self.tags(getattr(model, name), field.annotation)]
                           for name, field in kind.model_fields.items() if name not in _fields_left_to_dump(kind)
-                          and any(_builds_itself(it) or _input_paths(it)
-                                  for it in filter(_is_model, _classes_in(field.annotation)))}}
+                          and any(map(_builds_itself, filter(_is_model, _classes_in(field.annotation))))}}
 
     def _note_hidden(self, model: Any, name: str) -> None:
         path, stored = f"{type(model).__name__}.{name}", _plain(getattr(model, name))

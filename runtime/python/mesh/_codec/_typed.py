@@ -23,7 +23,7 @@ from .._core._values import Json, _decode, _iso_span
 from ._additions import _STANDARD, _class_in_tags, _is_superclass_in, _split_additions, _tags_of_parts
 from ._conversions import _conversion_of
 from ._defaults import _generated_fields, _generated_in_model
-from ._foreign import _JAVA_ZONE, _as_input, _local_time, _mend_for_model, _own_form
+from ._foreign import _JAVA_ZONE, _local_time, _mend_for_model, _own_form
 from ._hints import (
     _UNIONS,
     _bare,
@@ -31,7 +31,6 @@ from ._hints import (
     _builds_itself,
     _hints_of_fields,
     _hints_of_items,
-    _input_paths,
     _is_model,
     _is_typed_dict,
     _narrowed,
@@ -197,7 +196,7 @@ class _Converter:
             return data if data or hint is bytes else None
         data, tag = _split_additions(data)
         if hint is Any or hint is object:
-            if tag.keys() - {"kept", "unset", "lineage", "built", "ready", "dumped"}:
+            if tag.keys() - {"kept", "unset", "lineage", "built", "ready"}:
                 self.losses.append(_Loss("value", "was sent with classes, and is read as plain JSON", "name its type"))
             return _decode(data)
         try:
@@ -329,8 +328,6 @@ class _Converter:
                   if is_open or name in hints}
         if is_open:
             return fields
-        if tag.get("dumped"):
-            return self._call_user(record, **_as_input(fields, _input_paths(record)))
         if (len(fields) == len(hints) and _fields_of_simple_class(record)) or not dataclasses.is_dataclass(record):
             return record(**fields)
         return self._dataclass(record, fields, hints, path)
@@ -368,12 +365,9 @@ class _Converter:
             return model.model_construct(**json.loads(text))
         ready = {key: self.convert(value[key], model.model_fields[name].annotation, f"{path}.{name}", tags)
                  for key, (name, tags) in tag.get("ready", {}).items() if name in model.model_fields}
-        given = {**json.loads(text), **ready} if ready else value
-        if tag.get("dumped"):
-            given = _as_input(given, _input_paths(model))
         if ready:
-            return self._call_user(model.model_validate, given)
-        return self._call_user(model.model_validate_json, text if given is value else _json_text(given))
+            return self._call_user(model.model_validate, {**json.loads(text), **ready})
+        return self._call_user(model.model_validate_json, text)
 
     def _settle_defaults(self, model: Any, value: Any, path: str, build: Callable[[], Any]) -> None:
         """Restores or notes what a model has generated. A hidden value counts only if a second reading has another."""
