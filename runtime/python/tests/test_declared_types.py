@@ -7,7 +7,8 @@ import dataclasses
 import importlib.util
 import unittest
 from datetime import datetime, timezone
-from typing import Any, Optional, Union
+from decimal import Decimal
+from typing import Any, Generic, Optional, TypeVar, Union
 
 import internals
 import mesh
@@ -29,6 +30,8 @@ from pydantic import (
     field_serializer,
 )
 from typing_extensions import LiteralString, Self, TypeGuard
+
+T = TypeVar("T")
 
 
 class User(BaseModel):
@@ -87,6 +90,13 @@ class Mended(BaseModel):
 @dataclasses.dataclass
 class Folder:
     inner: list[Self]
+
+
+@dataclasses.dataclass
+class Part(Generic[T]):
+    value: T
+    parts: list[Self]
+    next: Optional[Self]
 
 
 ADA = Account(name="Ada")
@@ -165,6 +175,17 @@ class DeclaredTypes(Kit):
                             (LiteralString, "a"), (TypeGuard[str], True), (JsonValue, {"a": [1, {"b": None}, 1.5]}),
                             (AwareDatetime, NOON), (list[AwareDatetime], [NOON])):
             self.check_step(hint, value)
+
+    def test_self_in_a_field_is_its_class(self) -> None:
+        leaf = {"value": "2", "parts": [], "next": None}
+        for hint, plain, meant in ((Folder, {"inner": [{"inner": []}]}, Folder([Folder([])])),
+                                   (Part[Decimal], {"value": "1", "parts": [leaf], "next": leaf},
+                                    Part(Decimal(1), [part := Part(Decimal(2), [], None)], part))):
+            with self.subTest(hint=hint):
+                kind = mesh.Kind(type(meant).__name__, hint, hint, exact=True)
+                self.kit.worker.handle(kind)(lambda _, it: it)
+                self.assertEqual(meant, self.client.task(self.client.start(kind.name, plain).id, kind).result())
+                self.assertEqual(meant, self.client.run(kind, meant))
 
     def test_a_masked_secret_is_refused(self) -> None:
         kind = mesh.Kind("k", Login, exact=True)

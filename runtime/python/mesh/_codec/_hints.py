@@ -106,7 +106,21 @@ def _field_hints(record: Any) -> dict[str, Any]:
         hints.update({name: (it, names) for name, it in (own or {}).items()})
     fields = ([it.name for it in dataclasses.fields(record)] if dataclasses.is_dataclass(record)
               else getattr(record, "_fields", hints))
-    return {name: _resolved(*hints[name]) if name in hints else Any for name in fields}
+    return {name: _with_self(_resolved(*hints[name]), record) if name in hints else Any for name in fields}
+
+
+def _with_self(hint: Any, record: Any) -> Any:
+    """Returns the type of a field with its record in place of Self."""
+    if _special_name(hint) == "Self" and not isinstance(hint, TypeVar):
+        return record[record.__parameters__] if getattr(record, "__parameters__", ()) else record
+    base, args = _base_and_arguments(hint)
+    own = tuple(_with_self(it, record) for it in args)
+    return hint if own == args else (Union if base in _UNIONS else base)[own]
+
+
+def _special_name(form: Any) -> str:
+    """Returns the name of a form of typing or typing_extensions; empty for any other type."""
+    return getattr(form, "__name__", "") if type(form).__module__.startswith("typing") else ""
 
 
 def _is_model(hint: Any) -> bool:
@@ -182,8 +196,8 @@ def _bare(hint: Any) -> Any:
     form = typing.get_origin(hint) or hint
     if form is typing.Annotated or form is typing.Final:
         return _bare((*typing.get_args(hint), Any)[0])
-    if type(form).__module__.startswith("typing") and getattr(form, "__name__", "") in _SPECIAL_FORMS:
-        return _SPECIAL_FORMS[form.__name__]
+    if special := _SPECIAL_FORMS.get(_special_name(form)):
+        return special
     meant = getattr(hint, "__supertype__", None) or (hasattr(form, "__value__") and _value_of_alias(form))
     return _bare(meant) if meant else hint
 
