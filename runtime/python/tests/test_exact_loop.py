@@ -97,6 +97,47 @@ class Timers(Case):
         began = self.kit.now()
         self.assertEqual((123, 123), (self.result(handler), (self.kit.now() - began).total_seconds()))
 
+    def paced(self, ending: str) -> Any:
+        """Returns a handler whose undo waits until a time by the loop's clock."""
+        async def handler(task: mesh.AsyncTask) -> None:
+            async def undo(was: Any) -> None:
+                await asyncio.sleep(free_at - loop.time())
+                await task.step("refund", self.effects.append, "refund")
+                await task.signal("done")
+
+            loop = asyncio.get_running_loop()
+            await task.sleep(3600)
+            await task.step("charge", int, undo=undo)
+            free_at = loop.time() + (1 if ending == "failure" else -1)
+            if ending == "cancel":
+                await task.signal("never")
+            raise mesh.PermanentFailure("sold out")
+        return handler
+
+    def test_the_clock_goes_on_in_the_last_undos(self) -> None:
+        for ending, status in (("failure", "failed"), ("cancel", "cancelled")):
+            self.setUp()
+            task = self.start(self.paced(ending))
+            self.kit.run_for(3600)
+            if ending == "cancel":
+                task.cancel()
+            self.kit.run_for(2)
+            self.assertEqual(["refund"], self.effects)
+            task.signal("done")
+            self.kit.run_for(0)
+            self.assertEqual(status, task.get()["status"])
+
+    def test_undos_that_have_begun_at_the_time_0_keep_that_clock(self) -> None:
+        task, execute = self.start(self.paced("cancel")), self.kit._scheduler._execute
+        with mock.patch.object(self.kit._scheduler, "_execute", lambda it: execute({**it, "level": 4})):
+            self.kit.run_for(3600)
+            task.cancel()
+            self.kit.run_for(2)
+        self.assertEqual([], self.effects)
+        task.signal("done")
+        self.kit.run_for(3600)
+        self.assertEqual((["refund"], "cancelled"), (self.effects, task.get()["status"]))
+
     def test_a_time_out_that_ends_within_its_turn_stores_nothing(self) -> None:
         self.result(handler_of(lambda _: asyncio.wait_for(asyncio.sleep(0), 5)))
         self.assertEqual([], self.entries())

@@ -70,11 +70,13 @@ class _Feature(enum.Enum):
     FIX_MARKS = enum.auto()  # warns that a task cannot wait for a fix, and lets it fail without its undos
     CLIENT_OBJECTS = enum.auto()  # refuses an answer that its model cannot validate, and copies errors as 0.6 did
     TRY_REPORTS = enum.auto()  # leaves it to the leader to infer how a run went
+    CLOCK_OF_UNDOS = enum.auto()  # sets the clock of the handler's loop back to 0 for the last undos
 
 
 _OF_LEVEL_5 = frozenset(_Feature)
 _OF_LEVEL_4 = _OF_LEVEL_5 - {_Feature.STANDING_WORK, _Feature.LISTENER_SCOPES, _Feature.SETTLED_CHILDREN,
-                             _Feature.WIDE_WAITS, _Feature.FIX_MARKS, _Feature.CLIENT_OBJECTS, _Feature.TRY_REPORTS}
+                             _Feature.WIDE_WAITS, _Feature.FIX_MARKS, _Feature.CLIENT_OBJECTS, _Feature.TRY_REPORTS,
+                             _Feature.CLOCK_OF_UNDOS}
 _OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS, _Feature.EXACT_RUNS,
                              _Feature.EMPTY_RESULTS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,

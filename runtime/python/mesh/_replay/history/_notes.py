@@ -1,4 +1,4 @@
-"""The library's own notes on a task: its warnings, its generated defaults and the order of its sets."""
+"""The library's own notes on a task: its warnings, its generated defaults, the order of its sets, and its clock."""
 
 from __future__ import annotations
 
@@ -44,10 +44,10 @@ class _Warnings:
 
 
 class _Choices:
-    """Keeps what a run has chosen while it read a value, so that later runs choose the same. Thread-safe.
+    """Keeps what a run has chosen, so that later runs choose the same. Thread-safe.
 
-    The note TYPES has "ordersSets" and "defaults". Defaults that do not fit there go into steps named mesh.defaults.N.
-    A default is known by the place of its value and by its path, so a deploy may add some anywhere.
+    The note TYPES has "ordersSets", "keepsClock" and "defaults". Defaults that do not fit there go into steps named
+    mesh.defaults.N. A default is known by the place of its value and by its path, so a deploy may add some anywhere.
     """
 
     MAX_NOTE_BYTES = 2 * 1024
@@ -87,7 +87,7 @@ class _Choices:
         with self._lock:
             self._defaults[place] = {**self.defaults_of(place), **defaults}
             noted = {**self._note.get("defaults", {}), place: self._defaults[place]}
-            if len(_dump({"defaults": noted, "ordersSets": True})) <= self.MAX_NOTE_BYTES:
+            if self._has_room(defaults=noted, keepsClock=True):
                 self._add_to_note("defaults", noted)
             else:
                 self._unstored[place] = self._defaults[place]
@@ -120,6 +120,18 @@ class _Choices:
                     self._add_to_note("ordersSets", True)
                 self._orders_sets = "ordersSets" in self._note or not os.environ.get("PYTHONHASHSEED", "").isdigit()
             return self._orders_sets
+
+    def keeps_clock(self) -> bool:
+        """Returns whether the loop's clock goes on in the last undos. Undos that release 0.6 has begun start at 0."""
+        history = self._history
+        with self._lock:
+            is_first = history.run.has(_Feature.CLOCK_OF_UNDOS) and history.is_at_end()
+            if is_first and "keepsClock" not in self._note and self._has_room(keepsClock=True):
+                self._add_to_note("keepsClock", True)
+            return "keepsClock" in self._note
+
+    def _has_room(self, **parts: object) -> bool:
+        return len(_dump({**self._note, "ordersSets": True, **parts})) <= self.MAX_NOTE_BYTES
 
     def _add_to_note(self, name: str, value: object) -> None:
         self._note[name] = value

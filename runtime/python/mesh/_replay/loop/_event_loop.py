@@ -97,7 +97,7 @@ class _HandlerLoop(asyncio.AbstractEventLoop):
 
         new_task: makes an asyncio task from a coroutine and the options of create_task()
         """
-        self._new_task, self.is_ending, self.now, self._numbers = new_task, False, 0.0, 0
+        self._new_task, self.is_ending, self._numbers = new_task, False, 0
 
     def run_ready(self, caller: asyncio.Task[Any]) -> None:
         """Runs one slice of the queue inside a task of the worker's loop. Raises the exception of a callback."""

@@ -37,6 +37,8 @@ class _ExactDriver:
 
     async def call(self, handler: Callable[[], Any]) -> _Outcome:
         """Gives the handler its turns until it has ended. The undos of an ending get a call of their own."""
+        if self._loop.now and not self.flow.values.choices.keeps_clock():
+            self._loop.now = 0.0
         self._host, self._has_cancelled_rest = _ExactHost(self.flow, self._loop), False
         self.unawaited.clear()
         flow, host = self.flow, self._host
