@@ -138,6 +138,17 @@ class Timers(Case):
         self.kit.run_for(3600)
         self.assertEqual((["refund"], "cancelled"), (self.effects, task.get()["status"]))
 
+    def test_a_wait_that_is_rounded_to_nothing_ends(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> bool:
+            loop = asyncio.get_running_loop()
+            await asyncio.sleep(3)
+            while (lacking := 1e-16 - (loop.time() - 3)) > 0:  # as in a rate limiter
+                await asyncio.sleep(lacking)
+            await task.sleep(1)
+            return loop.time() < 4.001
+
+        self.assertTrue(self.result(handler))
+
     def test_a_time_out_that_ends_within_its_turn_stores_nothing(self) -> None:
         self.result(handler_of(lambda _: asyncio.wait_for(asyncio.sleep(0), 5)))
         self.assertEqual([], self.entries())

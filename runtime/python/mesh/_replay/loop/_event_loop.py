@@ -7,6 +7,7 @@ import collections
 import contextlib
 import contextvars
 import gc
+import math
 import sys
 from typing import Any, AsyncGenerator, Callable, NoReturn
 
@@ -68,11 +69,12 @@ class _NumberedFuture(asyncio.Future[Any]):
 class _HandlerLoop(asyncio.AbstractEventLoop):
     """The loop of one run. It has no thread: the run's task on the worker's loop calls run_ready().
 
-    Only the run wakes it, so an empty queue means that the handler is idle. It fires no timer and moves no clock by
-    itself; _ExactHost does both from the history.
+    Only the run wakes it, so an empty queue means that the handler is idle. It fires no later timer by itself;
+    _ExactHost does that from the history, and moves the clock.
     """
 
     SLICE = 1000  # the callbacks after which the worker's loop gets its turn
+    TIMERS_PER_TICK = 100  # so many timers for the present time move the clock by its smallest step
 
     def __init__(self, run: _Run) -> None:
         self.outer = asyncio.get_running_loop()
@@ -87,6 +89,7 @@ class _HandlerLoop(asyncio.AbstractEventLoop):
         self._put_off: list[_Callback] = []  # until the next turn
         self._dropped_generators: list[AsyncGenerator[Any, Any]] = []
         self._numbers = 0
+        self._present_timers = 0
         if _hide_loop_from_finalizers not in gc.callbacks:
             gc.callbacks.append(_hide_loop_from_finalizers)
 
@@ -184,8 +187,12 @@ class _HandlerLoop(asyncio.AbstractEventLoop):
         timer.number = self._numbers
         if _running_loop() is not self:
             self.call_soon(callback)  # refuses
-        else:
-            (self.new_timers if timer.seconds > 0 else self.ready).append(timer)
+            return timer
+        (self.new_timers if timer.seconds > 0 else self.ready).append(timer)
+        if timer.seconds == 0:  # a rate limiter repeats a wait that was rounded to nothing, until the clock moves
+            self._present_timers += 1
+            if self._present_timers % self.TIMERS_PER_TICK == 0:
+                self.now = math.nextafter(self.now, math.inf)
         return timer
 
     def time(self) -> float:
