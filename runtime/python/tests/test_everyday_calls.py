@@ -35,6 +35,11 @@ class InKit(Case):
         self.result(sender)
         self.assertEqual([1, 1, 2], [it["cents"] for it in self.kit.client.task("ada").result()])
 
+    def test_the_sender_is_warned_of_a_signal_that_changes(self) -> None:
+        credit = mesh.Signal("credit", dict[str, Any])
+        self.start(lambda task: task.signal_task("tell", "ada", credit, {"range": (1, 2)})).result()
+        self.assertRegex(self.task.get()["warnings"][0], "signal 'credit', value.range changes its class")
+
     def test_each_sign_of_life_begins_the_heartbeat_time_out_again(self) -> None:
         def work(task: mesh.Task, pause: int) -> None:
             for beat in (task.heartbeat, lambda: task.emit("x"), lambda: task.save_checkpoint(1), task.heartbeat):

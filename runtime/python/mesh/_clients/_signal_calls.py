@@ -36,9 +36,10 @@ def _with_id_first(method: _StartingCall) -> _StartingCall:
 class _SignalCalls(_TaskCalls):
     """A part of Client and AsyncClient. The handler gets the `headers` of a signal with that signal."""
 
-    def _signal_data(self, name: str | Signal[Any], value: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
+    def _signal_data(self, name: str | Signal[Any], value: Any, receiver: Kind[Any, Any] | str | None,
+                     warn: Callable[[str], None] | None = None) -> bytes:
         hint = name.value if isinstance(name, Signal) else Any
-        return self._data_of(value, f"the signal '{_name_in(name)}'", hint, receiver)
+        return self._data_of(value, f"the signal '{_name_in(name)}'", hint, receiver, warn)
 
     @_call
     async def signal(self, task_id: str, name: str | Signal[Any], value: Any = None, *, id: str | None = None,

@@ -81,16 +81,18 @@ class _TaskCalls(_Peers):
         wait = 0 if self._interceptors.starts else wait
         return await self._intercept(task, lambda it: self._send_new(kind, it, data, payload, wait))
 
-    def _payload_for(self, kind: str | Kind[Any, Any], payload: Any) -> bytes:
+    def _payload_for(self, kind: str | Kind[Any, Any], payload: Any,
+                     warn: Callable[[str], None] | None = None) -> bytes:
         hint = kind.payload if isinstance(kind, Kind) else Any
-        return self._data_of(payload, f"the payload of kind '{_name_in(kind)}'", hint, kind)
+        return self._data_of(payload, f"the payload of kind '{_name_in(kind)}'", hint, kind, warn)
 
-    def _data_of(self, value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
+    def _data_of(self, value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None,
+                 warn: Callable[[str], None] | None = None) -> bytes:
         if isinstance(value, _Outcome):  # of an earlier call of this method
             data: bytes = value.get()
             return data
         is_plain = self._compat.is_0_4 and not getattr(receiver, "strict", False)
-        return _write(value) if is_plain else _pack_at_client(value, name, hint, receiver)
+        return _write(value) if is_plain else _pack_at_client(value, name, hint, receiver, warn)
 
     async def _intercept(self, task: Json, start: Callable[[Json], Awaitable[T]]) -> T:
         """Starts a task with the headers and the trace that the interceptors give it."""

@@ -160,12 +160,13 @@ def _first_losses(losses: Iterable[_Loss]) -> list[_Loss]:
     return list(itertools.islice(sorted(dict.fromkeys(losses), key=lambda it: not it.is_fatal), _MAX_LOSSES))
 
 
-def _pack_at_client(value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None) -> bytes:
-    """Logs the losses of a value, or raises ValueError."""
+def _pack_at_client(value: Any, name: str, hint: Any, receiver: Kind[Any, Any] | str | None,
+                    warn: Callable[[str], None] | None = None) -> bytes:
+    """Gives the losses of a value to `warn` or to the log, or raises ValueError."""
     is_strict, only_declared = getattr(receiver, "strict", False), getattr(receiver, "exact", False)
     place = _Place(name, hint, undeclared=_Undeclared.ALL if is_strict else _Undeclared.NOTHING,
                    only_declared=only_declared)
-    return _pack(value, place).accept(place, is_strict, _log_once)
+    return _pack(value, place).accept(place, is_strict, warn or _log_once)
 
 
 def _pack_supplied(value: Any) -> bytes:

@@ -30,6 +30,7 @@ class _OtherTask:
         self._call_id = call_id
         self._id = task_id
         self._client: Any = own._flow.run.client  # its class stands above the engine
+        self._warn = own._flow.values.warn if own._flow.run.mode.is_exact else None
 
     def signal(self, signal: Signal[Any] | str, value: Any) -> Pending[bool]:
         def send() -> bool:
@@ -41,7 +42,7 @@ class _OtherTask:
                 raise
             return True
 
-        data = _outcome_of(lambda: self._client._signal_data(signal, value, None))
+        data = _outcome_of(lambda: self._client._signal_data(signal, value, None, self._warn))
         return self._start(send)
 
     def cancel(self) -> Pending[bool]:
@@ -72,8 +73,8 @@ class _OtherTask:
                                          **given)
             return True
 
-        data = _outcome_of(lambda: self._client._signal_data(signal, value, kind))
-        packed = _outcome_of(lambda: self._client._payload_for(kind, payload))
+        data = _outcome_of(lambda: self._client._signal_data(signal, value, kind, self._warn))
+        packed = _outcome_of(lambda: self._client._payload_for(kind, payload, self._warn))
         fields = {name: copy.copy(it) if isinstance(it, (dict, list)) else it for name, it in fields.items()}
         return self._start(send)
 
