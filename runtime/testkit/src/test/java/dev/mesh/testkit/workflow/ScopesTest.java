@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ScopesTest extends SagaFixture {
   private static final Signal<String> ADD = Signal.of("add", String.class);
   private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+  private static final ThreadLocal<Object> RESOURCE = new ThreadLocal<>();
 
   ScopesTest(boolean replays) {
     super(replays);
@@ -148,7 +149,6 @@ class ScopesTest extends SagaFixture {
   @Test
   void anUndoGetsTheValueThatAnInterceptorCarriesNow() {
     List<Object> open = new ArrayList<>();
-    ThreadLocal<Object> resource = new ThreadLocal<>();
     kit.intercept(
         new Interceptor() {
           @Override
@@ -156,7 +156,7 @@ class ScopesTest extends SagaFixture {
             Object mine = new Object();
             open.add(mine);
             try {
-              run.carry(resource, mine);
+              run.carry(RESOURCE, mine);
               next.run();
             } finally {
               open.remove(mine);
@@ -172,7 +172,7 @@ class ScopesTest extends SagaFixture {
                       was ->
                           steps.step(
                               "refund",
-                              () -> effects.add("open: " + open.contains(resource.get())))));
+                              () -> effects.add("open: " + open.contains(RESOURCE.get())))));
           return steps.signal(GO);
         });
     cancel();
