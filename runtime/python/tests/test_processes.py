@@ -211,6 +211,24 @@ class Forks(Case):
             asyncio.run(main())""")
         self.assertEqual(("-15 False\n" * 2, 0), (process.communicate(timeout=PATIENCE)[0], process.returncode))
 
+    def test_sigterm_ends_a_fork_under_run(self) -> None:
+        process = self.python("""
+            import multiprocessing, signal, threading
+            worker = mesh.Worker(lease_process=False)
+            worker.handle("k")(lambda task: None)
+            def fork():
+                while signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
+                    time.sleep(0.01)
+                child = multiprocessing.get_context("fork").Process(target=time.sleep, args=(5,))
+                child.start()
+                child.terminate()
+                child.join()
+                print(child.exitcode)
+                worker.stop()
+            threading.Thread(target=fork).start()
+            worker.run()""")
+        self.assertEqual(("-15\n", 0), (process.communicate(timeout=PATIENCE)[0], process.returncode))
+
 
 class LargeValues(Case):
     def run_of(self, handler: mesh.Handler, **claimed: Any) -> Any:

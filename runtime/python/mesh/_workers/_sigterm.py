@@ -1,4 +1,4 @@
-"""Notes a SIGTERM for serve(), and leaves a forked process the default action."""
+"""Handles SIGTERM for serve() and run(), and leaves a forked process the default action."""
 
 from __future__ import annotations
 
@@ -14,6 +14,13 @@ class _Sigterm:
 
     def __call__(self, number: int, frame: object) -> None:
         self.has_come = True
+
+
+class _Interrupt(_Sigterm):
+    """A handler that acts like Ctrl-C."""
+
+    def __call__(self, number: int, frame: object) -> None:
+        raise KeyboardInterrupt
 
 
 _forking = threading.local()

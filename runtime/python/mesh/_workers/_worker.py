@@ -36,7 +36,7 @@ from .._replay.host._run import _Line, _Run
 from .._stored._entries import _EntryKind, _kind_of
 from .._stored._old_releases import _Compat, _Feature
 from ._evictions import _Evictions
-from ._sigterm import _Sigterm
+from ._sigterm import _Interrupt, _Sigterm
 from ._slots import _Slots
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
@@ -161,7 +161,7 @@ class Worker:
     def run(self) -> None:
         """Works until SIGTERM, Ctrl-C or stop(). Raises MeshError if the mesh refuses the worker."""
         if threading.current_thread() is threading.main_thread():
-            signal.signal(signal.SIGTERM, signal.default_int_handler)
+            signal.signal(signal.SIGTERM, _Interrupt())
         with self:
             with contextlib.suppress(KeyboardInterrupt):
                 self._stopping.wait()
