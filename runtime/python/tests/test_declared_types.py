@@ -8,7 +8,7 @@ import importlib.util
 import unittest
 from datetime import datetime, timezone
 from decimal import Decimal
-from typing import Any, Generic, Optional, TypeVar, Union
+from typing import Any, Final, Generic, Optional, TypeVar, Union
 
 import internals
 import mesh
@@ -90,6 +90,7 @@ class Mended(BaseModel):
 @dataclasses.dataclass
 class Folder:
     inner: list[Self]
+    parent: Final[Optional[Self]] = None
 
 
 @dataclasses.dataclass

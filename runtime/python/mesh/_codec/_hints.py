@@ -115,7 +115,7 @@ def _with_self(hint: Any, record: Any) -> Any:
         return record[record.__parameters__] if getattr(record, "__parameters__", ()) else record
     base, args = _base_and_arguments(hint)
     own = tuple(_with_self(it, record) for it in args)
-    return hint if own == args else (Union if base in _UNIONS else base)[own]
+    return hint if own == args else (Union if base in _UNIONS else base)[own if len(own) > 1 else own[0]]
 
 
 def _special_name(form: Any) -> str:
