@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A cut of an exact task, whose history says what is undone. Changes nothing. */
 record ExactCut(TaskRecord task, Cut cut) {
@@ -82,19 +83,23 @@ record ExactCut(TaskRecord task, Cut cut) {
     return Cut.isWork(entry.name());
   }
 
-  /**
-   * Returns the calls that lose their undos. A child without an outcome is cancelled instead, and
-   * undoes itself unless it is a job.
-   */
+  /** Returns the calls that lose their undos. A child without an outcome is cancelled instead. */
   List<String> skips() {
+    return callsWithLostUndos().filter(it -> !isOpenChild(it)).toList();
+  }
+
+  /** Returns the children that lose their undos, and may have their effects despite the cancel. */
+  List<String> openChildren() {
+    return callsWithLostUndos().filter(this::isOpenChild).toList();
+  }
+
+  private Stream<String> callsWithLostUndos() {
     return Undos.pending(task.history()).stream()
-        .filter(it -> !cut.history().has(EntryKind.ANNOUNCED.entry(it)))
-        .filter(
-            it ->
-                !EntryKind.of(it).isChild()
-                    || task.history().hasOutcome(it)
-                    || Undos.isJob(task.history(), it))
-        .toList();
+        .filter(it -> !cut.history().has(EntryKind.ANNOUNCED.entry(it)));
+  }
+
+  private boolean isOpenChild(String call) {
+    return EntryKind.of(call).isChild() && !task.history().hasOutcome(call);
   }
 
   /** Returns the history with which the task goes on. */

@@ -322,6 +322,14 @@ public final class RepairPlanner {
           "the effects of calls such as '%s' stay, and their undos never run; undo them by hand"
               .formatted(skips.get(0)));
     }
+    if (state.has(Behaviour.TRUE_ADVICE)) {
+      exact.openChildren().stream()
+          .limit(MAX_NAMED)
+          .map(
+              "the undo of '%s' never runs; if that child completes despite its cancel, or is a job that has begun, undo its effect by hand"
+                  ::formatted)
+          .forEach(warnings::add);
+    }
     sortOutChildren(exact.cut().children(exact.task().history()), none);
     return history;
   }

@@ -248,6 +248,7 @@ final class Repairs {
       next = noted(next, note);
     }
     state.tasks.replace(task, next);
+    state.earlyStops.followRerun(id, task.record().history(), cut.history());
     for (String orphan : cut.orphans()) {
       TaskRow child = state.find(orphan).orElseThrow();
       state.tasks.replace(

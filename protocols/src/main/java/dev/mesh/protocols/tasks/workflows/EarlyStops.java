@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.Announcement;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.Undos;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -51,11 +52,15 @@ public final class EarlyStops {
         && kind.kindOfSubject(command.name()).isChild()
         && entry.has(Behaviour.SETTLED_CHILDREN)) {
       boolean isJob = kind == EntryKind.ANNOUNCED && Announcement.of(command.value()).isJob();
-      Children.startOf(history, kind.subjectOf(command.name()))
-          .flatMap(it -> tasks.find(it.id()))
-          .filter(it -> it.isChildOf(parent.id()))
-          .ifPresent(it -> mark(it, isJob));
+      mark(parent.id(), history, kind.subjectOf(command.name()), isJob);
     }
+  }
+
+  /** Marks the jobs again whose undos a rerun has restored. */
+  public void followRerun(String parent, History before, History after) {
+    Undos.pending(after).stream()
+        .filter(it -> before.has(EntryKind.STANDS.entry(it)) && Undos.isJob(after, it))
+        .forEach(it -> mark(parent, after, it, /* isJob= */ true));
   }
 
   public void receive(Letter.HasUndo letter) {
@@ -66,9 +71,16 @@ public final class EarlyStops {
     child.ifPresent(it -> mark(it, letter.isJob()));
   }
 
+  private void mark(String parent, History history, String call, boolean isJob) {
+    Children.startOf(history, call)
+        .flatMap(it -> tasks.find(it.id()))
+        .filter(it -> it.isChildOf(parent))
+        .ifPresent(it -> mark(it, isJob));
+  }
+
   /** A job that is marked as an ordinary child gets the cancel that has spared it so far. */
   private void mark(TaskRow child, boolean isJob) {
-    if (isJob && child.ties().hasUndo()) {
+    if (isJob && child.ties().undo() == Undo.OF_SPARED_JOB) {
       return;
     }
     TaskRow marked = child.with(isJob ? Undo.OF_JOB : Undo.OF_CHILD);

@@ -135,11 +135,26 @@ class EarlyStopsTest {
   }
 
   @Test
-  void aRerunListsAnOpenJobAsNotUndone() {
-    start(UNDO_OF_JOB);
+  void aRerunWarnsOfAnOpenChildThatLosesItsUndo() {
+    start(UNDO);
     Repair rerun = new Repair(Repair.Action.RERUN, "", "", "ada", 0);
     Answer answer = program.call(new OperatorCall.PlanRepair(desk.nextCall(), "t", rerun));
-    assertEquals(List.of("child:a"), ((Answer.Planned) answer).plan().skips());
+    String warnings = ((Answer.Planned) answer).plan().warnings().toString();
+    assertTrue(warnings.contains("the undo of 'child:a' never runs"), warnings);
+  }
+
+  @Test
+  void aJobIsSparedAgainIfARerunRestoresItsUndo() {
+    AwardedTask run = start(UNDO_OF_JOB);
+    program.report(run, Outcome.STEP, EXACT);
+    program.signal("t", "go", "1");
+    program.await(program.claim("t"), "child:a", store("check"), store("stands:child:a"));
+    Repair rerun = new Repair(Repair.Action.RERUN, "check", "", "ada", 0);
+    program.call(new OperatorCall.RepairTask(desk.nextCall(), "t", rerun));
+    program.cancel("t");
+
+    assertEquals(Phase.RUNNING, phaseOf(run));
+    assertFalse(desk.view(run.id()).record().isStopping());
   }
 
   @Test
