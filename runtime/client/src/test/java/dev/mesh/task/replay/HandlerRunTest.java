@@ -561,13 +561,7 @@ class HandlerRunTest {
     Script script =
         steps -> {
           Step<String> slow = step("slow", () -> out.complete(steps.emitter()) + hang());
-          Thread handler = Thread.currentThread();
-          afterExecute =
-              () -> {
-                if (!Thread.currentThread().equals(handler)) {
-                  out.join(); // the time-out begins when the try has its emitter
-                }
-              };
+          afterExecute = out::join; // the time-out begins when the try has its emitter
           assertThrows(
               TimeoutException.class, steps.start(slow.timeout(Duration.ofMillis(1)))::get);
           return assertThrows(CancellationException.class, () -> out.get().accept("late"));
