@@ -101,7 +101,9 @@ public final class ReusedIds {
 
   /** Returns whether a task that was deleted early has left this request, or id of a signal. */
   boolean wasDeletedEarly(String id, String name) {
-    return ended.deletedIds().find(DeletedIds.ofRequest(id, SignalIds.hashOf(name))).isPresent()
+    DeletedIds deleted = ended.deletedIds();
+    return !deleted.byKind().isEmpty() // spares each signal a hash
+        && deleted.find(DeletedIds.ofRequest(id, SignalIds.hashOf(name))).isPresent()
         && tasks.isKnown(id);
   }
 
