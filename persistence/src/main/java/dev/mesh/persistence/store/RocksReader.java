@@ -6,6 +6,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 
 /**
  * Reads from the open database ({@link RocksFiles}): either its newest state or a RocksDB snapshot.
@@ -101,9 +102,10 @@ final class RocksReader implements StoreReader.View {
   }
 
   private StoreException unreadable(RocksDBException e) {
-    return new StoreException(
+    String message =
         "the store in %s cannot be read (%s); if it keeps this peer from starting, move the folder away, and the peer joins again as a newcomer"
-            .formatted(files.folder(), e.getMessage()),
-        e);
+            .formatted(files.folder(), e.getMessage());
+    boolean isDamage = e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption;
+    return isDamage ? new DamagedRowException(message, e) : new StoreException(message, e);
   }
 }

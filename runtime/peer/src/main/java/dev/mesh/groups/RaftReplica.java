@@ -11,6 +11,7 @@ import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.raftlog.LogWriter;
+import dev.mesh.persistence.store.DamagedRowException;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -82,6 +83,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   record MachineWritable() implements Event {}
 
   record StorageFailed(Throwable cause) implements Event {}
+
+  private record DamageFound(DamagedRowException damage) implements Event {}
 
   /**
    * The parts that a replica consists of.
@@ -188,6 +191,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
         .onMessage(TimerFired.class, this::onTimerFired)
         .onMessage(MachineWritable.class, this::onMachineWritable)
         .onMessage(StorageFailed.class, this::onStorageFailed)
+        .onMessage(DamageFound.class, this::onDamageFound)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
@@ -243,6 +247,11 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     @Override
     public void confirmLeadership(Runnable onConfirmed) {
       self.tell(new CoreInput(readOf(clients.read(onConfirmed))));
+    }
+
+    @Override
+    public void reportDamage(DamagedRowException damage) {
+      self.tell(new DamageFound(damage));
     }
   }
 
@@ -409,6 +418,10 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
         "%s cannot be written: %s; restart this peer to recover its replica"
             .formatted(parts.group(), failed.cause().getMessage()),
         failed.cause());
+  }
+
+  private Behavior<GroupMessage> onDamageFound(DamageFound found) {
+    throw found.damage();
   }
 
   private Behavior<GroupMessage> onPostStop(PostStop signal) {

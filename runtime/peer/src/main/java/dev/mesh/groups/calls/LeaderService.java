@@ -1,5 +1,6 @@
 package dev.mesh.groups.calls;
 
+import dev.mesh.persistence.store.DamagedRowException;
 import dev.mesh.protocols.Bytes;
 
 /**
@@ -21,6 +22,9 @@ public interface LeaderService {
      * onConfirmed} never runs if the replica does not, or if too many reads wait.
      */
     void confirmLeadership(Runnable onConfirmed);
+
+    /** Stops the replica as a damaged one, so that another leads. Any thread may call this. */
+    void reportDamage(DamagedRowException damage);
   }
 
   /**

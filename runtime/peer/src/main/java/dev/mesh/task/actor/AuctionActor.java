@@ -223,6 +223,11 @@ final class AuctionActor extends BatchingActor {
   }
 
   @Override
+  protected void onFailure(RuntimeException failure) {
+    host.onFailure(failure);
+  }
+
+  @Override
   protected void onEnd() {
     host.detach();
   }

@@ -47,6 +47,9 @@ abstract class BatchingActor extends AbstractBehavior<TaskMessage> {
   /** Returns whether {@link #tick} has nothing to do. */
   protected abstract boolean isIdle();
 
+  /** Called with the exception that ends a turn, before {@link #onEnd}. */
+  protected void onFailure(RuntimeException failure) {}
+
   /** Called when the actor stops or has failed. */
   protected void onEnd() {}
 
@@ -60,6 +63,16 @@ abstract class BatchingActor extends AbstractBehavior<TaskMessage> {
   }
 
   private Behavior<TaskMessage> onMessage(TaskMessage message) {
+    try {
+      takeTurn(message);
+      return this;
+    } catch (RuntimeException e) {
+      onFailure(e);
+      throw e;
+    }
+  }
+
+  private void takeTurn(TaskMessage message) {
     if (message == Turn.FLUSH) {
       flushScheduled = false;
       try {
@@ -75,7 +88,6 @@ abstract class BatchingActor extends AbstractBehavior<TaskMessage> {
       scheduleFlush();
       handle(message);
     }
-    return this;
   }
 
   /** Queues a flush behind everything that waits in the mailbox. Called on the event loop. */

@@ -1,8 +1,10 @@
 package dev.mesh.task.actor;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
+import dev.mesh.persistence.store.DamagedRowException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
@@ -281,6 +283,19 @@ final class DeskHost implements LeaderService {
 
   /** Makes an answer that needs the disk. The stage completes on any thread. */
   CompletionStage<Answer> read(AnswerQueue.Read read) {
-    return machine.read(read.answer());
+    Optional<Log> reader = log;
+    return machine.read(read.answer()).whenComplete((any, failure) -> checkDamage(reader, failure));
+  }
+
+  /**
+   * Stops the replica if the desk has failed at a damaged row, which a new desk would meet, too.
+   */
+  void onFailure(RuntimeException failure) {
+    checkDamage(log, failure);
+  }
+
+  private static void checkDamage(Optional<Log> reader, Throwable failure) {
+    reader.ifPresent(
+        it -> Failures.find(failure, DamagedRowException.class).ifPresent(it::reportDamage));
   }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
+import dev.mesh.persistence.store.DamagedRowException;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.Bytes;
@@ -83,6 +84,11 @@ class DeskHostTest {
           @Override
           public void confirmLeadership(Runnable onConfirmed) {
             rounds.add(onConfirmed);
+          }
+
+          @Override
+          public void reportDamage(DamagedRowException damage) {
+            throw damage;
           }
         },
         1);
