@@ -57,6 +57,7 @@ final class Findings {
       return true;
     } catch (Exception | AssertionError e) {
       violation("%s (%s): %s".formatted(what, fault, e));
+      LOG.info("{} has thrown", what, e);
       return false;
     }
   }

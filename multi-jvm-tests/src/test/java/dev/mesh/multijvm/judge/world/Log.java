@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -202,7 +203,7 @@ public final class Log {
     String earlier = task + ":earlier.";
     return Stream.concat(
             views.values().stream()
-                .filter(it -> it.id().startsWith(earlier))
+                .filter(it -> it.id().matches(Pattern.quote(earlier) + "\\d+"))
                 .sorted(Comparator.comparing(it -> Long.valueOf(it.id().replace(earlier, "")))),
             Stream.ofNullable(views.get(task)))
         .toList();
