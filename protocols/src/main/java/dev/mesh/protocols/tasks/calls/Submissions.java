@@ -29,7 +29,7 @@ import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
-import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.protocols.tasks.workflows.ProxiedChildren;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -207,7 +207,7 @@ final class Submissions {
           new Answer.Refused(
               call.number(),
               Reason.KEY_FULL,
-              ChildProxies.whyFull(spec.serial().get().key(), state.bounds())));
+              ProxiedChildren.whyFull(spec.serial().get().key(), state.bounds())));
     } else if (spec.tenant()
         .filter(it -> !shares.hasRoom(state.tenants().get(kind, it.name()), bytes))
         .isPresent()) {

@@ -224,9 +224,9 @@ final class EntryFrame implements LedgerEntry.Applier {
     } else if (letter instanceof Letter.Unpin it) {
       state.attachments.values().use(it.value(), Account.fromLedger(from), -1);
     } else if (letter instanceof Letter.Start it) {
-      state.proxies.receive(it);
+      state.proxied.receive(it);
     } else if (letter instanceof Letter.Stop it) {
-      state.proxies.receive(it);
+      state.proxied.receive(it);
     } else if (letter instanceof Letter.Returned it) {
       state.proxies.receive(it);
     } else if (letter instanceof Letter.Cancel it) {

@@ -64,6 +64,7 @@ import dev.mesh.protocols.tasks.workflows.NextStates;
 import dev.mesh.protocols.tasks.workflows.NextTasks;
 import dev.mesh.protocols.tasks.workflows.OwedEnds;
 import dev.mesh.protocols.tasks.workflows.OwnIds;
+import dev.mesh.protocols.tasks.workflows.ProxiedChildren;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
 import dev.mesh.protocols.tasks.workflows.ReusedIds;
@@ -159,6 +160,7 @@ public final class LedgerState {
   final NextStates nextStates;
   final Deadlocks deadlocks;
   final ChildProxies proxies;
+  final ProxiedChildren proxied;
   final OwnIds ownIds;
   final Rounds rounds;
   final TenantTable tenants;
@@ -247,6 +249,7 @@ public final class LedgerState {
     workflows = rules.workflows;
     children = rules.children;
     proxies = rules.proxies;
+    proxied = rules.proxied;
     ownIds = rules.ownIds;
     signals = rules.signals;
     windows = rules.windows;

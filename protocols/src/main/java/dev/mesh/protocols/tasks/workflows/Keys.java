@@ -266,21 +266,21 @@ public final class Keys {
    */
   public void ended(TaskRow task, End end) {
     if (task.spec().serial().isEmpty()) {
-      rules.proxies.ended(task, end);
+      rules.proxied.ended(task, end);
       return;
     }
     if (!blocks(task, end)) {
       rules.rivals.forget(task);
     }
-    Optional<Letter.Returned> answer = rules.proxies.answerOf(task.record(), end);
-    answer.ifPresent(it -> rules.proxies.sendMarks(task.record().history(), it));
+    Optional<Letter.Returned> answer = rules.proxied.answerOf(task.record(), end);
+    answer.ifPresent(it -> rules.proxied.sendMarks(task.record().history(), it));
     if (task.isHead()) {
       headEnded(task, end, answer);
     } else {
       if (task.seat().stage() == Seat.Stage.QUEUED) {
         leave(task);
       }
-      answer.filter(any -> !rules.owedEnds.isOwed(task.id())).ifPresent(rules.proxies::send);
+      answer.filter(any -> !rules.owedEnds.isOwed(task.id())).ifPresent(rules.proxied::send);
     }
   }
 
@@ -288,7 +288,7 @@ public final class Keys {
     String key = serialOf(task).key();
     KeyQueue row = keyRows.read(key);
     KeyQueue owing = afterHead(row, task).owing(answer.or(row::owed));
-    row.owed().ifPresent(it -> rules.proxies.sendMarks(task.record().history(), it));
+    row.owed().ifPresent(it -> rules.proxied.sendMarks(task.record().history(), it));
     // A clean-up may be cancelled while it waits for the run of its task.
     String lastRun =
         task.record().isHeld()
@@ -305,7 +305,7 @@ public final class Keys {
         // The caller must not undo that work.
         if (rules.nextStates.hasOutrunCancel(task)
             || rules.lateChildren.hasOutrunWithoutState(task, end)) {
-          owing = owing.owing(owing.owed().map(it -> ChildProxies.withEnd(it, end)));
+          owing = owing.owing(owing.owed().map(it -> ProxiedChildren.withEnd(it, end)));
         }
         rules.nextStates.store(task);
         owing = afterHead(owing, task); // its kind may have become the writer only now
@@ -315,7 +315,7 @@ public final class Keys {
   }
 
   private KeyQueue answered(KeyQueue row) {
-    row.owed().ifPresent(rules.proxies::send);
+    row.owed().ifPresent(rules.proxied::send);
     return row.owing(Optional.empty());
   }
 

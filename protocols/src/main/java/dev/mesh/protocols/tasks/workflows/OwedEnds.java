@@ -162,9 +162,9 @@ public final class OwedEnds {
       return; // a repair has opened the child again
     } else if (end.parent().isEmpty()) {
       Letter.Returned answer =
-          rules.proxies.answerOf(child, child.end().orElseThrow()).orElseThrow();
-      rules.proxies.sendMarks(child.history(), answer);
-      rules.proxies.send(answer);
+          rules.proxied.answerOf(child, child.end().orElseThrow()).orElseThrow();
+      rules.proxied.sendMarks(child.history(), answer);
+      rules.proxied.send(answer);
     } else {
       entry.charge(tasks.findBrief(end.parent()).map(TaskRow::weight).orElse(0));
       rules.workflows.tellEnd(new TaskRow.Owner(end.parent(), end.step(), false), child);

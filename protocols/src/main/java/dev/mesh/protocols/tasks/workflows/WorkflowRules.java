@@ -23,6 +23,7 @@ public final class WorkflowRules {
   public final Workflows workflows;
   public final Children children;
   public final ChildProxies proxies;
+  public final ProxiedChildren proxied;
   public final OwnIds ownIds;
   public final LateChildren lateChildren;
   public final Signals signals;
@@ -66,7 +67,8 @@ public final class WorkflowRules {
     exactKinds = new ExactKinds(rows);
     workflows = new Workflows(this, entry, bounds, tasks, attachments);
     children = new Children(this, entry, bounds, rows, tasks);
-    proxies = new ChildProxies(this, entry, bounds, tasks, ended, keyRows, mail);
+    proxies = new ChildProxies(this, entry, tasks, mail);
+    proxied = new ProxiedChildren(this, entry, bounds, tasks, ended, keyRows, mail);
     ownIds = new OwnIds(rows);
     lateChildren = new LateChildren(this, entry, bounds, tasks, keyRows, compat);
     signals = new Signals(this, entry, bounds, tasks, attachments);
