@@ -34,7 +34,8 @@ abstract class JavaCalls implements Stage {
 
   abstract Instant now();
 
-  abstract TaskView view(TaskView listed);
+  /** Returns the whole view of a task; empty if that task has gone since it was listed. */
+  abstract Optional<TaskView> view(TaskView listed);
 
   abstract void signalWithoutId(String task, String name, byte[] value);
 
@@ -140,7 +141,8 @@ abstract class JavaCalls implements Stage {
     for (Optional<TaskSearch> next = Optional.of(all); next.isPresent(); ) {
       TaskSearch search = next.get();
       TaskPage page = get(() -> workflows.search(search));
-      page.tasks().forEach(it -> views.add(viewOf(get(() -> view(it.view())))));
+      page.tasks()
+          .forEach(it -> get(() -> view(it.view())).map(JavaCalls::viewOf).ifPresent(views::add));
       next = page.next().map(all::after);
     }
     return views;

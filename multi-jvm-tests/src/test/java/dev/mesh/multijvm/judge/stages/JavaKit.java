@@ -17,6 +17,7 @@ import dev.mesh.testkit.workflow.WorkflowKit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Java's test kit, for one play. */
@@ -68,8 +69,8 @@ final class JavaKit extends JavaCalls implements Outside {
   }
 
   @Override
-  TaskView view(TaskView listed) {
-    return kit.view(listed.id());
+  Optional<TaskView> view(TaskView listed) {
+    return Optional.of(kit.view(listed.id()));
   }
 
   /** A search would run the due tasks, and fail if one of them waits for a fix. */

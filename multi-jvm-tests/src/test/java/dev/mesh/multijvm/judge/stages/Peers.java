@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.judge.stages;
 
+import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.client.worker.WorkerOptions;
@@ -14,6 +15,7 @@ import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A real mesh with workers in all dialects. Many threads may play at once. */
@@ -91,8 +93,8 @@ public final class Peers implements Venue {
     }
 
     @Override
-    TaskView view(TaskView listed) {
-      return mesh.task(listed.id());
+    Optional<TaskView> view(TaskView listed) {
+      return ClientException.unless("not-found", () -> mesh.task(listed.id()));
     }
 
     @Override

@@ -19,6 +19,8 @@ final class Operator {
   private static final Pattern BEFORE_REMEDY =
       Pattern.compile("(?s).*\\(in the undo of |^the undo of .*\\); ");
   private static final Pattern TAKEN_ID = Pattern.compile("already has the id '([^']+)'");
+  private static final Pattern MENDABLE =
+      Pattern.compile("is unknown|already has the id|drawn (outage|busy|later|typo)");
   private static final int MAX_TRIES = 3;
 
   private final Log log;
@@ -62,20 +64,28 @@ final class Operator {
     String advice = BEFORE_REMEDY.matcher(error).replaceFirst("");
     String withoutIds = error.replaceAll("\\b" + log.play + "\\S+", ""); // a rerun has new children
     int round = tries.merge(task.id() + withoutIds, 1, Integer::sum);
-    boolean isMendable =
-        error.matches("(?s).*(is unknown|already has the id|drawn (outage|busy|later|typo)).*");
     try {
       if (round > MAX_TRIES) {
-        log.require(!isMendable, "the advice does not help", error);
+        log.require(!isMendable(task), "the advice does not help", error);
         terminate(log, stage, task.id());
       } else {
-        find(TAKEN_ID, error).ifPresent(this::delete);
+        // The stored error of a grandchild still names an id that an earlier round has freed.
+        find(TAKEN_ID, error).filter(log.views::containsKey).ifPresent(this::delete);
         follow(advice, task.id(), round);
       }
     } catch (Stage.Refusal refusal) {
       log.require(false, "the advice is refused", error + " => " + refusal.getMessage());
       terminate(log, stage, task.id());
     }
+  }
+
+  /** A taken id may only follow from the reruns for an earlier error, which nothing mends. */
+  private boolean isMendable(Stage.View task) {
+    Stream<Stage.View> causes =
+        TAKEN_ID.matcher(task.error()).find()
+            ? log.stuck.stream().filter(it -> it.id().equals(task.id()))
+            : Stream.of(task);
+    return causes.allMatch(it -> MENDABLE.matcher(it.error()).find());
   }
 
   private void follow(String advice, String task, int round) {
