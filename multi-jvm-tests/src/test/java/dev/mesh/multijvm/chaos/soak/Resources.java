@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.chaos.soak;
 
+import static java.util.function.Predicate.not;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.testkit.PeerLogs;
@@ -32,7 +33,9 @@ final class Resources {
   enum Resource {
     /** The slack is for the Raft logs of quiet groups, which are compacted only above 512 KiB. */
     HEAP_KIB(6 << 10),
-    THREADS(5),
+    /** The slack is for the threads of a burst of steps, which their pool keeps for a minute. */
+    HANDLER_THREADS(100),
+    OTHER_THREADS(5),
     DESCRIPTORS(10),
     /** The slack is for the write-ahead log, and for dead data that waits for a compaction. */
     DISK_KIB(12 << 10);
@@ -57,17 +60,30 @@ final class Resources {
   /** Takes a sample. The classes on the heap are listed in a file beside the peer's log. */
   void sample() throws IOException, InterruptedException {
     Map<Resource, Long> sample = new EnumMap<>(Resource.class);
-    sample.put(Resource.THREADS, entries("task"));
-    sample.put(Resource.DESCRIPTORS, entries("fd"));
+    List<String> threads = entries("task").stream().map(Resources::nameOfThread).toList();
+    long ofHandlers = threads.stream().filter("mesh-task"::equals).count();
+    sample.put(Resource.HANDLER_THREADS, ofHandlers);
+    sample.put(
+        Resource.OTHER_THREADS, threads.stream().filter(not(String::isEmpty)).count() - ofHandlers);
+    sample.put(Resource.DESCRIPTORS, (long) entries("fd").size());
     sample.put(Resource.DISK_KIB, bytes(peer.machine().data().toFile()) >> 10);
     sample.put(Resource.HEAP_KIB, liveHeapBytes() >> 10);
     samples.add(sample);
     findings.note(peer.name() + " uses " + sample);
   }
 
-  private long entries(String folder) throws IOException {
+  private List<Path> entries(String folder) throws IOException {
     try (Stream<Path> entries = Files.list(Path.of("/proc", "" + pid, folder))) {
-      return entries.count();
+      return entries.toList();
+    }
+  }
+
+  /** Returns an empty text if the thread has ended meanwhile. */
+  private static String nameOfThread(Path thread) {
+    try {
+      return Files.readString(thread.resolve("comm")).strip();
+    } catch (IOException ended) {
+      return "";
     }
   }
 
