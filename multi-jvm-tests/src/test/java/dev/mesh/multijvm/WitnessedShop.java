@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.RecipientRef;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
@@ -103,7 +104,11 @@ public final class WitnessedShop {
   /** Counts its commands in the journal. */
   private static final class Counter extends EventSourcedBehavior<Count, Counted, Integer> {
     Counter(String id) {
-      super(PersistenceId.ofUniqueId(id));
+      // Nothing else starts a singleton again whose recovery has found no majority.
+      super(
+          PersistenceId.ofUniqueId(id),
+          SupervisorStrategy.restartWithBackoff(
+              Duration.ofMillis(200), Duration.ofSeconds(2), 0.2));
     }
 
     @Override
