@@ -9,7 +9,7 @@ from ._record import _Record
 
 
 def _roll_back(task: _Record) -> None:
-    """Removes the traces of steps that have only failed, and the versions in front of them."""
+    """Removes the traces of steps that have only failed, the versions in front of them, and a cancel at them."""
     history, note = task.history, task._wait_note()
     traces = {name: entry.split(":")[1] for name in history
               if _kind_of(entry := _EntryKind.START.subject(name)) in (_EntryKind.RETRY, _EntryKind.UNSEEN)}
@@ -28,8 +28,13 @@ def _roll_back(task: _Record) -> None:
     if note.working or (note.awaited and not (steps and all(map(has_only_failed, steps)))):
         return
     history[_EntryKind.NOTE.entry()] = b""
+
+    def is_cancel_at_failed_step(name: str) -> bool:
+        return (_kind_of(name) is _EntryKind.CANCELLED and _kind_of(call := history[name].decode()) is _EntryKind.STEP
+                and has_only_failed(call))
+
     acts = [it for it in history if _kind_of(it).is_by_handler and _kind_of(it).is_replayed]
-    while acts and _kind_of(acts[-1]) is _EntryKind.VERSION:
+    while acts and (_kind_of(acts[-1]) is _EntryKind.VERSION or is_cancel_at_failed_step(acts[-1])):
         del history[acts.pop()]
 
 
@@ -44,7 +49,7 @@ class _FixLedger(_EndingLedger):
     def end_run(self, task: _Record, end: Json) -> None:
         if not (end.get("wrongVersion") and self._lets_wait(task, end["error"])):
             super().end_run(task, end)
-        elif _EntryKind.UNWIND.entry() not in task.history and task.has_exact_mark():
+        elif task.has_exact_mark():
             _roll_back(task)
         if self.defective is not task:
             task.defective_since = None

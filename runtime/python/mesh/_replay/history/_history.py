@@ -213,10 +213,18 @@ class _History:
         return self.is_replayed() and not self.wait_ahead
 
     def is_at_ending(self) -> bool:
-        """Returns whether the run has met all entries before a stored ending."""
-        return next(iter(self.unreplayed), "") == _EntryKind.UNWIND.entry()
+        """Returns whether the run has met all that it must meet before a stored ending."""
+        return next(itertools.dropwhile(self._may_be_rolled_back, self.unreplayed), "") == _EntryKind.UNWIND.entry()
+
+    def _may_be_rolled_back(self, name: str) -> bool:
+        """Rolled back code may leave versions, and the cancel at a step, in front of the ending."""
+        kind = _kind_of(name)
+        return _EntryKind.FIX.entry() in self.entries and (
+            kind is _EntryKind.VERSION or (kind is _EntryKind.CANCELLED and _kind_of(self.text(name)) is _EntryKind.STEP))
 
     def meet_ending(self) -> None:
+        for name in list(itertools.takewhile(self._may_be_rolled_back, self.unreplayed)):
+            self.meet_call(name)
         self.meet_call(_EntryKind.UNWIND.entry())
         self.horizon = math.inf
 

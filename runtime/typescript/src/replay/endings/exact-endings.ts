@@ -153,8 +153,8 @@ export class ExactEndings implements Endings, Unwinding {
 
   private resume(): void {
     const { history, host, steps } = this.flow;
-    if (!history.isReplayedUpTo(UNWIND.entry)) throw host.wrongVersion(history.leftOut("has ended"));
-    history.meetCall(UNWIND.entry);
+    if (!history.isAtEnding) throw host.wrongVersion(history.leftOut("has ended"));
+    history.meetEnding();
     // The first ending has awaited the wanted steps inside `uncancellable`, so an open one comes from a handler that has gone further.
     for (const step of steps.all) if (step.isWanted) steps.giveUp(step);
   }

@@ -189,7 +189,7 @@ export class Flow {
   checkReplayed(what: string, storesUnseen = true): void {
     const { history } = this;
     if (!history.isReplayed) {
-      if (history.isReplayedUpTo(UNWIND.entry)) throw this.halt();
+      if (history.isAtEnding) throw this.halt();
       this.endings.beforeWrongVersion?.();
       throw this.host.wrongVersion(history.leftOut(what));
     }

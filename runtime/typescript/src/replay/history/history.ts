@@ -1,8 +1,8 @@
 import { type Data, dataOf, field, textOf } from "../../values/data.js";
 import type { Soon } from "../../values/soon.js";
 import {
-  ADDITIONS, AFTER, ANNOUNCED, BEGUN, CANCEL, CAUSE, ENDED, EXACT, FAILED, FIRST, HEARD, isAnyOf, isOfCall, isSignalOf, LOST, mustBeMet, NOTE, partOf,
-  RETRIED, SENT, SIGNAL, STACK, STANDS, START, STATE, STEP, TAG, TIMER, UNDONE, UNKEPT, UNTAG, UNWIND, UPGRADED, VERSION,
+  ADDITIONS, AFTER, ANNOUNCED, BEGUN, CANCEL, CANCELLED, CAUSE, ENDED, EXACT, FAILED, FIRST, FIX, HEARD, isAnyOf, isOfCall, isSignalOf, LOST, mustBeMet,
+  NOTE, partOf, RETRIED, SENT, SIGNAL, STACK, STANDS, START, STATE, STEP, TAG, TIMER, UNDONE, UNKEPT, UNTAG, UNWIND, UPGRADED, VERSION,
 } from "../host/entries.js";
 import { readReason, readWaitNote, writeWaitNote } from "../host/entry-values.js";
 import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/history-cache.js";
@@ -182,9 +182,22 @@ export class History {
     return !this.hasUnmet && this.moved.size === 0;
   }
 
-  /** Returns whether this entry is the oldest one that the run has yet to meet. */
-  isReplayedUpTo(entry: string): boolean {
-    return this.unmet.values().next().value === entry;
+  /** Returns whether the run has met all that it must meet before a stored ending. */
+  get isAtEnding(): boolean {
+    for (const it of this.unmet) if (!this.mayBeRolledBack(it)) return it === UNWIND.entry;
+    return false;
+  }
+
+  meetEnding(): void {
+    for (const it of this.unmet) {
+      this.meetCall(it);
+      if (it === UNWIND.entry) return;
+    }
+  }
+
+  /** Rolled back code may leave versions, and the cancel at a step, in front of the ending. */
+  private mayBeRolledBack(entry: string): boolean {
+    return this.has(FIX.entry) && (VERSION.has(entry) || (entry === CANCELLED.entry && STEP.has(this.text(entry))));
   }
 
   hasMetAllBefore(entry: string): boolean {

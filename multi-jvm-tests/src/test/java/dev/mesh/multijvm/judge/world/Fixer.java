@@ -3,7 +3,6 @@ package dev.mesh.multijvm.judge.world;
 import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Event;
 import dev.mesh.multijvm.judge.programs.Option;
-import dev.mesh.multijvm.judge.programs.Place;
 import dev.mesh.multijvm.judge.programs.Trait;
 import java.time.Duration;
 import java.util.Collections;
@@ -57,19 +56,16 @@ final class Fixer {
     }
   }
 
-  /**
-   * A rollback passes over a stray step only outside an ending, and if nothing has gone on beside
-   * that step.
-   */
+  /** A rollback passes over a stray step only if nothing has gone on beside that step. */
   private boolean isBoundToStray(Stage.View task) {
     boolean hasParallelCalls =
         !Collections.disjoint(
             log.program.words(),
             List.of("listen", "branches", "parallel", "meanwhile", "then", "first"));
     return task.fix().contains("their old way")
+        && hasParallelCalls
         && log.program.tree().stream()
-            .filter(it -> it.hasBug(Bug.STRAY_STEP) || it.hasBug(Bug.STRAY_VERSION))
-            .anyMatch(it -> hasParallelCalls || it.isIn(Place.UNDO));
+            .anyMatch(it -> it.hasBug(Bug.STRAY_STEP) || it.hasBug(Bug.STRAY_VERSION));
   }
 
   /** Cancels a task if its error advises that, and terminates one that no rollback can help. */

@@ -9,8 +9,9 @@ import java.util.stream.Stream;
 
 /**
  * Lets older code take over a task that no worker can replay. A bad deploy may have left the
- * retries of a new step that has only failed, and the version in front of that step. The handler
- * has acted on neither, so they can go. A step that has an undo or starts at most once stays.
+ * retries of a new step that has only failed, the version in front of that step, and the cancel
+ * that the handler has got there. No later call rests on them, so they can go. A step that has an
+ * undo or starts at most once stays.
  */
 public final class Rollback {
   private final History history;
@@ -39,9 +40,7 @@ public final class Rollback {
 
   /** Returns a history without those entries. */
   public static History of(History history) {
-    return history.isExact() && !history.has(EntryKind.UNWIND)
-        ? new Rollback(history).apply()
-        : history;
+    return history.isExact() ? new Rollback(history).apply() : history;
   }
 
   private History apply() {
@@ -51,19 +50,25 @@ public final class Rollback {
     boolean waitedInVain = !steps.isEmpty() && steps.stream().allMatch(this::hasOnlyFailed);
     if (note.working().isEmpty() && (note.awaited().isEmpty() || waitedInVain)) {
       kept.removeIf(it -> it.kind() == EntryKind.NOTE);
-      removeLastVersions(kept);
+      removeLastCalls(kept);
     }
     return kept.size() == history.entries().size() ? history : History.of(kept);
   }
 
-  private static void removeLastVersions(List<HistoryEntry> entries) {
+  private void removeLastCalls(List<HistoryEntry> entries) {
     for (int i = entries.size() - 1; i >= 0; i--) {
-      if (entries.get(i).kind() == EntryKind.VERSION) {
+      if (entries.get(i).kind() == EntryKind.VERSION || isCancelAtFailedStep(entries.get(i))) {
         entries.remove(i);
       } else if (entries.get(i).kind().isActOfHandler()) {
         return;
       }
     }
+  }
+
+  private boolean isCancelAtFailedStep(HistoryEntry entry) {
+    return entry.kind() == EntryKind.CANCELLED
+        && EntryKind.STEP.matches(entry.result().asUtf8())
+        && hasOnlyFailed(entry.result().asUtf8());
   }
 
   private boolean hasOnlyFailed(String step) {

@@ -15,6 +15,7 @@ import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.TypedTask;
 import dev.mesh.workflow.Workflows;
@@ -408,6 +409,42 @@ class WaitForFixTest {
       assertUndone(order);
     } else {
       assertEquals("done", order.result());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"catch", "undo", "step of undo"})
+  void aRollbackPassesOverTheCancelAtANewStep(String placeOfTypo) {
+    workflows.handle(ORDER, (none, steps) -> chargeWithTypoIn(placeOfTypo, steps));
+    TaskHandle<String> order = workflows.start(ORDER.task(null).id("o"));
+    assertWaits(order);
+    order.cancel();
+    for (int i = 0; i < 3; i++) {
+      assertThrows(AssertionError.class, order::result);
+    }
+
+    deploy(ORDER, (none, steps) -> steps.step("mail", String.class, () -> "done"));
+    assertThrows(AssertionError.class, order::result); // meets the entries of the bad code
+    assertUndone(order);
+  }
+
+  private String chargeWithTypoIn(String place, Steps steps) throws Exception {
+    steps.step(
+        Step.of("charge", () -> bank.add("charge"))
+            .undo(
+                was -> {
+                  if (place.equals("undo")) {
+                    typo();
+                  }
+                  steps.step("ask", String.class, this::typo);
+                }));
+    try {
+      return steps.version("v2") ? steps.step(ship()) : "old";
+    } catch (Cancelled e) {
+      if (place.equals("catch")) {
+        typo();
+      }
+      throw e;
     }
   }
 

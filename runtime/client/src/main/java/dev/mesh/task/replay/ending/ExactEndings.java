@@ -170,6 +170,7 @@ public final class ExactEndings implements Endings {
     String entry = EntryKind.UNWIND.entry();
     parts.outcomes().beginEnding();
     if (parts.history().has(entry)) {
+      parts.history().passOverRolledBackCalls();
       if (parts.history().hasUnreplayedBefore(parts.history().positionOf(entry))) {
         throw parts.end().wrongVersion(parts.border().leftOut("has ended"));
       }

@@ -368,6 +368,22 @@ public final class RunHistory {
     return !unreplayed.isEmpty() && positionOf(unreplayed.iterator().next()) < position;
   }
 
+  /**
+   * Passes over the versions, and the cancel at a step, that rolled back code has left in front of
+   * the ending. No undo belongs to them.
+   */
+  public void passOverRolledBackCalls() {
+    if (has(EntryKind.FIX)) {
+      unreplayed.removeAll(unreplayed.stream().takeWhile(this::isVersionOrCancelAtStep).toList());
+    }
+  }
+
+  private boolean isVersionOrCancelAtStep(String name) {
+    return EntryKind.VERSION.matches(name)
+        || (EntryKind.CANCELLED.matches(name)
+            && EntryKind.STEP.matches(entries.get(name).value().asUtf8()));
+  }
+
   /** Returns false for an undo that a deploy has added, until that undo has returned. */
   public boolean knowsUndoOf(String call) {
     return announcementOf(call).filter(Announcement::hasUndo).isPresent()
