@@ -212,7 +212,7 @@ class AdviceAndThreadsTest {
             "reserve",
             () -> {
               assertThrows(InterruptedException.class, AdviceAndThreadsTest::hang);
-              Thread.sleep(500); // an early clean-up would come first
+              await().during(Duration.ofMillis(500)).until(() -> !EFFECTS.contains("released"));
               EFFECTS.add("reserved for " + MDC.get("mesh.kind"));
             });
         return CompletableFuture.completedFuture("reserved");

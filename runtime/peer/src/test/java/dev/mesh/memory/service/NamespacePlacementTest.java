@@ -121,7 +121,7 @@ class NamespacePlacementTest {
         new ReplicatedLog() {
           @Override
           public CompletionStage<Applied> propose(GroupId group, Bytes command) {
-            throw new UnsupportedOperationException();
+            throw new AssertionError("a placement only reads");
           }
 
           @Override
