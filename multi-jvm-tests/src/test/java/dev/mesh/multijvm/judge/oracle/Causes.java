@@ -41,7 +41,7 @@ record Causes(Log log) {
           Map.entry("Time(d?Out|out)|timed out|time-out|no heartbeat", "timeout freeze"),
           Map.entry(
               "OutcomeUnknown|is unknown|terminated|suppl(y|ied)",
-              "at_most_once undo terminate_root"),
+              "at_most_once undo terminate_root terminated"),
           Map.entry("repeats all steps", "retried undo"),
           Map.entry(SKIPPED_CLEAN_UP, "finally uncancellable"),
           Map.entry(SKIPPED_CLEAN_UP + ", if it has one", "with"), // TypeScript cannot tell

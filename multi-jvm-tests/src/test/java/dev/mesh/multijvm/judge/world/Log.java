@@ -156,6 +156,7 @@ public final class Log {
     events.keySet().forEach(it -> words.add(it.word()));
     runs.values().forEach(it -> words.add(it.dialect.word()));
     reruns.forEach(any -> words.add("rerun"));
+    terminated.keySet().forEach(any -> words.add("terminated"));
     return words;
   }
 

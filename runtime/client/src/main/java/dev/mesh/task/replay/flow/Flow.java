@@ -362,6 +362,7 @@ public final class Flow {
     awaitStarted();
     border.checkReplayed(() -> "has ended");
     border.storeSeen();
+    history.addKeyState(); // the entries above may be the first that need mesh.exact
   }
 
   /**
