@@ -20,6 +20,8 @@ interface Stay {
   readonly registered: Registered;
   readonly replay: DryReplay;
   readonly token: number;
+  /** Tells the task from a later one with its id. */
+  readonly seed: Claimed["seed"];
   /** The names of the entries that the run has read. */
   readonly known: readonly string[];
 }
@@ -44,7 +46,7 @@ export class Checks {
     const replay = new DryReplay(run, (dry) => execute({ ...dry, interceptors, isAs04 }, kind, handler), this.exemptions);
     const stay = this.#stays.get(claimed.id);
     this.#stays.delete(claimed.id);
-    const resumed = stay?.registered === registered && { claimed: continuing(claimed, stay), takeOver: () => replay.takeOver(stay.replay) };
+    const resumed = stay?.registered === registered && stay.seed === claimed.seed && { claimed: continuing(claimed, stay), takeOver: () => replay.takeOver(stay.replay) };
     const execution = execute({ ...run, ...resumed, waiting: this.#waiting, keepAlive: Infinity, noteCall: replay.noteCall }, kind, handler);
     const checked = async (end: Report): Promise<Report> => {
       const finding = await replay.check(end, withLaterClock);
@@ -54,7 +56,7 @@ export class Checks {
       if (cached?.value) {
         const { steps = [] } = await run.read(0);
         const { length } = readCachedReport(cached.value);
-        this.#stays.set(claimed.id, { registered, replay, token: claimed.token, known: steps.slice(0, length).map((it) => it.name) });
+        this.#stays.set(claimed.id, { registered, replay, token: claimed.token, seed: claimed.seed, known: steps.slice(0, length).map((it) => it.name) });
       }
       return { ...end, steps: end.steps.filter((it) => it !== cached) };
     };
