@@ -55,7 +55,7 @@ record Causes(Log log) {
               RUNS_AGAIN + "|without its checkpoint|cannot get the id|blocks its key", "rerun"),
           Map.entry(TAKEN_ID, "rerun retried bug"),
           Map.entry("by its own id|so no retry runs it", "keyed own_id"),
-          Map.entry("may still|lost", "timeout kill freeze"));
+          Map.entry("may still|lost", "timeout kill freeze bug"));
 
   void check() {
     Set<String> words = log.words();

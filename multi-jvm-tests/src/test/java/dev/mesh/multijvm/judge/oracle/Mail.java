@@ -137,7 +137,10 @@ record Mail(Log log) {
         .orElseThrow();
   }
 
-  /** A listener must hear what was accepted before the effect of a step that the handler awaits. */
+  /**
+   * A listener must hear what was accepted before the effect of a step that the handler awaits. No
+   * listener runs during the wait for a random value, and a kit ends the step within that wait.
+   */
   private void checkListeners(Run run, List<Log.Letter> letters, Map<String, Run.Heard> heard) {
     if (!log.viewsOf(run.task).get(0).is("completed") || Causes.mayBeCancelled(log, run)) {
       return;
@@ -146,7 +149,8 @@ record Mail(Log log) {
       Run.Told step = run.told.get(effect.order().address());
       if (step == null
           || !step.outcome().equals(step.address())
-          || step.node().isIn(Place.LISTENER, Place.UNDO, Place.BRANCH)) {
+          || step.node().isIn(Place.LISTENER, Place.UNDO, Place.BRANCH)
+          || step.node().words().contains(Call.CHANCE.word())) {
         continue;
       }
       for (Run.Entry listener : run.entriesOf(Call.LISTEN)) {
