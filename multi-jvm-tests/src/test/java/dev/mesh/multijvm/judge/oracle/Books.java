@@ -6,6 +6,7 @@ import dev.mesh.multijvm.judge.programs.Call;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.programs.Place;
+import dev.mesh.multijvm.judge.programs.Trait;
 import dev.mesh.multijvm.judge.world.Log;
 import dev.mesh.multijvm.judge.world.Run;
 import dev.mesh.multijvm.judge.world.Stage;
@@ -215,8 +216,9 @@ final class Books {
         boolean hasRun = run.told.containsKey(block.addressOf(cleanup));
         boolean isWarned =
             task.warnings().stream().anyMatch(it -> it.contains(Causes.SKIPPED_CLEAN_UP));
+        boolean hasMetBug = run.has(Trait.BAD) && cleanup.has(Option.BUG);
         log.require(
-            !cleanup.is(Call.UNCANCELLABLE) || hasRun || isWarned,
+            !cleanup.is(Call.UNCANCELLABLE) || hasRun || isWarned || hasMetBug,
             "a clean-up is skipped",
             block.address());
       }
