@@ -218,9 +218,8 @@ class _History:
 
     def _may_be_rolled_back(self, name: str) -> bool:
         """Rolled back code may leave versions, and the cancel at a step, in front of the ending."""
-        kind = _kind_of(name)
-        return _EntryKind.FIX.entry() in self.entries and (
-            kind is _EntryKind.VERSION or (kind is _EntryKind.CANCELLED and _kind_of(self.text(name)) is _EntryKind.STEP))
+        is_cancel_at_step = _kind_of(name) is _EntryKind.CANCELLED and _kind_of(self.text(name)) is _EntryKind.STEP
+        return _EntryKind.FIX.entry() in self.entries and (_kind_of(name) is _EntryKind.VERSION or is_cancel_at_step)
 
     def meet_ending(self) -> None:
         for name in list(itertools.takewhile(self._may_be_rolled_back, self.unreplayed)):
