@@ -55,6 +55,6 @@ final class PbftSpec implements Spec {
         List.of("a", "b", "c"), order.chars().sorted().mapToObj(Character::toString).toList());
     assertEquals(order.substring(0, order.indexOf(own) + 1), soFar);
     eventually(() -> assertEquals(order, get(group.readStale(Bytes.EMPTY)).asUtf8()));
-    assertNotEquals(Optional.of(new PeerId(SILENT)), group.leader());
+    eventually(() -> assertNotEquals(Optional.of(new PeerId(SILENT)), group.leader()));
   }
 }
