@@ -32,7 +32,10 @@ function serve(request: http.IncomingMessage, response: http.ServerResponse): vo
 
 test("a handler reads the same as a bare program, but no credentials", async (context) => {
   const server = http.createServer(serve).listen(0, "127.0.0.1");
-  context.after(() => server.close().closeAllConnections());
+  context.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server, "listening");
   const urls = ["ok", "busy", "hang-up", "silent", "cut", "html"].map((it) => `http://127.0.0.1:${(server.address() as AddressInfo).port}/${it}`);
   const calls: [keyof typeof CALLS, string][] = process.env["MESH_TEST_POSTGRES"] ? QUERIES.map((it) => ["pg", it]) : [];
@@ -47,7 +50,10 @@ test("a handler reads the same as a bare program, but no credentials", async (co
 test("the error of a child keeps the headers of Axios, as that of a step does", async (context) => {
   context.mock.method(console, "warn", () => undefined);
   const server = http.createServer(serve).listen(0, "127.0.0.1");
-  context.after(() => server.close().closeAllConnections());
+  context.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server, "listening");
   const ask = () => CALLS.axios(`http://127.0.0.1:${(server.address() as AddressInfo).port}/busy`);
   const read = ({ response, config }: { response: Response; config: { method: string } }) => [response.status, response.headers.get("Retry-After"), config.method];

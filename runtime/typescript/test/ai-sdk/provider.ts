@@ -43,7 +43,10 @@ export async function provider(t: TestContext, script: Script): Promise<{ url: s
   }
   const server = http.createServer((request, response) => void answer(request, response).catch(() => response.destroy()));
   await once(server.listen(0, "127.0.0.1"), "listening");
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1`;
   return { url, model: openaiAt(url).chat("scripted"), requests };
 }
