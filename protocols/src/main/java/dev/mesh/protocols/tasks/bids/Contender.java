@@ -89,6 +89,10 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
     return isPresent() && !hangs(kind) && record.find(kind).map(KindRecord::isSound).orElse(true);
   }
 
+  final boolean hasFailedLately(String kind) {
+    return record.find(kind).filter(KindRecord::hasFailedLately).isPresent();
+  }
+
   @Override
   public final Performance performance(String kind) {
     Optional<KindRecord> seen = record.find(kind);

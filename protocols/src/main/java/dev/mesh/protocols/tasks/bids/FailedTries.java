@@ -120,18 +120,20 @@ final class FailedTries {
   }
 
   /**
-   * Returns whether the task waits for a busy worker that is new to it. After several failures, it
-   * saves its last try for such a worker while one of the others is suspect.
+   * Returns whether the task saves its last retry for a sound worker. It does so after several
+   * failures, while one of the workers at which it has failed is suspect.
    */
+  boolean savesLastRetry() {
+    return crashedSince.isEmpty()
+        && isNextTryLast
+        && count > 1
+        && !awaitsMore
+        && workers.stream().flatMap(it -> it.find(kind).stream()).anyMatch(KindRecord::isSuspect);
+  }
+
+  /** Returns whether the task waits for a busy worker that is new to it. */
   boolean mayWait(SoundWorkers untried, LedgerClock clock) {
-    boolean savesLastTry =
-        crashedSince.isPresent()
-            || (isNextTryLast
-                && count > 1
-                && !awaitsMore
-                && workers.stream()
-                    .flatMap(it -> it.find(kind).stream())
-                    .anyMatch(KindRecord::isSuspect));
+    boolean savesLastTry = crashedSince.isPresent() || savesLastRetry();
     return !untried.isEmpty()
         && !hasLimit
         && waited(clock) < (savesLastTry ? untried.patienceMillis() : WAIT_MILLIS)

@@ -143,9 +143,17 @@ final class KindRecord {
     return rest.isEmpty() && failureRate < UNSOUND_RATE && streak < UNSOUND_STREAK;
   }
 
-  /** Returns whether the worker has failed at several tasks, and has not made up for that yet. */
+  /**
+   * Returns whether the worker has failed at several tasks, and has not made up for that yet. A
+   * worker that has failed while it was alone has a streak, but no evidence against it.
+   */
   boolean isSuspect() {
-    return evidence > evidenceOfFailure(LEAST_FAILURE_RATE);
+    return evidence > evidenceOfFailure(LEAST_FAILURE_RATE) || streak >= UNSOUND_STREAK;
+  }
+
+  /** Returns whether the worker has failed lately. Seven successes make up for one failure. */
+  boolean hasFailedLately() {
+    return latestRate > LEAST_FAILURE_RATE;
   }
 
   /** Returns whether the worker is half way to a rest. */

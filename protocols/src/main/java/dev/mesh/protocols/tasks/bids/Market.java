@@ -140,7 +140,11 @@ public final class Market {
     }
     List<Candidate<Contender>> working =
         hasRests() ? only(all, it -> it.rest(kind).isEmpty()) : all;
-    return failures.filter(it -> it.has(program) && !awaited(working, it).isEmpty()).isEmpty();
+    return failures
+        .filter(it -> it.has(program) || (it.savesLastRetry() && program.hasFailedLately(kind)))
+        .map(it -> awaited(working, it))
+        .map(awaited -> awaited.isEmpty() || any(awaited, it -> it == program))
+        .orElse(true);
   }
 
   /** Returns the rest of a worker, if a sound one stands in for it in this market. */
@@ -208,11 +212,21 @@ public final class Market {
         .isPresent();
   }
 
-  /** Returns the workers that are new to a task; empty if the task does not wait for them. */
+  /**
+   * Returns the workers that are new to a task; empty if the task does not wait for them. A saved
+   * retry also avoids those that have lately failed another task. They may be broken, too, and
+   * retries are no evidence that would rest them.
+   */
   private List<Candidate<Contender>> awaited(
       List<Candidate<Contender>> field, FailedTries failures) {
     List<Candidate<Contender>> untried =
         only(field, it -> !failures.has(it) && it.wasActiveWithin(RETRY_SILENCE_MILLIS));
+    if (failures.savesLastRetry()) {
+      List<Candidate<Contender>> succeeding = only(untried, it -> !it.hasFailedLately(kind));
+      if (failures.mayWait(soundAmong(succeeding), clock)) {
+        return succeeding;
+      }
+    }
     return any(untried, this::isAvailable) || failures.mayWait(soundAmong(untried), clock)
         ? untried
         : List.of();

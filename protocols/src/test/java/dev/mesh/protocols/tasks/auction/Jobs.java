@@ -102,7 +102,8 @@ final class Jobs {
     if (job.hangs) {
       return;
     } else if (trouble == Day.Trouble.CRASHING) {
-      job.endedAt = ++job.losses == MAX_LOSSES ? now : 0;
+      // A workflow with a history waits for a fix instead.
+      job.endedAt = ++job.losses == MAX_LOSSES && !job.hasSlept ? now : 0;
       return;
     }
     long millis =

@@ -496,6 +496,30 @@ class MarketTest {
     assertEquals("t", claim("broken", 0).get(0).id());
   }
 
+  @Test
+  void aLastTryAvoidsAFurtherWorkerThatHasLatelyFailed() {
+    AwardedTask other = start("second", "other", spec());
+    failTwice();
+    programs.report(other, Outcome.FAILURE);
+    assertEquals(List.of(), claim("second", 0));
+    programs.report(start("second", "next", spec()), Outcome.SUCCESS);
+    assertEquals(List.of(), claim("second", 0));
+    assertEquals("t", claim("third", 0).get(0).id());
+  }
+
+  @Test
+  void aLastTryLeavesAWorkerThatHasFailedItsTasksWhileItWasAlone() {
+    failFive("broken", Outcome.FAILURE);
+    programs.report(start("broken", "t", spec().retries(2)), Outcome.FAILURE);
+    programs.report(next("broken"), Outcome.FAILURE);
+    desk.submit("long");
+    assertEquals("long", claim("busy", 0).get(0).id());
+    for (int i = 0; i < 20; i++) {
+      assertThrows(IndexOutOfBoundsException.class, () -> next("broken"));
+    }
+    assertEquals("t", claim("third", 0).get(0).id());
+  }
+
   /** Lets a step fail, and waits for its retry or for other entries. */
   private void failStep(AwardedTask run, int number, boolean isNextTryLast, String... others) {
     String retry = "retry:poll:" + number;
