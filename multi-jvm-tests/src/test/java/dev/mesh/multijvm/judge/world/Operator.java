@@ -25,15 +25,17 @@ final class Operator {
 
   private final Log log;
   private final Stage stage;
+  private final RootTask root;
   private final Partner partner;
   private final Deploys deploys;
   private final Map<String, Integer> tries = new HashMap<>();
   private final Set<String> skipped = new HashSet<>();
   private boolean hasRetriedAll;
 
-  Operator(Log log, Stage stage, Partner partner, Deploys deploys) {
+  Operator(Log log, Stage stage, RootTask root, Partner partner, Deploys deploys) {
     this.log = log;
     this.stage = stage;
+    this.root = root;
     this.partner = partner;
     this.deploys = deploys;
   }
@@ -69,14 +71,21 @@ final class Operator {
         log.require(!isMendable(task), "the advice does not help", error);
         terminate(log, stage, task.id());
       } else {
-        // The stored error of a grandchild still names an id that an earlier round has freed.
-        find(TAKEN_ID, error).filter(log.views::containsKey).ifPresent(this::delete);
+        find(TAKEN_ID, error).filter(this::isInTheWay).ifPresent(this::delete);
         follow(advice, task.id(), round);
       }
     } catch (Stage.Refusal refusal) {
       log.require(false, "the advice is refused", error + " => " + refusal.getMessage());
       terminate(log, stage, task.id());
     }
+  }
+
+  /**
+   * The stored error of a grandchild still names an id that an earlier round has freed. Only bad
+   * code asks for the id of the root, so there the rollback chooses another id.
+   */
+  private boolean isInTheWay(String task) {
+    return log.views.containsKey(task) && !task.equals(root.id());
   }
 
   /** A taken id may only follow from the reruns for an earlier error, which nothing mends. */

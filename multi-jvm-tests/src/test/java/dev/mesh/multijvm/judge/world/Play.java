@@ -39,7 +39,7 @@ public final class Play {
     deploys = new Deploys(log, stage);
     callers = new Callers(log, stage, root, deploys);
     partner = new Partner(log, stage, callers);
-    operator = new Operator(log, stage, partner, deploys);
+    operator = new Operator(log, stage, root, partner, deploys);
     fixer = new Fixer(log, stage, callers, operator);
   }
 
