@@ -172,7 +172,8 @@ final class Hazards {
                     && Started.Child.isStoredIn(it)
                     && !task.history().has(EntryKind.REFUSED.entry(Started.nameOf(it))))
         .limit(RepairPlanner.MAX_NAMED)
-        .flatMap(it -> state.tasks.findRecord(Started.Child.of(it).id()).stream())
+        .flatMap(it -> state.kept.findWhole(Started.Child.of(it).id()).stream())
+        .filter(it -> !Leftovers.lacksChild(state, it))
         .flatMap(it -> it.content().readQueueing().called().stream())
         .flatMap(it -> it.queueing().ownId().stream())
         .map(

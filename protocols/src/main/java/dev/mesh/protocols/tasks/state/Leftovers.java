@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.OwnIds;
 import java.util.Optional;
 
 /**
@@ -47,7 +48,8 @@ final class Leftovers {
       return below(task, Cut.to(task.history()))
           .or(() -> ofCleanup(task))
           .or(() -> ofFailure(task));
-    } else if (ChildProxies.hasCompletedChild(task)) {
+    } else if (ChildProxies.hasCompletedChild(task)
+        || (state.has(Behaviour.TRUE_ADVICE) && lacksChild(state, task))) {
       return Optional.empty();
     } else if (ChildProxies.blockingChildOf(task).isPresent()) {
       return keyed.map(
@@ -62,6 +64,21 @@ final class Leftovers {
         .map(
             "the keyed child '%s' has failed; if it has done work that must be undone, cancel it first to let it clean up"
                 ::formatted);
+  }
+
+  /** Returns whether the id that a proxy has asked for is free, or is that of another task. */
+  static boolean lacksChild(LedgerState state, TaskRecord proxy) {
+    return ChildProxies.hasFoundIdTaken(proxy)
+        || ChildProxies.childOf(proxy)
+            .filter(it -> !proxy.isOpen() && state.entry.ledger().keeps(it))
+            .filter(
+                id ->
+                    state
+                        .tasks
+                        .findRecord(id)
+                        .map(it -> !OwnIds.isBehind(it, proxy.id()))
+                        .orElse(!state.isKnown(id)))
+            .isPresent();
   }
 
   Optional<String> ofCleanup(TaskRecord task) {

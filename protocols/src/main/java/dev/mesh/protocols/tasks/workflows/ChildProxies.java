@@ -291,6 +291,14 @@ public final class ChildProxies {
     return endOfChild(task).filter(ChildProxies::isCompleted).isPresent();
   }
 
+  /** Returns whether a task is a proxy without a child, because another task has had its id. */
+  public static boolean hasFoundIdTaken(TaskRecord task) {
+    return childOf(task)
+        .map(it -> Bytes.utf8(OwnIds.whyTaken(it)))
+        .flatMap(why -> endOfChild(task).filter(it -> !isCompleted(it) && it.output().equals(why)))
+        .isPresent();
+  }
+
   /** Returns the detached child of a failed proxy, if that child may still block its key. */
   public static Optional<String> blockingChildOf(TaskRecord task) {
     return endOfChild(task)

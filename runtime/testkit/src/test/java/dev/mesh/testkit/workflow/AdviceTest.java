@@ -262,7 +262,24 @@ class AdviceTest extends KitFixture {
       assertContains(
           "delete that task, and run its parent again", kit.view("t:back").warnings().get(0));
       kit.workflows().task(BACK, ownId).repair(TaskRepair.delete());
+      assertWarnsOnlyOfRepetition();
     }
+    sale.repair(TaskRepair.rerunFrom("back"));
+    assertBalanced(TaskStatus.EXPIRED);
+  }
+
+  private void assertWarnsOnlyOfRepetition() {
+    assertLinesMatch(
+        List.of("'child:back' runs again.*"),
+        sale.planRepair(TaskRepair.rerunFrom("back")).warnings());
+  }
+
+  @Test
+  void aRerunTakesNoOtherTaskForAChildWhoseIdWasTaken() {
+    expire(steps -> steps.start("back", BACK.task(null).id(isDown ? "t" : "own")).get());
+    assertTrue(sale.view().isStuck());
+    isDown = false;
+    assertWarnsOnlyOfRepetition();
     sale.repair(TaskRepair.rerunFrom("back"));
     assertBalanced(TaskStatus.EXPIRED);
   }
