@@ -490,6 +490,25 @@ class Async(Plain):
         self.await_end()
         self.assertNotIn("down", self.task.get()["error"])
 
+    def test_an_unwind_beside_a_typo_is_no_decision(self) -> None:
+        async def ship(answers: bool, task: Any) -> None:
+            try:
+                with task.uncancellable():
+                    await task.step("ship", self.partner)
+            except OSError:
+                if answers:
+                    await task.unwind()
+                raise
+
+        self.order(lambda task: asyncio.gather(ship(False, task), task.unwind()))
+        self.waits("each try replays this failure of 'ship'")
+        self.waits("each try replays this failure of 'ship'")
+        self.task.cancel()
+        self.check("failed", "+pay -pay")
+        self.setUp()
+        self.order(lambda task: asyncio.gather(ship(True, task), task.unwind()))
+        self.check("failed", "+pay -pay")
+
     def test_a_time_out_that_each_try_replays_names_the_way_out(self) -> None:
         async def in_step(task: Any) -> None:
             await asyncio.wait_for(asyncio.sleep(5), 0.001)

@@ -70,6 +70,7 @@ const DECISIONS: Record<string, [Code, ExactKind?, TaskOptions?]> = {
   "the named retries of the task": [typo, order, { retries: 0 }],
   "an expired child": [(task) => task.child("ship", "unserved", null, { deadline: "1s" })],
   "an unwind for a failure": [(task) => task.step("ship", typo).finally(() => task.unwind())],
+  "an unwind that joins another": [(task) => Promise.all([task.uncancellable(() => task.step("ship", typo)).finally(() => task.unwind()), task.unwind()])],
   "a refusal that the handler calls permanent": [(task) => task.signalTask("tell", "nobody", "news", typo).catch((cause: unknown) => Promise.reject(new PermanentFailure("no", { cause })))],
 };
 
@@ -121,6 +122,14 @@ testInKit("a cancel waits behind a typo, but ends a task whose failure each try 
   await task.cancel();
   await assert.rejects(task.result(), /waits for a fix/);
   deploy(kit, afterPayment(log, code));
+  await assert.rejects(task.result(), { name: "NotCompleted" });
+  assert.deepEqual(log, ["pay"]);
+});
+
+testInKit("an unwind beside a typo is no decision", async (kit, log) => {
+  const task = await start(kit, log, (it) => Promise.all([it.uncancellable(() => it.step("ship", typo)), it.unwind()]));
+  for (let tries = 0; tries < 2; tries++) await assert.rejects(task.result(), /each try replays this failure of 'ship'/);
+  await task.cancel();
   await assert.rejects(task.result(), { name: "NotCompleted" });
   assert.deepEqual(log, ["pay"]);
 });

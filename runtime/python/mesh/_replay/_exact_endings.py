@@ -166,10 +166,12 @@ class _ExactEndings(_Endings):
     # -- the calls
 
     async def unwind(self) -> None:
+        self.flow.failures.note_unwind_call()
         await _unwind(self.flow, self._settle_and_undo)
 
     async def _settle_and_undo(self) -> None:
         flow, entry = self.flow, self.flow.names.next(_EntryKind.UNWIND)
+        flow.failures.note_unwinding()
         if flow.must_store(entry):
             self._history.store(entry)
         await flow.host.perform(flow.settle())

@@ -25,6 +25,8 @@ class _CaughtFailures:
 
     def __init__(self, run: _Run, history: _History, steps: _Steps, rules: _HandlerRules, values: _RunValues) -> None:
         self.stored: dict[str, Exception] = {}  # the failures that every later run gets, too
+        self.beside_unwind: set[str] = set()  # the calls whose failures a branch got while the latest unwind() waited
+        self._got_at_unwind: set[str] = set()
         self._run = run
         self._history = history
         self._steps = steps
@@ -42,6 +44,12 @@ class _CaughtFailures:
     def got(self) -> dict[str, Exception]:
         """Returns all failures that the handler has got, by their calls."""
         return {**self.stored, **{name: it.error for name, it in self._caught.items()}}
+
+    def note_unwind_call(self) -> None:
+        self._got_at_unwind, self.beside_unwind = set(self.got()), set()
+
+    def note_unwinding(self) -> None:
+        self.beside_unwind = self.got().keys() - self._got_at_unwind
 
     def is_of_child(self, error: BaseException) -> bool:
         """Returns whether an exception is the failure of a child that the handler has not gone on from."""

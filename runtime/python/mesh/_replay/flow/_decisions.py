@@ -58,14 +58,15 @@ class _Refusals(_AttemptFailure):
         return stored if stored and not self._undoable(stored) else self._failed_tasks(chain)
 
     def _is_given_up(self, chain: list[BaseException]) -> bool:
-        """Returns whether the task has such a failure, and is cancelled, is in an undo, or has unwound since."""
+        """Returns whether the task has such a failure, and is cancelled, is in an undo, or has unwound for it."""
         history, calls = self.history, self._replayed_calls(chain)
         if not (calls and history.is_replayed()):
             return False
         unwound_at = max((it.position for name, it in history.entries.items()
                           if _kind_of(name) is _EntryKind.UNWIND and _EntryKind.UNWIND.subject(name)), default=-1)
         return history.has_cancel or bool(self.flow.scope.undone) or any(
-            0 <= history.position(_EntryKind.FAILED.entry(it)) < unwound_at for it in calls)
+            0 <= history.position(_EntryKind.FAILED.entry(it)) < unwound_at
+            for it in calls if it not in self.flow.failures.beside_unwind)
 
     def _advice(self, chain: list[BaseException]) -> str:
         if not (replayed := self._replayed_calls(chain)):

@@ -104,6 +104,8 @@ async function undoneOf(flow: Flow, source: Source): Promise<Undone<unknown>> {
 /** The calls of `unwind` in one run. A call joins the one that is under way, so that neither stops the branch of the other. */
 export class Unwinds {
   private current: Promise<void> | undefined;
+  /** How many failures the handler had got at the latest call. */
+  private failures = 0;
 
   constructor(private readonly door: Door) {}
 
@@ -114,6 +116,8 @@ export class Unwinds {
       const unwinding = checkMayUndo(door.flow, "the handler calls unwind");
       refuseInListener(door, "the handler calls unwind");
       if (mismatch && history.isReplayed) throw host.wrongVersion(mismatch.message);
+      this.failures = door.flow.failedSources.size;
+      door.flow.besideUnwind = [];
       return (this.current ??= this.lead(unwinding));
     });
   }
@@ -130,9 +134,11 @@ export class Unwinds {
   }
 
   private async settle(unwinding: Unwinding): Promise<Undo[]> {
+    const { flow } = this.door;
+    flow.besideUnwind = [...flow.failedSources.values()].slice(this.failures).map((it) => it.entry);
     await unwinding.stopWork();
-    const undos = [...this.door.flow.undos.values()];
-    this.door.flow.undos.clear();
+    const undos = [...flow.undos.values()];
+    flow.undos.clear();
     return undos;
   }
 }

@@ -83,9 +83,9 @@ export class HandlerFailure {
 
   /** Whether each try would replay a failure, and the task has a cancel, is in an undo, or has unwound for that failure. */
   private get isBeyondFix(): boolean {
-    const { history, undoing } = this.flow;
+    const { besideUnwind, history, undoing } = this.flow;
     const unwoundAt = history.position([...history.entries.keys()].findLast((it) => UNWIND.has(it) && it !== UNWIND.entry) ?? "");
-    const hasUnwound = (call: string): boolean => history.has(FAILED.of(call)) && history.position(FAILED.of(call)) < unwoundAt;
+    const hasUnwound = (call: string): boolean => history.has(FAILED.of(call)) && history.position(FAILED.of(call)) < unwoundAt && !besideUnwind.includes(call);
     return history.isReplayed && this.replayed.some((it) => history.has(CANCEL.entry) || undoing?.failure !== undefined || hasUnwound(it));
   }
 

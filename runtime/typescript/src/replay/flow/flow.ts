@@ -47,6 +47,8 @@ export class Flow {
   readonly stored = new Map<string, Error>();
   /** The source of each failure that the handler has got. */
   readonly failedSources = new Map<unknown, Source>();
+  /** The calls whose failures a branch got while the latest `unwind` waited for it. That call is no answer to them. */
+  besideUnwind: readonly string[] = [];
   /** The timer of each time-out that a wait for a signal has thrown. */
   readonly timeouts = new WeakMap<Error, string>();
   /** The signals that this run has replied to or rejected. */
