@@ -207,6 +207,7 @@ final class Books {
   private void checkFinally(Run run, Stage.View task) {
     if (!run.entriesOf(Call.CONTINUE_AS_NEW).isEmpty()
         || task.is("completed")
+        || Excuses.isWrongVersionAfterRollback(log, task)
         || Excuses.mayHaveLostRun(log)
         || Excuses.mayHaveStoredNothing(log, run)) {
       return;

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.judge.oracle;
 
+import dev.mesh.multijvm.judge.programs.Bug;
 import dev.mesh.multijvm.judge.programs.Node;
 import dev.mesh.multijvm.judge.programs.Option;
 import dev.mesh.multijvm.judge.world.Log;
@@ -34,6 +35,13 @@ final class Excuses {
   /** A worker that is lost takes along what it has not stored. */
   static boolean mayHaveLostRun(Log log) {
     return log.isRough();
+  }
+
+  /** Older code cannot go on from a step of bad code, unless the task waits for fixes. */
+  static boolean isWrongVersionAfterRollback(Log log, Stage.View task) {
+    return task.error().contains("their old way")
+        && log.program.tree().stream()
+            .anyMatch(it -> it.hasBug(Bug.STRAY_STEP) || it.hasBug(Bug.STRAY_VERSION));
   }
 
   /** An operator who terminates a task has asked for an end without undos. */
