@@ -70,6 +70,7 @@ class AssistantIT {
         .untilAsserted(
             () -> mesh.run(Task.of("echo").capabilities(List.of("stalls")), TestPeer.TIMEOUT));
     try (Workflows workflows = RemoteWorkflows.at(urls)) {
+      awaitFirstAssistant(workflows);
       TaskHandle<String> task =
           workflows.start(
               ASSISTANT
@@ -105,6 +106,14 @@ class AssistantIT {
       assertEquals(TEXT, task.stream().readToEnd(), "for a reader that comes late");
       assertEquals("The rollback is done.", task.result());
     }
+  }
+
+  /** A peer bids for built-in kinds before its application has registered the handler. */
+  private static void awaitFirstAssistant(Workflows workflows) throws Exception {
+    TaskHandle<String> probe =
+        workflows.start(ASSISTANT.task("Ready?").with(it -> it.capabilities(List.of("stalls"))));
+    assertTrue(probe.stream().next());
+    probe.terminate();
   }
 
   /** Calls an MCP tool until its answer has a field, and returns that field. */
