@@ -10,11 +10,15 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.bids.WorkerLiveness;
+import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
@@ -40,6 +44,7 @@ final class LedgerPair {
     final LedgerId id;
     final MemoryRows disk = new MemoryRows();
     LedgerState state = new LedgerState(disk, bounds);
+    private final List<Answer> answers = new ArrayList<>();
     private Desk desk;
 
     private Side(int number) {
@@ -89,8 +94,18 @@ final class LedgerPair {
     }
 
     void end(String task, Outcome outcome, String output) {
+      end(task, outcome, Bytes.utf8(output));
+    }
+
+    void end(String task, Outcome outcome, Bytes output, StepCommand... commands) {
       long token = state.heldTask(task).orElseThrow().record().award().orElseThrow().token();
-      report(Optional.empty(), List.of(new Result(task, token, now, outcome, Bytes.utf8(output))));
+      Result result = new Result(task, token, now, outcome, output, List.of(commands));
+      report(Optional.empty(), List.of(result));
+    }
+
+    RepairPlan plan(String task, Repair repair) {
+      call(new OperatorCall.PlanRepair(++calls, task, repair));
+      return ((Answer.Planned) answers.get(answers.size() - 1)).plan();
     }
 
     private void report(Optional<StandingBid> bid, List<Result> results) {
@@ -112,6 +127,7 @@ final class LedgerPair {
       assertEquals(List.of(), desk.takeFaults());
       Side other = id.number() == 0 ? second : first;
       Desk.Output output = desk.takeOutput();
+      answers.addAll(output.answers().getOrDefault(DeskFixture.CALLER, List.of()));
       for (Answer answer : output.answers().getOrDefault(POST, List.of())) {
         isBusy = true;
         if (!losesConfirmations) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
@@ -19,6 +21,8 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OwnIdsTest {
   private static final StepCommand SHIP =
@@ -70,6 +74,33 @@ class OwnIdsTest {
     desk.pass(100);
     assertEquals(Phase.CANCELLED, desk.view("t").phase());
     assertEquals(List.of(), program.claim("ship-7").history());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRerunAdvisesToDeleteOnlyItsOwnChildInAnotherLedger(boolean isTaken) {
+    LedgerPair pair = new LedgerPair(LedgerBounds.DEFAULT);
+    pair.level = Build.LEVEL_5;
+    pair.first.offer(10, "work");
+    pair.second.offer(10, "work");
+    String id = pair.second.task("ship");
+    if (isTaken) {
+      pair.second.submit("ship", DeskFixture.spec());
+    }
+    String parent = pair.first.submit("t", DeskFixture.spec());
+    StepCommand ship = DeskFixture.child("a", DeskFixture.spec().ownId(id), 0);
+    pair.first.end(
+        parent, Outcome.SUSPENDED, Wait.forAny(List.of("child:a")).toBytes(), EXACT, ship);
+    pair.second.end(id, Outcome.SUCCESS, "sent");
+    pair.first.end(parent, Outcome.PERMANENT_FAILURE, "a bug");
+
+    List<String> warnings =
+        pair.first.plan(parent, new Repair(Repair.Action.RERUN, "a", "", "ada", 0)).warnings();
+
+    assertEquals(
+        !isTaken,
+        warnings.stream().anyMatch(it -> it.contains("delete that task")),
+        warnings::toString);
   }
 
   @Test
