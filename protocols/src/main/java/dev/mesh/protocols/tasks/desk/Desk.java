@@ -213,7 +213,8 @@ public final class Desk {
 
   /**
    * Returns the time until a sleep, a pause or a deadline ends, in ms, or {@link Long#MAX_VALUE}.
-   * The host then calls {@link #advance} and {@link #takeEntry}, without waiting for a tick.
+   * The host then calls {@link #advance} and {@link #takeEntry}, without waiting for a tick. A
+   * ledger with very many lines leaves its timers to the ticks.
    */
   public long millisUntilDue() {
     return books.queues().millisUntilDue();

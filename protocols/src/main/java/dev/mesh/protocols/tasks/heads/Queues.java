@@ -11,6 +11,9 @@ import java.util.Map;
 
 /** The leader's view of all lines of its ledger. It follows the state, and reads only the heads. */
 public final class Queues implements Lines.Listener {
+  /** The host asks for {@link #millisUntilDue} after each entry, and that reads every head. */
+  private static final int MAX_WATCHED_LINES = 1_000;
+
   private final Map<Line.Purpose, LineHeads> all = new EnumMap<>(Line.Purpose.class);
 
   private final int maxLines;
@@ -47,8 +50,14 @@ public final class Queues implements Lines.Listener {
     all.values().forEach(LineHeads::dropEmpty);
   }
 
-  /** Returns the time until the next task becomes due, in ms, or {@link Long#MAX_VALUE}. */
+  /**
+   * Returns the time until the next task becomes due, in ms. It is {@link Long#MAX_VALUE} if there
+   * is none, or if there are too many lines to look.
+   */
   public long millisUntilDue() {
+    if (lines() > MAX_WATCHED_LINES) {
+      return Long.MAX_VALUE;
+    }
     long least = Long.MAX_VALUE;
     for (LineHeads heads : all.values()) {
       least = Math.min(least, heads.millisUntilDue());

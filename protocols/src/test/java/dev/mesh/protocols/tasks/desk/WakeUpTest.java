@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
 import static dev.mesh.protocols.tasks.desk.DeskFixture.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -58,5 +59,18 @@ class WakeUpTest {
         List.of(true, false),
         List.of(desk.view("plain").record().isOpen(), desk.view("urgent").record().isOpen()));
     assertTrue(desk.desk.millisUntilDue() > 1_000);
+  }
+
+  @Test
+  void aLedgerWithVeryManyLinesLeavesItsTimersToTheTicks() {
+    DeskFixture desk = new DeskFixture(DeskFixture.settings(100 << 20));
+    for (int i = 0; i < 1_000; i++) {
+      desk.submit("t" + i, spec().kind("kind" + i).build(), "");
+    }
+    desk.submit("urgent", spec(0, 0, desk.now + 30), "");
+
+    assertEquals(Long.MAX_VALUE, desk.desk.millisUntilDue());
+    desk.pass(100);
+    assertFalse(desk.view("urgent").record().isOpen());
   }
 }
