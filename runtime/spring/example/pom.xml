@@ -81,8 +81,8 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration><java><googleJavaFormat><version>1.28.0</version></googleJavaFormat></java></configuration>
+        <version>3.12.0</version>
+        <configuration><java><googleJavaFormat><version>2.0.0</version></googleJavaFormat></java></configuration>
         <executions><execution><phase>validate</phase><goals><goal>check</goal></goals></execution></executions>
       </plugin>
     </plugins>

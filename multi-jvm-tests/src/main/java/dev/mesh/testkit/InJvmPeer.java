@@ -25,10 +25,9 @@ final class InJvmPeer implements TestPeer {
 
   Mesh mesh() {
     return node.flatMap(MeshNode::mesh)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    name() + " has no actor system now; start it, and wait until it is healthy"));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                name() + " has no actor system now; start it, and wait until it is healthy"));
   }
 
   @Override

@@ -224,10 +224,8 @@ public final class MeshCluster {
         && groups
             .body()
             .valueStream()
-            .allMatch(
-                group ->
-                    ids.contains(group.path("leader").asText())
-                        || group.path("hasQuorum").asBoolean())
+            .allMatch(group ->
+                ids.contains(group.path("leader").asText()) || group.path("hasQuorum").asBoolean())
         && client.health().equals(Optional.of("ok"));
   }
 
@@ -236,10 +234,8 @@ public final class MeshCluster {
     await("MeshApplication.start has returned at every peer")
         .atMost(TestPeer.TIMEOUT)
         .pollDelay(Duration.ZERO)
-        .until(
-            () ->
-                startFailure().isPresent()
-                    || startReports.stream().allMatch(StartReport::isWritten));
+        .until(() ->
+            startFailure().isPresent() || startReports.stream().allMatch(StartReport::isWritten));
     startFailure().ifPresent(Assertions::fail);
   }
 

@@ -58,10 +58,8 @@ class AgentsIT {
         OptionalInt victim = round == rounds / 2 ? leaderOfTasks(peers) : OptionalInt.empty();
         List<CompletableFuture<JsonNode>> claims =
             agents.stream()
-                .map(
-                    agent ->
-                        CompletableFuture.supplyAsync(
-                            () -> agent.call("task_claim", task), threads))
+                .map(agent ->
+                    CompletableFuture.supplyAsync(() -> agent.call("task_claim", task), threads))
                 .toList();
         victim.ifPresent(peers::kill);
 
@@ -102,10 +100,9 @@ class AgentsIT {
                         .get("/v1/consensus")
                         .body()
                         .valueStream()
-                        .filter(
-                            group ->
-                                group.path("name").asText().equals(Directory.LEDGER)
-                                    && group.has("leader"))
+                        .filter(group ->
+                            group.path("name").asText().equals(Directory.LEDGER)
+                                && group.has("leader"))
                         .map(group -> group.path("leader").asText())
                         .findAny(),
                 Optional::isPresent)

@@ -101,11 +101,10 @@ class ApplicationWitnessIT {
     witness.awaitHealth("ok");
     await()
         .atMost(TestPeer.TIMEOUT)
-        .untilAsserted(
-            () -> {
-              var status = witness.client().get("/v1/status").body();
-              assertTrue(status.path("verdict").asText().equals("healthy"), status::toString);
-            });
+        .untilAsserted(() -> {
+          var status = witness.client().get("/v1/status").body();
+          assertTrue(status.path("verdict").asText().equals("healthy"), status::toString);
+        });
   }
 
   private Application instance(String test, String name, int port, String cluster)

@@ -75,10 +75,9 @@ class AssistantIT {
           workflows.start(
               ASSISTANT
                   .task("Why is the shop down?")
-                  .with(
-                      it ->
-                          it.capabilities(List.of("stalls:preferred"))
-                              .placement(Task.Placement.CAPABILITY)));
+                  .with(it ->
+                      it.capabilities(List.of("stalls:preferred"))
+                          .placement(Task.Placement.CAPABILITY)));
       TaskStream reader = task.stream();
       assertTrue(reader.next());
       assertEquals("Let ", reader.text());

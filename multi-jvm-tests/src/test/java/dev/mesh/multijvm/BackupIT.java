@@ -81,21 +81,18 @@ class BackupIT {
       Mesh mesh = join(joiner.mesh().orElseThrow().ready());
       await()
           .atMost(TestPeer.TIMEOUT)
-          .until(
-              () ->
-                  Peer.get(mesh.system()).state().directory().groups().values().stream()
-                      .allMatch(it -> it.members().isVoter(mesh.self())));
+          .until(() ->
+              Peer.get(mesh.system()).state().directory().groups().values().stream()
+                  .allMatch(it -> it.members().isVoter(mesh.self())));
       founder.mesh().orElseThrow().leave();
       join(founder.ended());
       await()
           .atMost(TestPeer.TIMEOUT)
           .untilAsserted(() -> Programs.mesh(0, "status", "--mesh", joiner.url()));
       IntStream.range(0, NAMESPACES)
-          .forEach(
-              i ->
-                  assertEquals(
-                      Bytes.wrap(noise),
-                      join(mesh.memory("n" + i).get("key")).orElseThrow().value()));
+          .forEach(i ->
+              assertEquals(
+                  Bytes.wrap(noise), join(mesh.memory("n" + i).get("key")).orElseThrow().value()));
       assertEquals(Optional.empty(), join(mesh.memory("n0").get("late")));
       assertTrue(lockToken(mesh) > oldLockToken, "tokens of locks still grow");
       assertTrue(taskToken(mesh) > oldTaskToken, "tokens of tasks still grow");

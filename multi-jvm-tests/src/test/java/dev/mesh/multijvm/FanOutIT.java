@@ -70,7 +70,8 @@ class FanOutIT {
     long token = claim("p");
     String child =
         """
-        {"name":"child:c%07d","check":"part","task":{"kind":"part","group":"g","after":["gate"]}}""";
+        {"name":"child:c%07d","check":"part","task":{"kind":"part","group":"g","after":["gate"]}}\
+        """;
     for (int first = round * PER_ROUND; first < (round + 1) * PER_ROUND; first += PER_REPORT) {
       String steps =
           IntStream.range(first, first + PER_REPORT)
@@ -99,12 +100,11 @@ class FanOutIT {
     await(what)
         .atMost(scaledSeconds(600))
         .pollInSameThread()
-        .until(
-            () -> {
-              String task = "{\"id\":\"other-%d\",\"kind\":\"echo\"}".formatted(otherTasks++);
-              assertEquals("completed", post("/v1/tasks?wait=10s", task).path("status").asText());
-              return isOver.call();
-            });
+        .until(() -> {
+          String task = "{\"id\":\"other-%d\",\"kind\":\"echo\"}".formatted(otherTasks++);
+          assertEquals("completed", post("/v1/tasks?wait=10s", task).path("status").asText());
+          return isOver.call();
+        });
     System.out.printf(
         "%s in %d s, beside %d other tasks%n",
         what, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos), otherTasks - before);

@@ -39,10 +39,9 @@ class KilledPeerIT {
 
     await("some tasks have completed, and the victim runs gated tasks")
         .atMost(TestPeer.TIMEOUT)
-        .until(
-            () ->
-                !client.idsOf("completed").isEmpty()
-                    && client.runningAt(victimId).stream().anyMatch(gated::contains));
+        .until(() ->
+            !client.idsOf("completed").isEmpty()
+                && client.runningAt(victimId).stream().anyMatch(gated::contains));
     victim.kill();
     Set<String> lost = client.runningAt(victimId);
     lost.retainAll(gated);

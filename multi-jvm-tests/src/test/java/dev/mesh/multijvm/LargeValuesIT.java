@@ -123,12 +123,11 @@ class LargeValuesIT {
     LongSummaryStatistics millis = new LongSummaryStatistics();
     Awaitility.await()
         .atMost(PATIENCE)
-        .until(
-            () -> {
-              mesh.peers().forEach(peer -> assertTrue(peer.jvm().isAlive(), peer.jvm()::logTail));
-              millis.accept(timeSmallTask(client, "small-" + role + millis.getCount()));
-              return client.task(role).body().has("ended");
-            });
+        .until(() -> {
+          mesh.peers().forEach(peer -> assertTrue(peer.jvm().isAlive(), peer.jvm()::logTail));
+          millis.accept(timeSmallTask(client, "small-" + role + millis.getCount()));
+          return client.task(role).body().has("ended");
+        });
     JsonNode sent = client.task(role).body();
     assertTrue(sent.path("result").asText().contains("right: " + COUNT), sent::toString);
     System.out.println(role + ": small tasks in ms: " + millis);

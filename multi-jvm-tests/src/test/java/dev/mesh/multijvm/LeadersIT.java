@@ -53,17 +53,16 @@ class LeadersIT {
     await("leaders avoid " + peer.name())
         .atMost(TestPeer.TIMEOUT)
         .pollInterval(STUTTER)
-        .until(
-            () -> {
-              peer.resume();
-              peer.client().health(); // returns once the peer has run
-              boolean isAvoided =
-                  !observer.get("/v1/consensus/leaders").body().path("avoided").isEmpty();
-              if (!isAvoided) {
-                peer.freeze();
-              }
-              return isAvoided;
-            });
+        .until(() -> {
+          peer.resume();
+          peer.client().health(); // returns once the peer has run
+          boolean isAvoided =
+              !observer.get("/v1/consensus/leaders").body().path("avoided").isEmpty();
+          if (!isAvoided) {
+            peer.freeze();
+          }
+          return isAvoided;
+        });
   }
 
   private static void awaitLeaders(TestClient client, Predicate<Map<Integer, String>> wanted) {

@@ -88,15 +88,14 @@ class LyingPeerIT {
   private void inAStateMachine() {
     List<Replicated> sums =
         IntStream.range(0, 4)
-            .mapToObj(
-                i ->
-                    join(
-                        peers
-                            .get(i)
-                            .replicate(
-                                "sum",
-                                () -> new Sum(i == LIAR ? -1 : 1, new AtomicLong()),
-                                Consensus.PBFT)))
+            .mapToObj(i ->
+                join(
+                    peers
+                        .get(i)
+                        .replicate(
+                            "sum",
+                            () -> new Sum(i == LIAR ? -1 : 1, new AtomicLong()),
+                            Consensus.PBFT)))
             .toList();
     assertFails("NumberFormatException", sums.get(0).propose(Bytes.utf8("not a number")));
     assertFails("pBFT takes up to", sums.get(0).propose(Bytes.wrap(new byte[200_000])));
@@ -108,10 +107,9 @@ class LyingPeerIT {
     await("the next checkpoint repairs the wrong state")
         .atMost(TestPeer.TIMEOUT)
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () ->
-                join(sums.get(1).read(Bytes.EMPTY))
-                    .equals(join(sums.get(LIAR).readStale(Bytes.EMPTY))));
+        .until(() ->
+            join(sums.get(1).read(Bytes.EMPTY))
+                .equals(join(sums.get(LIAR).readStale(Bytes.EMPTY))));
     assertEquals("300", join(sums.get(2).read(Bytes.EMPTY)).asUtf8());
   }
 
@@ -159,20 +157,16 @@ class LyingPeerIT {
     await("the liar loses its reputation")
         .atMost(TestPeer.TIMEOUT)
         .pollInterval(Duration.ofSeconds(1))
-        .until(
-            () -> {
-              String task =
-                  "{\"kind\":\"copy\",\"payload\":\"true\",\"agree\":{\"of\":4,\"matching\":3}}";
-              String id = client.post("/v1/tasks", task).body().path("id").asText();
-              assertEquals(
-                  Optional.of(Bytes.utf8("true")),
-                  join(tasks.await(id, TestPeer.TIMEOUT)).result());
-              return peers.stream()
-                  .anyMatch(
-                      peer ->
-                          Peer.get(peer.system()).state().reputations().getOrDefault(liar, 1.0)
-                              < 0.5);
-            });
+        .until(() -> {
+          String task =
+              "{\"kind\":\"copy\",\"payload\":\"true\",\"agree\":{\"of\":4,\"matching\":3}}";
+          String id = client.post("/v1/tasks", task).body().path("id").asText();
+          assertEquals(
+              Optional.of(Bytes.utf8("true")), join(tasks.await(id, TestPeer.TIMEOUT)).result());
+          return peers.stream()
+              .anyMatch(peer ->
+                  Peer.get(peer.system()).state().reputations().getOrDefault(liar, 1.0) < 0.5);
+        });
     for (Mesh peer : peers) {
       await()
           .atMost(TestPeer.TIMEOUT)

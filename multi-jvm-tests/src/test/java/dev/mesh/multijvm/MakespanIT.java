@@ -68,15 +68,13 @@ class MakespanIT {
 
     /** Runs the test, and exits with a code other than 0 if it fails. */
     public static void main(String[] args) {
-      IsolatedRun.runAndExit(
-          () -> {
-            try (VirtualNetwork network = VirtualNetwork.of(SLOTS.size());
-                TestMesh mesh =
-                    TestMesh.unequal(
-                        "MakespanIT", Path.of(args[0]), network.hosts(), SLOTS, LATE)) {
-              new Run(network, mesh).run();
-            }
-          });
+      IsolatedRun.runAndExit(() -> {
+        try (VirtualNetwork network = VirtualNetwork.of(SLOTS.size());
+            TestMesh mesh =
+                TestMesh.unequal("MakespanIT", Path.of(args[0]), network.hosts(), SLOTS, LATE)) {
+          new Run(network, mesh).run();
+        }
+      });
     }
 
     private void run() {

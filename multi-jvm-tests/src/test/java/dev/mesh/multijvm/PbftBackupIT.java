@@ -62,15 +62,9 @@ class PbftBackupIT {
     // The ids of restored groups depend on the backup, and the signatures on these ids.
     await()
         .atMost(TestPeer.TIMEOUT)
-        .untilAsserted(
-            () ->
-                Programs.mesh(
-                    0,
-                    "backup",
-                    laterBackups,
-                    "--final",
-                    "--mesh",
-                    cluster.peer(3).address().base()));
+        .untilAsserted(() ->
+            Programs.mesh(
+                0, "backup", laterBackups, "--final", "--mesh", cluster.peer(3).address().base()));
 
     // A sealed mesh reads its pBFT groups, and refuses their commands.
     assertHas("approved", cluster.client(0).get("/v1/decisions/" + decision).body().toString());

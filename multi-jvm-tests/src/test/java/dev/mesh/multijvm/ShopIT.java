@@ -114,12 +114,11 @@ class ShopIT {
   private void assertHolds(int shop, int cart, List<String> items) {
     await("cart " + cart + " at shop " + shop)
         .atMost(TestPeer.TIMEOUT)
-        .untilAsserted(
-            () -> {
-              String content = shops.get(shop).get("/carts/" + cart).orElse("no answer");
-              for (String item : items) {
-                assertTrue(content.contains(item + "="), content + " lacks " + item);
-              }
-            });
+        .untilAsserted(() -> {
+          String content = shops.get(shop).get("/carts/" + cart).orElse("no answer");
+          for (String item : items) {
+            assertTrue(content.contains(item + "="), content + " lacks " + item);
+          }
+        });
   }
 }

@@ -99,13 +99,10 @@ class StartConflictsIT {
       Path folder, PeerProcess first, Map<String, String> changed, String expectedText) {
     List<String> arguments =
         first.arguments().stream()
-            .map(
-                argument -> {
-                  String option = argument.split("=", 2)[0];
-                  return changed.containsKey(option)
-                      ? option + "=" + changed.get(option)
-                      : argument;
-                })
+            .map(argument -> {
+              String option = argument.split("=", 2)[0];
+              return changed.containsKey(option) ? option + "=" + changed.get(option) : argument;
+            })
             .toList();
     assertNotEquals(first.arguments(), arguments);
     Path log = folder.resolve("second-" + changed.hashCode() + ".log");

@@ -91,25 +91,24 @@ class TransfersIT {
     replaceWorker();
     await("two ledgers")
         .atMost(PATIENCE)
-        .until(
-            () ->
-                mesh.client()
-                        .get("/v1/status")
-                        .path("shards")
-                        .valueStream()
-                        .mapToInt(it -> it.path("ledgers").asInt())
-                        .sum()
-                    == 2);
+        .until(() ->
+            mesh.client()
+                    .get("/v1/status")
+                    .path("shards")
+                    .valueStream()
+                    .mapToInt(it -> it.path("ledgers").asInt())
+                    .sum()
+                == 2);
   }
 
   private String configuration(int peer, String name, int port) {
     String seeds =
         remoting.stream().map("\"127.0.0.1:%d\""::formatted).collect(Collectors.joining(", "));
     return """
-        pekko.remote.artery.canonical.port = %d
-        mesh { seeds = [%s], peer-name = "%s", data-dir = "%s", http.port = %d }
-        mesh { name = bank, expect = 3, replication.ledgers = 2, tasks.slots = 4 }
-        """
+    pekko.remote.artery.canonical.port = %d
+    mesh { seeds = [%s], peer-name = "%s", data-dir = "%s", http.port = %d }
+    mesh { name = bank, expect = 3, replication.ledgers = 2, tasks.slots = 4 }
+    """
         .formatted(remoting.get(peer), seeds, name, folder.resolve(name), port);
   }
 

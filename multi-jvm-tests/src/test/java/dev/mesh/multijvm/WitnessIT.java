@@ -33,13 +33,12 @@ class WitnessIT {
         await()
             .atMost(TestPeer.TIMEOUT)
             .pollDelay(Duration.ZERO)
-            .until(
-                () ->
-                    witness
-                            .client()
-                            .submit(TestClient.task(id, "echo", id).put("placement", "hash"))
-                            .status()
-                        < 300);
+            .until(() ->
+                witness
+                        .client()
+                        .submit(TestClient.task(id, "echo", id).put("placement", "hash"))
+                        .status()
+                    < 300);
       }
       TaskChecks.awaitCompleted(witness.client(), ids);
       mesh.peer(1).kill(); // now only the witness has these tasks

@@ -64,10 +64,9 @@ final class RecordedAgents {
           tools.stream()
               .skip(texts.size() - 1L)
               .findFirst()
-              .map(
-                  it ->
-                      AiMessage.from(
-                          ToolExecutionRequest.builder().id(it).name(it).arguments("{}").build()))
+              .map(it ->
+                  AiMessage.from(
+                      ToolExecutionRequest.builder().id(it).name(it).arguments("{}").build()))
               .orElseGet(() -> AiMessage.from(texts.toString()));
       return ChatResponse.builder().aiMessage(answer).tokenUsage(new TokenUsage(3, 2)).build();
     }

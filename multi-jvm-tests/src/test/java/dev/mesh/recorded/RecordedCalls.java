@@ -98,11 +98,10 @@ final class RecordedCalls {
     try {
       return end(steps, paid);
     } catch (Cancelled cancel) {
-      steps.uncancellable(
-          () -> {
-            steps.signal("undo");
-            steps.setKeyState(paid);
-          });
+      steps.uncancellable(() -> {
+        steps.signal("undo");
+        steps.setKeyState(paid);
+      });
       throw cancel;
     }
   }

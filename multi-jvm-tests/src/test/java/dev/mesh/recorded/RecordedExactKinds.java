@@ -127,11 +127,10 @@ final class RecordedExactKinds {
       case "fail" -> steps.step(shaky(steps, "pack").undo(undo(steps, "pack")));
       case "unwind" -> steps.unwind();
       case "shield" ->
-          steps.uncancellable(
-              () -> {
-                steps.signal(GO);
-                steps.step(undoable(steps, "seal"));
-              });
+          steps.uncancellable(() -> {
+            steps.signal(GO);
+            steps.step(undoable(steps, "seal"));
+          });
       default -> {}
     }
     try {

@@ -273,12 +273,11 @@ final class RecordedWorkflows {
     try {
       return end(steps, seen);
     } catch (Cancelled cancel) {
-      steps.uncancellable(
-          () -> {
-            seen.add(step(steps, "warn"));
-            steps.signal("undo");
-            seen.add(steps.run(CHILD.task("release")));
-          });
+      steps.uncancellable(() -> {
+        seen.add(step(steps, "warn"));
+        steps.signal("undo");
+        seen.add(steps.run(CHILD.task("release")));
+      });
     }
     try {
       return step(steps, "forbidden");

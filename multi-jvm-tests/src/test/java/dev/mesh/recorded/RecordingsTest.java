@@ -122,15 +122,13 @@ class RecordingsTest {
 
   private static List<String> effectsOf(Stream<? extends JsonNode> requests) {
     return requests
-        .filter(
-            it ->
-                it.has("task") || it.has("timerMillis") || it.get("name").asText().matches(EFFECT))
-        .map(
-            it ->
-                it.get("name").asText().replaceFirst("chunk:\\d+", "chunk")
-                    + (it.get("name").asText().matches(WORDED)
-                        ? ""
-                        : CONTENTS.stream().map(it::at).toList()))
+        .filter(it ->
+            it.has("task") || it.has("timerMillis") || it.get("name").asText().matches(EFFECT))
+        .map(it ->
+            it.get("name").asText().replaceFirst("chunk:\\d+", "chunk")
+                + (it.get("name").asText().matches(WORDED)
+                    ? ""
+                    : CONTENTS.stream().map(it::at).toList()))
         .toList();
   }
 
@@ -146,9 +144,8 @@ class RecordingsTest {
     Replay(Claiming.Run claim, JsonNode largeValues) {
       this.claim = claim;
       this.history = new Claiming.History(claim.steps(), false).toPage();
-      largeValues.forEachEntry(
-          (name, it) ->
-              values.put(name, Bytes.utf8(it.asText().replace("*", " ".repeat(262_144)))));
+      largeValues.forEachEntry((name, it) ->
+          values.put(name, Bytes.utf8(it.asText().replace("*", " ".repeat(262_144)))));
     }
 
     @Override

@@ -122,11 +122,10 @@ class JavaApiTest {
         ApiTypes.ALL.stream()
             .filter(type -> type.isTopLevelClass())
             .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
-            .filter(
-                type ->
-                    STABLE.test(type)
-                        != (isNamed(pom, "sourceFileInclude", type)
-                            && !isNamed(pom, "sourceFileExclude", type)))
+            .filter(type ->
+                STABLE.test(type)
+                    != (isNamed(pom, "sourceFileInclude", type)
+                        && !isNamed(pom, "sourceFileExclude", type)))
             .map(JavaClass::getName)
             .toList();
     assertEquals(List.of(), wrong, "mend the source files of the Javadoc in the parent POM");

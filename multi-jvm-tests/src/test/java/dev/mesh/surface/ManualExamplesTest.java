@@ -138,14 +138,13 @@ class ManualExamplesTest {
 
   private static void assertPrinted(
       PageProgram program, Map<Integer, ByteArrayOutputStream> output) {
-    program.comments.forEach(
-        (line, comment) -> {
-          String printed = output.getOrDefault(line, new ByteArrayOutputStream()).toString(UTF_8);
-          assertTrue(
-              describes(comment, printed.lines().reduce("", (earlier, later) -> later)),
-              "line %d of %s says '%s', but has printed '%s'"
-                  .formatted(line, program.page, comment, printed.strip()));
-        });
+    program.comments.forEach((line, comment) -> {
+      String printed = output.getOrDefault(line, new ByteArrayOutputStream()).toString(UTF_8);
+      assertTrue(
+          describes(comment, printed.lines().reduce("", (earlier, later) -> later)),
+          "line %d of %s says '%s', but has printed '%s'"
+              .formatted(line, program.page, comment, printed.strip()));
+    });
   }
 
   private static void runMainAndTests(Class<?> type) {

@@ -88,9 +88,8 @@ final class Overloads {
       all.stream()
           .filter(it -> it.getName().equals(added.getName()) && isReleased.test(it))
           .filter(it -> takesCalls(added, it))
-          .forEach(
-              it ->
-                  clashes.add("in %s, %s takes calls of %s".formatted(type.getName(), added, it)));
+          .forEach(it ->
+              clashes.add("in %s, %s takes calls of %s".formatted(type.getName(), added, it)));
     }
     return clashes;
   }

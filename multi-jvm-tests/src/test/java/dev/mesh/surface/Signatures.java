@@ -112,10 +112,9 @@ final class Signatures {
 
   private static boolean isObjectMethod(Method method) {
     return Stream.of(Object.class.getMethods())
-        .anyMatch(
-            it ->
-                it.getName().equals(method.getName())
-                    && Arrays.equals(it.getParameterTypes(), method.getParameterTypes()));
+        .anyMatch(it ->
+            it.getName().equals(method.getName())
+                && Arrays.equals(it.getParameterTypes(), method.getParameterTypes()));
   }
 
   private static String field(Field field) {

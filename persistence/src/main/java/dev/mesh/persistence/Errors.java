@@ -27,10 +27,9 @@ public final class Errors {
 
   /** Runs {@code code} like {@link #contain(Supplier)}. */
   public static void run(Runnable code) {
-    contain(
-        () -> {
-          code.run();
-          return null;
-        });
+    contain(() -> {
+      code.run();
+      return null;
+    });
   }
 }

@@ -169,18 +169,15 @@ public final class OldSettings {
     RENAMED.forEach(translation::rename);
     STILL_READ.keySet().stream()
         .sorted()
-        .forEach(
-            key ->
-                translation.warn(
-                    "mesh." + key, "is deprecated, and still applies; " + STILL_READ.get(key)));
+        .forEach(key ->
+            translation.warn(
+                "mesh." + key, "is deprecated, and still applies; " + STILL_READ.get(key)));
     REMOVED.stream()
         .sorted()
         .map(key -> "mesh." + key)
         .filter(root::hasPath)
-        .forEach(
-            key ->
-                translation.warnings.add(
-                    SettingWarning.noEffect(root, key, " any more; remove it")));
+        .forEach(key ->
+            translation.warnings.add(SettingWarning.noEffect(root, key, " any more; remove it")));
     translation.keepLeaseMargin(root.hasPath("mesh." + OLD_LEASE_READS));
     translation.keepMaxOpen();
     translation.replaceMovedClasses();
@@ -258,13 +255,12 @@ public final class OldSettings {
 
   /** Helps launched peers only: Pekko has read an application's configuration by now. */
   private void replaceMovedClasses() {
-    MOVED_CLASSES.forEach(
-        (key, moved) -> {
-          if (config.hasPath(key) && config.getAnyRef(key).equals(moved)) {
-            warn(key, "names a class that has moved; remove the setting");
-            set(key, ConfigFactory.defaultReference(getClass().getClassLoader()).getString(key));
-          }
-        });
+    MOVED_CLASSES.forEach((key, moved) -> {
+      if (config.hasPath(key) && config.getAnyRef(key).equals(moved)) {
+        warn(key, "names a class that has moved; remove the setting");
+        set(key, ConfigFactory.defaultReference(getClass().getClassLoader()).getString(key));
+      }
+    });
     warn(MOVED_BINDING, "names a class that has moved; remove the setting");
     config = config.withoutPath(MOVED_BINDING);
   }

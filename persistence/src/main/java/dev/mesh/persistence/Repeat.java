@@ -71,9 +71,8 @@ public final class Repeat {
       long number, BiPredicate<T, Throwable> repeats, Supplier<CompletionStage<T>> call) {
     CompletionStage<T> outcome = call.get();
     return outcome
-        .handle(
-            (value, failure) ->
-                repeats.test(value, Failures.unwrap(failure)) && hasRoom.test(number))
+        .handle((value, failure) ->
+            repeats.test(value, Failures.unwrap(failure)) && hasRoom.test(number))
         .thenCompose(goesOn -> goesOn ? pause(number) : CompletableFuture.completedStage(false))
         .thenCompose(goesOn -> goesOn ? attempt(number + 1, repeats, call) : outcome);
   }

@@ -14,10 +14,9 @@ public final class Spelling {
   public static String remedy(String name, Collection<String> known) {
     return nearest(name, known)
         .map(meant -> "did you mean '" + meant + "'?")
-        .orElseGet(
-            () ->
-                (known.size() == 1 ? "there is only " : "there are ")
-                    + String.join(", ", new TreeSet<>(known)));
+        .orElseGet(() ->
+            (known.size() == 1 ? "there is only " : "there are ")
+                + String.join(", ", new TreeSet<>(known)));
   }
 
   /** Returns the nearest known name; empty if more than a third of the letters differ. */

@@ -47,12 +47,11 @@ class LevelsTest {
   void onlyBehaviourKnowsWhichLevelBringsWhat() throws IOException {
     List<String> found = new ArrayList<>();
     sources()
-        .forEach(
-            (name, text) -> {
-              if (NUMBERED_LEVEL.matcher(text).find()) {
-                found.add(name);
-              }
-            });
+        .forEach((name, text) -> {
+          if (NUMBERED_LEVEL.matcher(text).find()) {
+            found.add(name);
+          }
+        });
 
     assertEquals(List.of("Behaviour.java", "Build.java"), found.stream().sorted().toList());
   }

@@ -344,12 +344,11 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
    */
   public CompletionStage<Replicated> replicate(
       String name, Supplier<? extends ReplicatedMachine> machine) {
-    return FACADE.call(
-        () ->
-            calls.follow(
-                peer.replicatedGroups().join(name, machine, whenReady()),
-                (why, uncertain) ->
-                    new IllegalStateException(why + " before '" + name + "' answered")));
+    return FACADE.call(() ->
+        calls.follow(
+            peer.replicatedGroups().join(name, machine, whenReady()),
+            (why, uncertain) ->
+                new IllegalStateException(why + " before '" + name + "' answered")));
   }
 
   /**
@@ -363,11 +362,10 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
     return switch (protocol) {
       case RAFT -> replicate(name, machine);
       case PBFT ->
-          FACADE.call(
-              () ->
-                  peer.pbft()
-                      .orElseThrow(() -> new IllegalStateException(PbftSettings.MISSING))
-                      .replicate(name, machine.get()));
+          FACADE.call(() ->
+              peer.pbft()
+                  .orElseThrow(() -> new IllegalStateException(PbftSettings.MISSING))
+                  .replicate(name, machine.get()));
     };
   }
 

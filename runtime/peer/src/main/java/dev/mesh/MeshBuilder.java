@@ -152,10 +152,8 @@ public final class MeshBuilder {
       CompletableFuture<Done> ended = system.getWhenTerminated().toCompletableFuture().copy();
       CoordinatedShutdown.get(system)
           .runAll(CoordinatedShutdown.unknownReason())
-          .whenComplete(
-              (done, failure) ->
-                  ended.completeOnTimeout(
-                      Done.done(), END_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+          .whenComplete((done, failure) ->
+              ended.completeOnTimeout(Done.done(), END_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
       ended.join();
     }
   }

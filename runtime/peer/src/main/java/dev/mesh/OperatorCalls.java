@@ -42,25 +42,23 @@ final class OperatorCalls {
   }
 
   CompletionStage<MeshStatus> status() {
-    return call(
-        () -> {
-          Directory directory = operator.directory();
-          return operator
-              .diagnose(Operator.countsIfQuick(peer.lifecycle().tasks()))
-              .thenApply(diagnosis -> status(directory, diagnosis));
-        });
+    return call(() -> {
+      Directory directory = operator.directory();
+      return operator
+          .diagnose(Operator.countsIfQuick(peer.lifecycle().tasks()))
+          .thenApply(diagnosis -> status(directory, diagnosis));
+    });
   }
 
   private static MeshStatus status(Directory directory, Diagnosis diagnosis) {
     List<MeshStatus.Member> members =
         directory.peers().entrySet().stream()
-            .map(
-                it ->
-                    new MeshStatus.Member(
-                        it.getKey(),
-                        it.getValue().address(),
-                        MeshStatus.State.valueOf(it.getValue().state().name()),
-                        diagnosis.shards().containsKey(it.getKey())))
+            .map(it ->
+                new MeshStatus.Member(
+                    it.getKey(),
+                    it.getValue().address(),
+                    MeshStatus.State.valueOf(it.getValue().state().name()),
+                    diagnosis.shards().containsKey(it.getKey())))
             .toList();
     return new MeshStatus(
         MeshStatus.Verdict.valueOf(diagnosis.status().name()),
@@ -87,15 +85,14 @@ final class OperatorCalls {
         .repeat(CHECK_INTERVAL)
         .within(LEAVE_TIMEOUT)
         .until(() -> !peer.state().registry().contains(id))
-        .thenAccept(
-            hasLeft -> {
-              if (!hasLeft) {
-                throw new OperatorException(
-                    Reason.OUTCOME_UNKNOWN,
-                    "%s has not left within %d minutes, or this peer has stopped; Mesh.status() says what it waits for"
-                        .formatted(id, LEAVE_TIMEOUT.toMinutes()));
-              }
-            });
+        .thenAccept(hasLeft -> {
+          if (!hasLeft) {
+            throw new OperatorException(
+                Reason.OUTCOME_UNKNOWN,
+                "%s has not left within %d minutes, or this peer has stopped; Mesh.status() says what it waits for"
+                    .formatted(id, LEAVE_TIMEOUT.toMinutes()));
+          }
+        });
   }
 
   FinalBackup backUpFinal(Path folder, Duration wait) throws IOException, InterruptedException {

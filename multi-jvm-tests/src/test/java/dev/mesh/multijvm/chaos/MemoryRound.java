@@ -63,10 +63,9 @@ public final class MemoryRound implements AutoCloseable {
         .pollDelay(MIN_WAIT)
         .pollInterval(POLL_INTERVAL)
         .failFast(load::check)
-        .until(
-            () ->
-                IntStream.range(0, before.length)
-                    .allMatch(i -> load.written(peers.get(i)) >= before[i] + writes));
+        .until(() ->
+            IntStream.range(0, before.length)
+                .allMatch(i -> load.written(peers.get(i)) >= before[i] + writes));
   }
 
   /**

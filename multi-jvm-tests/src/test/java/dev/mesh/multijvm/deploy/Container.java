@@ -52,10 +52,8 @@ final class Container implements AutoCloseable {
             .formatted(image.exports(), name, url("/"), folder.resolve("hosts"), folder));
     command.addAll(prefix);
     command.addAll(List.of("bash", enterScript().toString()));
-    words.forEach(
-        it ->
-            command.add(
-                it.startsWith("--config=") ? "--config=node.conf" : translate(it, network)));
+    words.forEach(it ->
+        command.add(it.startsWith("--config=") ? "--config=node.conf" : translate(it, network)));
     command.addAll(List.of("--port=" + peerPort, "--http=" + httpPort));
     startAgain();
   }

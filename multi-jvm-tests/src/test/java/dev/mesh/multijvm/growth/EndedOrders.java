@@ -106,10 +106,9 @@ final class EndedOrders {
 
   private static void store(LedgerState state, GroupStore rows) {
     GroupChanges changes = rows.changes();
-    state.checkpoint(
-        (key, value) ->
-            value.ifPresentOrElse(
-                it -> changes.put(key.array(), it), () -> changes.delete(key.array())));
+    state.checkpoint((key, value) ->
+        value.ifPresentOrElse(
+            it -> changes.put(key.array(), it), () -> changes.delete(key.array())));
     rows.commitUpTo(rows.appliedIndex(), changes);
     rows.barrier().toCompletableFuture().join();
     state.checkpointWritten();

@@ -235,12 +235,11 @@ final class Linearization<S> {
     List<Operation> order = new ArrayList<>();
     steps
         .descendingIterator()
-        .forEachRemaining(
-            step -> {
-              if (step.operation >= 0) {
-                order.add(operations.get(step.operation));
-              }
-            });
+        .forEachRemaining(step -> {
+          if (step.operation >= 0) {
+            order.add(operations.get(step.operation));
+          }
+        });
     return order;
   }
 

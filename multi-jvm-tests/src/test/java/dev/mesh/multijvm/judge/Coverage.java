@@ -89,14 +89,13 @@ final class Coverage {
   /** Returns the calls that have returned, the throws, and the fresh starts that have happened. */
   static Stream<Node> reachedBy(Log log, Run run) {
     return run.entries.values().stream()
-        .filter(
-            call ->
-                switch (call.node().call()) {
-                  case THROW -> true;
-                  case DROP_UNDOS -> run.outcome(call.address()).matches("all|n0.*");
-                  case CONTINUE_AS_NEW -> log.lastRun(call.address()).isPresent();
-                  default -> !run.isOpen(call) && !run.told.get(call.address()).isFailure();
-                })
+        .filter(call ->
+            switch (call.node().call()) {
+              case THROW -> true;
+              case DROP_UNDOS -> run.outcome(call.address()).matches("all|n0.*");
+              case CONTINUE_AS_NEW -> log.lastRun(call.address()).isPresent();
+              default -> !run.isOpen(call) && !run.told.get(call.address()).isFailure();
+            })
         .map(Run.Entry::node);
   }
 

@@ -109,13 +109,11 @@ class JudgeIT {
   /** Returns the dialects that miss one of these nodes. The peer gets only what no kit can do. */
   private List<Dialect> gainers(Node program, List<Node> nodes) {
     return Arrays.stream(Dialect.values())
-        .filter(
-            dialect ->
-                judge.coverage.missingIn(nodes, dialect).stream()
-                    .anyMatch(
-                        it ->
-                            Kits.canPlay(program, dialect)
-                                || (it.call() == Call.RESULT_OF && isQuick(program))))
+        .filter(dialect ->
+            judge.coverage.missingIn(nodes, dialect).stream()
+                .anyMatch(it ->
+                    Kits.canPlay(program, dialect)
+                        || (it.call() == Call.RESULT_OF && isQuick(program))))
         .toList();
   }
 

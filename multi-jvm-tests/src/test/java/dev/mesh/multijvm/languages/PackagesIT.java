@@ -25,7 +25,8 @@ class PackagesIT {
   private static final String FOR_OLDEST_PYTHON =
       """
       test_{histories,recordings,typed,values,conversions,handlers,branches,async,exact_loop} \
-      test_{connections,processes.Connections,kinds}""";
+      test_{connections,processes.Connections,kinds}\
+      """;
 
   /** Besides the histories, these tests depend on promise hooks, JSON, modules or HTTP. */
   private static final String FOR_OLDEST_NODE =

@@ -60,19 +60,18 @@ final class Guarded {
   }
 
   private Behavior<String> tracked(String name) {
-    return Behaviors.setup(
-        context -> {
-          running.add(name);
-          return Behaviors.receive(String.class)
-              .onAnyMessage(message -> Behaviors.same())
-              .onSignal(
-                  PostStop.class,
-                  stop -> {
-                    running.remove(name);
-                    return Behaviors.same();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      running.add(name);
+      return Behaviors.receive(String.class)
+          .onAnyMessage(message -> Behaviors.same())
+          .onSignal(
+              PostStop.class,
+              stop -> {
+                running.remove(name);
+                return Behaviors.same();
+              })
+          .build();
+    });
   }
 
   private Route route() {

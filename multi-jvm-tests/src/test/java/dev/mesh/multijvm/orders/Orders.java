@@ -32,13 +32,12 @@ final class Orders {
     Mesh.get(system)
         .ready()
         .thenCompose(mesh -> start(mesh, config.getConfig("orders")))
-        .whenComplete(
-            (started, failure) -> {
-              if (failure != null) {
-                system.log().error("The application cannot start", failure);
-                system.terminate();
-              }
-            });
+        .whenComplete((started, failure) -> {
+          if (failure != null) {
+            system.log().error("The application cannot start", failure);
+            system.terminate();
+          }
+        });
   }
 
   private static CompletionStage<?> start(Mesh mesh, Config settings) {

@@ -113,14 +113,13 @@ abstract class OutboxCases {
       awaitEmptyTable();
 
       List<String> committed = database.column("SELECT label FROM orders");
-      shop.handles.forEach(
-          (label, task) -> {
-            if (committed.contains(label)) {
-              at(Place.PEER).task(runs.kind, task.id()).result();
-            } else {
-              assertUnknown(task.id());
-            }
-          });
+      shop.handles.forEach((label, task) -> {
+        if (committed.contains(label)) {
+          at(Place.PEER).task(runs.kind, task.id()).result();
+        } else {
+          assertUnknown(task.id());
+        }
+      });
       assertEquals(sorted(committed), sorted(runs.labels()));
       for (int account = 0; account < RandomShop.ACCOUNTS; account++) {
         List<String> order =
@@ -173,12 +172,11 @@ abstract class OutboxCases {
       database.execute(manual.get(3).replace("ada~o-17", id));
       outbox.wake();
       soon()
-          .until(
-              () ->
-                  database
-                          .column("SELECT seq FROM mesh_outbox WHERE retry_at = " + Long.MAX_VALUE)
-                          .size()
-                      == 1);
+          .until(() ->
+              database
+                      .column("SELECT seq FROM mesh_outbox WHERE retry_at = " + Long.MAX_VALUE)
+                      .size()
+                  == 1);
       database.execute(manual.get(4).replace("ada~o-17", id));
       outbox.wake();
       soon().until(() -> runs.labels().size() == 5);
@@ -314,16 +312,13 @@ abstract class OutboxCases {
   @Test
   void deletesARowUnderADeletedIdIfItMayHaveBeenSubmitted() throws Exception {
     Workflows losing =
-        Doors.answering(
-            task ->
-                CompletableFuture.failedStage(new TasksException(Code.UNAVAILABLE, "lost", false)));
+        Doors.answering(task ->
+            CompletableFuture.failedStage(new TasksException(Code.UNAVAILABLE, "lost", false)));
     try (TaskOutbox outbox = losing.outbox(database.source())) {
       commit(outbox, runs.task("lost"), runs.task("of-0.4"));
       soon()
-          .until(
-              () ->
-                  database.column("SELECT seq FROM mesh_outbox WHERE writer LIKE '%@%'").size()
-                      == 2);
+          .until(() ->
+              database.column("SELECT seq FROM mesh_outbox WHERE writer LIKE '%@%'").size() == 2);
     }
     database.execute("UPDATE mesh_outbox SET writer = 'crashed@1', created_at = 1");
     database.execute(
@@ -352,11 +347,10 @@ abstract class OutboxCases {
   void deletesAcceptedRowsBehindOneThatIsUnavailable() throws Exception {
     String stuck = runs.name("stuck");
     Workflows halfDown =
-        Doors.answering(
-            task ->
-                task.id().equals(stuck)
-                    ? Doors.refusal(Code.UNAVAILABLE)
-                    : Doors.submit(outside, task));
+        Doors.answering(task ->
+            task.id().equals(stuck)
+                ? Doors.refusal(Code.UNAVAILABLE)
+                : Doors.submit(outside, task));
     try (TaskOutbox outbox = halfDown.outbox(database.source())) {
       commit(outbox, runs.task("stuck"), runs.task("accepted"));
       soon().until(database::waitingIds, List.of(stuck)::equals);
@@ -384,11 +378,10 @@ abstract class OutboxCases {
   void closeEndsTheRelayAlthoughTheMeshDoesNotAnswer() throws Exception {
     CompletableFuture<Thread> relay = new CompletableFuture<>();
     Workflows silent =
-        Doors.answering(
-            task -> {
-              relay.complete(Thread.currentThread());
-              return new CompletableFuture<>();
-            });
+        Doors.answering(task -> {
+          relay.complete(Thread.currentThread());
+          return new CompletableFuture<>();
+        });
     try (TaskOutbox outbox = silent.outbox(database.source())) {
       commit(outbox, runs.task("open"));
       relay.get();

@@ -33,10 +33,9 @@ final class PostgresServer {
           .map(it -> it.resolve("bin"))
           .filter(it -> Files.isExecutable(it.resolve("initdb")))
           .max(Comparator.naturalOrder())
-          .orElseThrow(
-              () ->
-                  new AssertionError(
-                      "%s has no server; install the package postgresql".formatted(VERSIONS)));
+          .orElseThrow(() ->
+              new AssertionError(
+                  "%s has no server; install the package postgresql".formatted(VERSIONS)));
     }
   }
 

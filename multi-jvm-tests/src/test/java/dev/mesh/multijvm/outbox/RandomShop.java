@@ -101,11 +101,10 @@ final class RandomShop implements AutoCloseable {
         writers.add(threads.submit(writer(i)));
       }
       OutboxCases.soon()
-          .until(
-              () -> {
-                restartCrashed();
-                return writers.stream().allMatch(Future::isDone);
-              });
+          .until(() -> {
+            restartCrashed();
+            return writers.stream().allMatch(Future::isDone);
+          });
       for (Future<?> writer : writers) {
         writer.get();
       }

@@ -26,7 +26,8 @@ final class CauseViews extends Views {
   private static final String BUTTONS =
       """
       return [...document.querySelectorAll('%s')].filter(it => it.textContent.includes('%s'))
-        .flatMap(it => [...it.querySelectorAll('button')]).map(it => it.textContent).join()""";
+        .flatMap(it => [...it.querySelectorAll('button')]).map(it => it.textContent).join()\
+      """;
 
   CauseViews(Browser browser, Mesh mesh, String url) {
     super(browser, mesh, url);
@@ -128,7 +129,8 @@ final class CauseViews extends Views {
         2 frames of the library
           File "/srv/mesh/shop.py", line 4, in charge
             raise Declined()
-        shop.Declined: no""",
+        shop.Declined: no\
+        """,
         shownFrames(
             """
             Traceback (most recent call last):
@@ -138,20 +140,23 @@ final class CauseViews extends Views {
                        ^^^^^^^^^^^^^^^^^^^^^^^
               File "/srv/mesh/shop.py", line 4, in charge
                 raise Declined()
-            shop.Declined: no"""));
+            shop.Declined: no\
+            """));
     assertEquals(
         """
         Error: no
             at JSON.parse (<anonymous>)
             at charge (file:///srv/shop.mjs:3:57)
-        2 frames of the library""",
+        2 frames of the library\
+        """,
         shownFrames(
             """
             Error: no
                 at JSON.parse (<anonymous>)
                 at charge (file:///srv/shop.mjs:3:57)
                 at call (file:///srv/node_modules/mesh-coordinator/dist/src/replay/flow/tries.js:139:28)
-                at AsyncLocalStorage.run (node:async_hooks:346:14)"""));
+                at AsyncLocalStorage.run (node:async_hooks:346:14)\
+            """));
   }
 
   private String shownFrames(String stack) {
@@ -163,7 +168,8 @@ final class CauseViews extends Views {
         """
         alerts({ alerts: [
           { type: 'failures', subject: 'pay', what: 'failed', remedy: 'retry' },
-          { type: 'eclipse', subject: 'pay', what: 'dark', remedy: 'wait' }] })""";
+          { type: 'eclipse', subject: 'pay', what: 'dark', remedy: 'wait' }] })\
+        """;
     assertTrue(
         shown("alerts", alerts).matches("(?s).*failed.*dark\\s+What to do: wait"), browser::text);
   }
@@ -175,7 +181,8 @@ final class CauseViews extends Views {
         return import('./page/%s.js').then(it => it.%s).then(it => {
           document.querySelector('main').replaceChildren(it);
           return it.innerText.trim();
-        })"""
+        })\
+        """
             .formatted(file, call));
   }
 

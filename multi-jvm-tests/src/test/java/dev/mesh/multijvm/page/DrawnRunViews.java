@@ -47,7 +47,8 @@ final class DrawnRunViews extends Views {
         const { left, right } = it.querySelector('rect').getBoundingClientRect();
         const words = [it.querySelector('.label'), it.querySelector('.reason')].filter(Boolean).map(it => it.textContent);
         return [words.join(': '), timeAt(left), timeAt(right), it.querySelector('.length').textContent.includes('≈')].join('|');
-      }).join('\\n')""";
+      }).join('\\n')\
+      """;
 
   private enum Action {
     STEP,

@@ -68,7 +68,8 @@ final class KeyViews extends Views {
     browser.run(
         """
         return import('./page/bulk.js').then(({ forFilter }) => document.querySelector('.actions')
-          .replaceChildren(...forFilter({ kind: 'drain' }).filter(Boolean)))""");
+          .replaceChildren(...forFilter({ kind: 'drain' }).filter(Boolean)))\
+        """);
     browser.press("Cancel all open");
     browser.confirm();
     browser.awaitText("Done: 120 of 120.");

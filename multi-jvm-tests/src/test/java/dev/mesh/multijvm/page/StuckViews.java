@@ -32,15 +32,14 @@ final class StuckViews extends Views {
             (none, steps) -> {
               steps.step(
                   Step.of("unlock", () -> {})
-                      .undo(
-                          was ->
-                              steps.step(
-                                  "lock",
-                                  () -> {
-                                    if (isJammed) {
-                                      throw new IOException("the lock is jammed");
-                                    }
-                                  })));
+                      .undo(was ->
+                          steps.step(
+                              "lock",
+                              () -> {
+                                if (isJammed) {
+                                  throw new IOException("the lock is jammed");
+                                }
+                              })));
               throw new PermanentFailure("the tyre is flat");
             });
 

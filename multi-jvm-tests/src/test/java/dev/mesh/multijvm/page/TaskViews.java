@@ -118,7 +118,8 @@ final class TaskViews extends Views {
     String error =
         """
         'make' ended with exit code 2
-        {"stdout":"10%\\r\\u001b[32m<b>built</b>\\u001b[0m 3 files","stderr":"\\u001b[1;31mno\\u001b[m rule"}""";
+        {"stdout":"10%\\r\\u001b[32m<b>built</b>\\u001b[0m 3 files","stderr":"\\u001b[1;31mno\\u001b[m rule"}\
+        """;
     mesh.tasks().handle("make", task -> CompletableFuture.failedStage(new PermanentFailure(error)));
     join(mesh.tasks().enqueue(Task.of("make").id("make").payload("all")));
     look(
@@ -183,7 +184,8 @@ final class TaskViews extends Views {
     browser.run(
         """
         return import('./page/bulk.js').then(({ forFilter }) => document.querySelector('.actions')
-          .replaceChildren(...forFilter({ idPrefix: 'yard-', status: 'queued' }, 2).filter(Boolean)))""");
+          .replaceChildren(...forFilter({ idPrefix: 'yard-', status: 'queued' }, 2).filter(Boolean)))\
+        """);
     browser.press("Cancel all queued");
     browser.confirm();
     browser.awaitText("Done: 2 of 2. More tasks match");

@@ -42,7 +42,8 @@ final class TimelineViews extends Views {
       return new Promise(resolve => (function look() {
         if (document.querySelector('.track.group')) setTimeout(() => resolve(Math.round(performance.now() - began)));
         else requestAnimationFrame(look);
-      })())""";
+      })())\
+      """;
 
   private final CountDownLatch packed = new CountDownLatch(1);
   private final AtomicInteger charges = new AtomicInteger();

@@ -30,7 +30,8 @@ final class UnevenRunViews extends Views {
   private static final String LENGTH =
       """
       return [...document.querySelectorAll('summary .line')]
-        .find(it => it.querySelector('.label').textContent.startsWith('%s')).querySelector('.length').textContent""";
+        .find(it => it.querySelector('.label').textContent.startsWith('%s')).querySelector('.length').textContent\
+      """;
 
   private static final String FIRST_TIMES =
       "return [...document.querySelectorAll('.facts time')].slice(0, 2).map(it => it.dateTime).join()";

@@ -41,7 +41,8 @@ final class ValueViews extends Views {
     String payload =
         """
         {"id":12345678901234567890123,"price":0.10000000000000000001,"fee":1.50,"2":1e400,"1":[],
-        "buyer":{"name":"Zo\\u00eb \\"Z\\" [,]","tags":["new",null]},"parts":%s}"""
+        "buyer":{"name":"Zo\\u00eb \\"Z\\" [,]","tags":["new",null]},"parts":%s}\
+        """
             .formatted(IntStream.range(1000, 1150).boxed().toList());
     join(mesh.tasks().enqueue(Task.of("invoice").id("invoice").payload(payload)));
     look(

@@ -128,13 +128,12 @@ final class WorkflowViews extends Views {
     words.add("");
     await()
         .atMost(TestPeer.TIMEOUT)
-        .until(
-            () ->
-                client
-                    .get("/v1/tasks/refund-1/history")
-                    .body()
-                    .toString()
-                    .contains("start:child:approval"));
+        .until(() ->
+            client
+                .get("/v1/tasks/refund-1/history")
+                .body()
+                .toString()
+                .contains("start:child:approval"));
     browser.press("Confirm");
     browser.awaitText("has changed since the preview");
     assertEquals(List.of(true), browser.errors().stream().map(it -> it.contains("409")).toList());

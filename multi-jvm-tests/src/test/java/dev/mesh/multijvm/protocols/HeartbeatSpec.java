@@ -25,12 +25,11 @@ final class HeartbeatSpec implements Spec {
     List<PeerId> failed = new CopyOnWriteArrayList<>();
     node.mesh()
         .events()
-        .subscribe(
-            event -> {
-              if (event.what() instanceof MeshEvent.PeerFailed it) {
-                failed.add(it.peer());
-              }
-            });
+        .subscribe(event -> {
+          if (event.what() instanceof MeshEvent.PeerFailed it) {
+            failed.add(it.peer());
+          }
+        });
     node.barrier("subscribed");
     if (node.is("a")) {
       node.isolate("c");

@@ -61,11 +61,10 @@ final class Node extends MeshNodeSpec {
 
   private void awaitThreePeers() {
     get(mesh().ready());
-    eventually(
-        () -> {
-          assertEquals(PeerMode.NORMAL, mesh().mode());
-          assertEquals(ROLES.size(), state().reachable().size());
-        });
+    eventually(() -> {
+      assertEquals(PeerMode.NORMAL, mesh().mode());
+      assertEquals(ROLES.size(), state().reachable().size());
+    });
   }
 
   PeerState state() {

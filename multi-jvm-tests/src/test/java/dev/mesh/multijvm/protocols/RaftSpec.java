@@ -28,11 +28,10 @@ final class RaftSpec implements Spec {
     }
     node.barrier("c leads");
 
-    node.restartC(
-        () -> {
-          eventually(() -> assertNotEquals(node.id("c"), group.leader().orElse(node.id("c"))));
-          get(group.propose(Bytes.utf8("after")));
-        });
+    node.restartC(() -> {
+      eventually(() -> assertNotEquals(node.id("c"), group.leader().orElse(node.id("c"))));
+      get(group.propose(Bytes.utf8("after")));
+    });
 
     Replicated replica = node.is("c") ? get(node.mesh().replicate(GROUP, Journal::new)) : group;
     eventually(() -> assertEquals("before,after", get(replica.readStale(Bytes.EMPTY)).asUtf8()));

@@ -63,21 +63,19 @@ final class ShardingSpec implements Spec {
 
   private static void awaitLedgerAtItsLeader(Peer peer) {
     GroupId ledger = peer.state().directory().ledgers().get(0);
-    eventually(
-        () ->
-            assertEquals(
-                peer.state().groupsLed().containsKey(ledger) ? Set.of(0) : Set.of(),
-                peer.shards().hosted().get("ledgers")));
+    eventually(() ->
+        assertEquals(
+            peer.state().groupsLed().containsKey(ledger) ? Set.of(0) : Set.of(),
+            peer.shards().hosted().get("ledgers")));
   }
 
   /** Waits until tasks run at all of these peers, and each task at the host of its shard. */
   private static void awaitHosts(Node node, Set<PeerId> hosts) {
-    eventually(
-        () -> {
-          List<TaskResult> results = runTasks(node);
-          assertEquals(hosts, workers(results));
-          results.forEach(result -> assertEquals("true", result.value().asUtf8(), result.id()));
-        });
+    eventually(() -> {
+      List<TaskResult> results = runTasks(node);
+      assertEquals(hosts, workers(results));
+      results.forEach(result -> assertEquals("true", result.value().asUtf8(), result.id()));
+    });
   }
 
   private static List<TaskResult> runTasks(Node node) {

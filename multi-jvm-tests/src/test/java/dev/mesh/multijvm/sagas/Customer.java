@@ -118,10 +118,8 @@ public final class Customer implements AutoCloseable {
 
   /** Starts a pair whose client and worker is a branch. */
   public Pair orderAt(Branch branch) {
-    return new Pair(
-            errand ->
-                assertDoesNotThrow(
-                    () -> workflows.start(branch.errands().task(errand)).result(PATIENCE)))
+    return new Pair(errand ->
+        assertDoesNotThrow(() -> workflows.start(branch.errands().task(errand)).result(PATIENCE)))
         .awaitListeners();
   }
 

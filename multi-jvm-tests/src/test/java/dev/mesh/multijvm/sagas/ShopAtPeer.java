@@ -77,15 +77,14 @@ public final class ShopAtPeer implements MeshApplication {
 
   @Override
   public void start(Mesh mesh) {
-    awaitShop(
-            () ->
-                mesh.memory(ADDRESS)
-                    .get(ADDRESS)
-                    .toCompletableFuture()
-                    .join()
-                    .orElseThrow()
-                    .value()
-                    .toArray())
+    awaitShop(() ->
+            mesh.memory(ADDRESS)
+                .get(ADDRESS)
+                .toCompletableFuture()
+                .join()
+                .orElseThrow()
+                .value()
+                .toArray())
         .handleAt(mesh.workflows(), KEPT_RUNS);
   }
 }

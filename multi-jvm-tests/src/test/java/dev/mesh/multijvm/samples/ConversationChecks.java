@@ -83,10 +83,9 @@ final class ConversationChecks extends RoundChecks {
       if (event.path("type").asText().equals("chunk")) {
         shown.add(event);
       } else {
-        shown.removeIf(
-            it ->
-                it.path("step").equals(event.path("step"))
-                    && it.path("number").asLong() >= event.path("from").asLong());
+        shown.removeIf(it ->
+            it.path("step").equals(event.path("step"))
+                && it.path("number").asLong() >= event.path("from").asLong());
       }
     }
     assertEquals(

@@ -40,10 +40,8 @@ final class SampleChecks {
     assertFalse(probes.isEmpty());
     assertAll(
         probes.stream()
-            .map(
-                it ->
-                    () ->
-                        assertContains(it.answer(), client.call(it.request()), it.request() + "")));
+            .map(it ->
+                () -> assertContains(it.answer(), client.call(it.request()), it.request() + "")));
   }
 
   private static void assertContains(JsonNode expected, JsonNode found, String where) {

@@ -61,18 +61,16 @@ final class Shop {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "shop", config);
     Mesh.get(system)
         .ready()
-        .thenCompose(
-            mesh ->
-                Http.get(system)
-                    .newServerAt("127.0.0.1", config.getInt("shop.port"))
-                    .bind(new Shop(system).route()))
-        .whenComplete(
-            (bound, failure) -> {
-              if (failure != null) {
-                system.log().error("The shop cannot start", failure);
-                system.terminate();
-              }
-            });
+        .thenCompose(mesh ->
+            Http.get(system)
+                .newServerAt("127.0.0.1", config.getInt("shop.port"))
+                .bind(new Shop(system).route()))
+        .whenComplete((bound, failure) -> {
+          if (failure != null) {
+            system.log().error("The shop cannot start", failure);
+            system.terminate();
+          }
+        });
   }
 
   private Route route() {

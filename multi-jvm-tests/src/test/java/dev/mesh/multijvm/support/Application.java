@@ -59,12 +59,11 @@ public final class Application implements AutoCloseable {
   public void awaitAnswer(String path) {
     await(name + " answers " + path)
         .atMost(TestPeer.TIMEOUT.multipliedBy(2)) // on busy cores, the start alone takes a minute
-        .failFast(
-            () -> {
-              if (!jvm.isAlive()) {
-                throw new AssertionError(name + " has ended:\n" + jvm.logTail());
-              }
-            })
+        .failFast(() -> {
+          if (!jvm.isAlive()) {
+            throw new AssertionError(name + " has ended:\n" + jvm.logTail());
+          }
+        })
         .until(() -> get(path).isPresent());
   }
 

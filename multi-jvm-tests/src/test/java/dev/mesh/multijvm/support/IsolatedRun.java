@@ -68,12 +68,11 @@ public final class IsolatedRun {
       int peers,
       Function<List<TestMesh.Host>, TestMesh> meshAt,
       BiConsumer<VirtualNetwork, TestMesh> test) {
-    runAndExit(
-        () -> {
-          try (VirtualNetwork network = VirtualNetwork.of(peers);
-              TestMesh mesh = meshAt.apply(network.hosts())) {
-            test.accept(network, mesh.startAll());
-          }
-        });
+    runAndExit(() -> {
+      try (VirtualNetwork network = VirtualNetwork.of(peers);
+          TestMesh mesh = meshAt.apply(network.hosts())) {
+        test.accept(network, mesh.startAll());
+      }
+    });
   }
 }

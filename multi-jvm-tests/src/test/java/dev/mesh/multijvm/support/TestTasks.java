@@ -18,9 +18,8 @@ public final class TestTasks {
   public static List<ObjectNode> sleeping(String prefix, int count, int millis) {
     return IntStream.range(0, count)
         .mapToObj(i -> "%s-%05d".formatted(prefix, i))
-        .map(
-            id ->
-                TestClient.task(id, "sleep", "PT%d.%03dS".formatted(millis / 1000, millis % 1000)))
+        .map(id ->
+            TestClient.task(id, "sleep", "PT%d.%03dS".formatted(millis / 1000, millis % 1000)))
         .toList();
   }
 

@@ -20,11 +20,10 @@ public final class Voters {
     await(count + " voters of each group")
         .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)
-        .untilAsserted(
-            () ->
-                assertEquals(
-                    Set.of(count),
-                    client.voters().values().stream().map(Set::size).collect(Collectors.toSet())));
+        .untilAsserted(() ->
+            assertEquals(
+                Set.of(count),
+                client.voters().values().stream().map(Set::size).collect(Collectors.toSet())));
   }
 
   /**
@@ -35,12 +34,11 @@ public final class Voters {
     await(peer + " is replaced")
         .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)
-        .untilAsserted(
-            () -> {
-              Map<Integer, Set<String>> groups = client.voters();
-              assertEquals(List.of(), groupsOf(peer, groups));
-              groups.forEach((group, ids) -> assertEquals(voters, ids.size(), "group " + group));
-            });
+        .untilAsserted(() -> {
+          Map<Integer, Set<String>> groups = client.voters();
+          assertEquals(List.of(), groupsOf(peer, groups));
+          groups.forEach((group, ids) -> assertEquals(voters, ids.size(), "group " + group));
+        });
   }
 
   /** Waits until a peer is a voter of at least one group. */

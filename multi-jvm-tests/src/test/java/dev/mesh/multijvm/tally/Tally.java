@@ -61,18 +61,16 @@ final class Tally {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "tally", config);
     Mesh mesh = Mesh.get(system);
     mesh.replicate("tally", TallyMachine::new)
-        .thenCompose(
-            tally ->
-                Http.get(system)
-                    .newServerAt("127.0.0.1", config.getInt("tally.port"))
-                    .bind(new Tally(mesh, tally).route()))
-        .whenComplete(
-            (bound, failure) -> {
-              if (failure != null) {
-                system.log().error("The tally cannot start", failure);
-                system.terminate();
-              }
-            });
+        .thenCompose(tally ->
+            Http.get(system)
+                .newServerAt("127.0.0.1", config.getInt("tally.port"))
+                .bind(new Tally(mesh, tally).route()))
+        .whenComplete((bound, failure) -> {
+          if (failure != null) {
+            system.log().error("The tally cannot start", failure);
+            system.terminate();
+          }
+        });
   }
 
   private Route route() {
@@ -122,11 +120,10 @@ final class Tally {
 
   private Route leave() {
     mesh.leave()
-        .thenAccept(
-            refusal -> {
-              refusal.ifPresent(why -> mesh.system().log().error("Cannot leave: {}", why));
-              mesh.system().terminate();
-            });
+        .thenAccept(refusal -> {
+          refusal.ifPresent(why -> mesh.system().log().error("Cannot leave: {}", why));
+          mesh.system().terminate();
+        });
     return complete("leaving");
   }
 }

@@ -32,9 +32,8 @@ final class TeamPeer implements AutoCloseable {
             "mesh.http.audit = off, mesh.security.keys = \"%s\""
                 .formatted(folder.resolve("peer.pem")));
     node.mesh();
-    SCOPES.forEach(
-        (name, scope) ->
-            tokens.put(name, asAdmin(0, "token add " + name + " --role work" + scope)));
+    SCOPES.forEach((name, scope) ->
+        tokens.put(name, asAdmin(0, "token add " + name + " --role work" + scope)));
   }
 
   String asAdmin(int exitCode, String command) {

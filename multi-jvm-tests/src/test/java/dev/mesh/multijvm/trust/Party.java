@@ -119,17 +119,14 @@ final class Party {
   }
 
   void awaitSettled(int epoch, String role) {
-    eventually(
-        () -> {
-          JsonNode it = peer.client().get("/v1/trust").body();
-          assertEquals(
-              List.of(epoch, role, true),
-              List.of(
-                  it.path("epoch").asInt(),
-                  it.path("role").asText(),
-                  it.path("settled").asBoolean()),
-              it::toString);
-        });
+    eventually(() -> {
+      JsonNode it = peer.client().get("/v1/trust").body();
+      assertEquals(
+          List.of(epoch, role, true),
+          List.of(
+              it.path("epoch").asInt(), it.path("role").asText(), it.path("settled").asBoolean()),
+          it::toString);
+    });
   }
 
   void eventually(ThrowingRunnable check) {

@@ -41,11 +41,10 @@ public final class TallyApplication extends AbstractExtensionId<TallyApplication
         .ready()
         .thenComposeAsync(mesh -> mesh.replicate("tally", Tally::new, Consensus.PBFT))
         .thenAcceptAsync(tally -> serve(system, tally))
-        .exceptionally(
-            failure -> {
-              system.log().error(failure, "The tally has not started");
-              return null;
-            });
+        .exceptionally(failure -> {
+          system.log().error(failure, "The tally has not started");
+          return null;
+        });
   }
 
   private static void serve(ExtendedActorSystem system, Replicated tally) {

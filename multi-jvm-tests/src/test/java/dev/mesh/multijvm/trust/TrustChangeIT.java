@@ -79,13 +79,12 @@ class TrustChangeIT {
         requests, Collections.max(waits), waits);
 
     assertHas("approved", client.mesh(0, "decision", decision));
-    client.eventually(
-        () ->
-            assertEquals(
-                IntStream.rangeClosed(1, count).boxed().toList(),
-                client.events("replicas-changed").stream()
-                    .map(it -> it.path("epoch").asInt())
-                    .toList()));
+    client.eventually(() ->
+        assertEquals(
+            IntStream.rangeClosed(1, count).boxed().toList(),
+            client.events("replicas-changed").stream()
+                .map(it -> it.path("epoch").asInt())
+                .toList()));
   }
 
   /** Asks a client, the oldest replica, and the newest one, which has only fetched the state. */
@@ -101,9 +100,8 @@ class TrustChangeIT {
       String shown = it.mesh(0, "decision", decision);
       assertHas("expired", shown);
       assertHas(reason, shown);
-      it.eventually(
-          () ->
-              assertHas(reason, it.peer.client().post("/mcp?agent=eve", lookUp).body().toString()));
+      it.eventually(() ->
+          assertHas(reason, it.peer.client().post("/mcp?agent=eve", lookUp).body().toString()));
     }
     assertHas("has expired: " + reason, replicas.get(0).mesh(1, "vote", decision, "yes"));
   }

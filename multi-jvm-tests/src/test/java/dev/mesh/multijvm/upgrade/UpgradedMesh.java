@@ -141,11 +141,10 @@ final class UpgradedMesh implements AutoCloseable {
       await(id + " leads " + ledger)
           .pollDelay(Duration.ZERO)
           .atMost(TestPeer.TIMEOUT)
-          .until(
-              () -> {
-                send(transfer);
-                return target.client().leader(ledger).filter(id::equals).isPresent();
-              });
+          .until(() -> {
+            send(transfer);
+            return target.client().leader(ledger).filter(id::equals).isPresent();
+          });
     }
   }
 

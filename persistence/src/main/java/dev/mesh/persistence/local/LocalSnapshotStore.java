@@ -48,33 +48,30 @@ public final class LocalSnapshotStore extends SnapshotStore {
           .map(head -> metadata(id, head))
           .filter(criteria::matches)
           .reduce((older, newer) -> newer)
-          .map(
-              found -> {
-                ByteBuffer body = ByteBuffer.wrap(records.body(view, id, found.sequenceNr()));
-                return SelectedSnapshot.create(found, SerializedValue.read(serialization, body));
-              });
+          .map(found -> {
+            ByteBuffer body = ByteBuffer.wrap(records.body(view, id, found.sequenceNr()));
+            return SelectedSnapshot.create(found, SerializedValue.read(serialization, body));
+          });
     }
   }
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return blocking(
-        () -> {
-          SerializedValue payload = SerializedValue.of(serialization, snapshot);
-          ByteBuffer body = ByteBuffer.allocate(payload.size());
-          payload.writeTo(body);
-          return extension
-              .store()
-              .whenRoom()
-              .thenCompose(
-                  room ->
-                      records()
-                          .save(
-                              metadata.persistenceId(),
-                              metadata.sequenceNr(),
-                              head(metadata),
-                              body.array()));
-        });
+    return blocking(() -> {
+      SerializedValue payload = SerializedValue.of(serialization, snapshot);
+      ByteBuffer body = ByteBuffer.allocate(payload.size());
+      payload.writeTo(body);
+      return extension
+          .store()
+          .whenRoom()
+          .thenCompose(room ->
+              records()
+                  .save(
+                      metadata.persistenceId(),
+                      metadata.sequenceNr(),
+                      head(metadata),
+                      body.array()));
+    });
   }
 
   @Override
@@ -82,26 +79,24 @@ public final class LocalSnapshotStore extends SnapshotStore {
     String id = metadata.persistenceId();
     long number = metadata.sequenceNr();
     long timestamp = metadata.timestamp(); // 0 matches any timestamp
-    return blocking(
-        () ->
-            records()
-                .delete(
-                    id,
-                    number,
-                    number,
-                    head -> timestamp == 0 || metadata(id, head).timestamp() == timestamp));
+    return blocking(() ->
+        records()
+            .delete(
+                id,
+                number,
+                number,
+                head -> timestamp == 0 || metadata(id, head).timestamp() == timestamp));
   }
 
   @Override
   public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-    return blocking(
-        () ->
-            records()
-                .delete(
-                    persistenceId,
-                    criteria.minSequenceNr(),
-                    criteria.maxSequenceNr(),
-                    head -> criteria.matches(metadata(persistenceId, head))));
+    return blocking(() ->
+        records()
+            .delete(
+                persistenceId,
+                criteria.minSequenceNr(),
+                criteria.maxSequenceNr(),
+                head -> criteria.matches(metadata(persistenceId, head))));
   }
 
   private ByteBuffer head(SnapshotMetadata metadata) {

@@ -82,11 +82,10 @@ public final class CompositeMachine extends StoredMachine {
 
   @Override
   public SnapshotWriter beginInstall() {
-    return store.beginInstall(
-        switched -> {
-          parts.forEach(MachinePart::reset);
-          return switched;
-        });
+    return store.beginInstall(switched -> {
+      parts.forEach(MachinePart::reset);
+      return switched;
+    });
   }
 
   /** Applies a command that arrived in a session. Sessions do not nest. */

@@ -230,10 +230,9 @@ public final class GroupStore {
       pointer = next;
       appliedIndex = index;
     }
-    return written.thenApply(
-        done -> {
-          store.deadFiles().deleteAfterViews(Keyspace.MACHINE, from, to);
-          return index;
-        });
+    return written.thenApply(done -> {
+      store.deadFiles().deleteAfterViews(Keyspace.MACHINE, from, to);
+      return index;
+    });
   }
 }

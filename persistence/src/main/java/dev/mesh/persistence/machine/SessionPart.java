@@ -104,11 +104,9 @@ final class SessionPart implements MachinePart {
     if (changed) {
       sessions
           .changes()
-          .forEach(
-              (session, row) ->
-                  row.ifPresentOrElse(
-                      bytes -> changes.put(key(session), bytes),
-                      () -> changes.delete(key(session))));
+          .forEach((session, row) ->
+              row.ifPresentOrElse(
+                  bytes -> changes.put(key(session), bytes), () -> changes.delete(key(session))));
       if (!isLastSessionStored) {
         changes.put(new byte[] {LAST_SESSION}, encode(lastSession));
         isLastSessionStored = true;

@@ -87,14 +87,12 @@ public final class SessionedLog implements ReplicatedLog {
     }
     return session
         .number
-        .thenCompose(
-            number ->
-                log.get()
-                    .propose(
-                        group,
-                        new SessionCommand.Run(
-                                number, sequence, session.acknowledgedBelow(), command)
-                            .encode()))
+        .thenCompose(number ->
+            log.get()
+                .propose(
+                    group,
+                    new SessionCommand.Run(number, sequence, session.acknowledgedBelow(), command)
+                        .encode()))
         .whenComplete((applied, failure) -> session.end(sequence))
         .thenApply(applied -> readAnswer(group, session, applied));
   }
@@ -118,12 +116,11 @@ public final class SessionedLog implements ReplicatedLog {
     if (session == null) {
       Session opened = new Session(open(group));
       sessions.put(group, opened);
-      opened.number.whenComplete(
-          (number, failure) -> {
-            if (failure != null) {
-              forget(group, opened);
-            }
-          });
+      opened.number.whenComplete((number, failure) -> {
+        if (failure != null) {
+          forget(group, opened);
+        }
+      });
       session = opened;
     }
     return session;
@@ -137,20 +134,18 @@ public final class SessionedLog implements ReplicatedLog {
     return log.get()
         .propose(group, new SessionCommand.Open().encode())
         .thenApply(applied -> new BinaryReader(applied.answer()).i64())
-        .exceptionally(
-            failure -> {
-              Throwable cause = Failures.unwrap(failure);
-              if (cause instanceof ReplicatedLogException known
-                  && known.reason() == Reason.OUTCOME_UNKNOWN) {
-                throw new ReplicatedLogException(
-                    Reason.UNAVAILABLE,
-                    group.describe()
-                        + " opened no session, so the command was not applied; try again");
-              }
-              throw failure instanceof RuntimeException runtime
-                  ? runtime
-                  : new CompletionException(failure);
-            });
+        .exceptionally(failure -> {
+          Throwable cause = Failures.unwrap(failure);
+          if (cause instanceof ReplicatedLogException known
+              && known.reason() == Reason.OUTCOME_UNKNOWN) {
+            throw new ReplicatedLogException(
+                Reason.UNAVAILABLE,
+                group.describe() + " opened no session, so the command was not applied; try again");
+          }
+          throw failure instanceof RuntimeException runtime
+              ? runtime
+              : new CompletionException(failure);
+        });
   }
 
   private synchronized void forget(GroupId group, Session session) {

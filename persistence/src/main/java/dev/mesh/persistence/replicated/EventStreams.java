@@ -90,13 +90,12 @@ final class EventStreams {
       return CompletableFuture.completedStage(Optional.empty());
     }
     return afterPause(at, reader)
-        .thenApply(
-            page -> {
-              Position then = next.after(page);
-              List<Event> wanted =
-                  page.events().stream().filter(event -> event.position() <= then.to()).toList();
-              return Optional.of(Pair.create(then, wanted));
-            });
+        .thenApply(page -> {
+          Position then = next.after(page);
+          List<Event> wanted =
+              page.events().stream().filter(event -> event.position() <= then.to()).toList();
+          return Optional.of(Pair.create(then, wanted));
+        });
   }
 
   private CompletionStage<Page> afterPause(Position at, Reader reader) {

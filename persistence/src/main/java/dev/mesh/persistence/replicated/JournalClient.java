@@ -81,11 +81,9 @@ final class JournalClient {
         persistenceId,
         () ->
             state(persistenceId)
-                .thenCompose(
-                    seen ->
-                        propose(
-                            new JournalCommand.Claim(
-                                persistenceId, UUID.randomUUID(), seen.epoch()))));
+                .thenCompose(seen ->
+                    propose(
+                        new JournalCommand.Claim(persistenceId, UUID.randomUUID(), seen.epoch()))));
   }
 
   /** Returns the state of a persistence id by a linearizable read. Fences nobody. */

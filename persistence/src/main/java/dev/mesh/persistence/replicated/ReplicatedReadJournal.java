@@ -151,11 +151,10 @@ public final class ReplicatedReadJournal
             after ->
                 pages
                     .readIds(group, after, idsPerPage, index)
-                    .thenApply(
-                        ids ->
-                            ids.isEmpty()
-                                ? Optional.<Pair<String, List<String>>>empty()
-                                : Optional.of(Pair.create(ids.get(ids.size() - 1), ids))))
+                    .thenApply(ids ->
+                        ids.isEmpty()
+                            ? Optional.<Pair<String, List<String>>>empty()
+                            : Optional.of(Pair.create(ids.get(ids.size() - 1), ids))))
         .mapConcat(ids -> ids)
         .filter(id -> !id.startsWith(InternalJournal.ID_PREFIX));
   }
@@ -214,12 +213,11 @@ public final class ReplicatedReadJournal
     return pages.deliver(
         pages
             .readEvent(persistenceId, sequenceNr)
-            .thenApply(
-                found ->
-                    found
-                        .map(PersistentRepr::timestamp)
-                        .filter(millis -> millis > 0)
-                        .map(Instant::ofEpochMilli)));
+            .thenApply(found ->
+                found
+                    .map(PersistentRepr::timestamp)
+                    .filter(millis -> millis > 0)
+                    .map(Instant::ofEpochMilli)));
   }
 
   /**

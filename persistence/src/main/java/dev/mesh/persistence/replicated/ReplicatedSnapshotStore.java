@@ -66,11 +66,10 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
         client
             .beginRecovery(persistenceId)
             .thenCompose(claimed -> list(persistenceId, criteria, 1))
-            .thenCompose(
-                found ->
-                    found.isEmpty()
-                        ? CompletableFuture.completedStage(Optional.empty())
-                        : load(persistenceId, found.get(0)).thenApply(Optional::of)));
+            .thenCompose(found ->
+                found.isEmpty()
+                    ? CompletableFuture.completedStage(Optional.empty())
+                    : load(persistenceId, found.get(0)).thenApply(Optional::of)));
   }
 
   private CompletionStage<SelectedSnapshot> load(String id, SnapshotInfo info) {
@@ -78,11 +77,10 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
     for (int i = 0; i < info.parts(); i++) {
       int part = i;
       parts =
-          parts.thenCompose(
-              before ->
-                  client
-                      .query(id, new JournalQuery.SnapshotPart(id, info.key(), part))
-                      .thenApply(bytes -> with(before, bytes)));
+          parts.thenCompose(before ->
+              client
+                  .query(id, new JournalQuery.SnapshotPart(id, info.key(), part))
+                  .thenApply(bytes -> with(before, bytes)));
     }
     return parts.thenApplyAsync(
         all ->
@@ -127,13 +125,12 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
       Bytes slice = bytes.slice(i * partBytes, Math.min(partBytes, bytes.length() - i * partBytes));
       int checksum = JournalCommand.SaveSnapshotPart.checksumOf(slice);
       saved =
-          saved.thenCompose(
-              before ->
-                  client.change(
-                      id,
-                      epoch ->
-                          new JournalCommand.SaveSnapshotPart(
-                              id, epoch, key, metadata.timestamp(), part, parts, checksum, slice)));
+          saved.thenCompose(before ->
+              client.change(
+                  id,
+                  epoch ->
+                      new JournalCommand.SaveSnapshotPart(
+                          id, epoch, key, metadata.timestamp(), part, parts, checksum, slice)));
     }
     return FutureConverters.asScala(saved.thenApply(done -> null));
   }
@@ -175,20 +172,18 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
 
   private CompletionStage<Void> delete(String id, SnapshotSelectionCriteria criteria) {
     return list(id, criteria, MAX_DELETED_AT_ONCE)
-        .thenCompose(
-            found -> {
-              if (found.isEmpty()) {
-                return CompletableFuture.completedStage(null);
-              }
-              List<SnapshotKey> keys = found.stream().map(SnapshotInfo::key).toList();
-              return client
-                  .change(id, epoch -> new JournalCommand.DeleteSnapshots(id, epoch, keys))
-                  .thenCompose(
-                      done ->
-                          keys.size() < MAX_DELETED_AT_ONCE
-                              ? CompletableFuture.completedStage(null)
-                              : delete(id, criteria));
-            });
+        .thenCompose(found -> {
+          if (found.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+          }
+          List<SnapshotKey> keys = found.stream().map(SnapshotInfo::key).toList();
+          return client
+              .change(id, epoch -> new JournalCommand.DeleteSnapshots(id, epoch, keys))
+              .thenCompose(done ->
+                  keys.size() < MAX_DELETED_AT_ONCE
+                      ? CompletableFuture.completedStage(null)
+                      : delete(id, criteria));
+        });
   }
 
   private CompletionStage<List<SnapshotInfo>> list(

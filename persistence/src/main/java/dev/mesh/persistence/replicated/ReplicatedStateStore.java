@@ -67,15 +67,14 @@ final class ReplicatedStateStore<A>
     return pages.deliver(
         pages
             .readState(persistenceId)
-            .thenApply(
-                page ->
-                    new GetObjectResult<>(
-                        page.events().stream()
-                            .map(EventPages.Event::event)
-                            .filter(state -> !isDeletion(state))
-                            .findFirst()
-                            .map(this::valueOf),
-                        page.last())));
+            .thenApply(page ->
+                new GetObjectResult<>(
+                    page.events().stream()
+                        .map(EventPages.Event::event)
+                        .filter(state -> !isDeletion(state))
+                        .findFirst()
+                        .map(this::valueOf),
+                    page.last())));
   }
 
   /** Fails with {@link JournalRefusedException} if the revision is not the next one. */
@@ -99,11 +98,10 @@ final class ReplicatedStateStore<A>
     return pages.deliver(
         client
             .revisionOf(persistenceId)
-            .thenCompose(
-                revision ->
-                    revision == 0
-                        ? CompletableFuture.completedStage(Done.done())
-                        : delete(persistenceId, revision + 1)));
+            .thenCompose(revision ->
+                revision == 0
+                    ? CompletableFuture.completedStage(Done.done())
+                    : delete(persistenceId, revision + 1)));
   }
 
   private CompletionStage<Done> delete(String persistenceId, long revision) {

@@ -120,10 +120,9 @@ public final class ScalaReadJournal
   /** Converts a stage. Scala's own converter would keep Java's wrappers around a failure. */
   static <T> Future<T> toFuture(CompletionStage<T> stage) {
     Promise<T> promise = Promise.apply();
-    stage.whenComplete(
-        (value, failure) ->
-            promise.complete(
-                failure == null ? new Success<>(value) : new Failure<>(Failures.unwrap(failure))));
+    stage.whenComplete((value, failure) ->
+        promise.complete(
+            failure == null ? new Success<>(value) : new Failure<>(Failures.unwrap(failure))));
     return promise.future();
   }
 }

@@ -37,10 +37,9 @@ public interface Migrator {
   static Migrator installed() {
     return ServiceLoader.load(Migrator.class, Migrator.class.getClassLoader())
         .findFirst()
-        .orElseThrow(
-            () ->
-                new StoreException(
-                    "META-INF/services/%s of mesh-persistence is not on the class path; keep that file when you repack the jar"
-                        .formatted(Migrator.class.getName())));
+        .orElseThrow(() ->
+            new StoreException(
+                "META-INF/services/%s of mesh-persistence is not on the class path; keep that file when you repack the jar"
+                    .formatted(Migrator.class.getName())));
   }
 }

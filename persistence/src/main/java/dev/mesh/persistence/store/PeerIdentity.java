@@ -90,13 +90,12 @@ public final class PeerIdentity {
   public static Optional<byte[]> meta(StoreReader store, String key) {
     byte[] recordKey = recordKey(key);
     return Optional.ofNullable(store.get(Keyspace.META, recordKey))
-        .map(
-            record -> {
-              ByteBuffer payload = Records.open(record, VERSION, store, Keyspace.META, recordKey);
-              byte[] value = new byte[payload.remaining()];
-              payload.get(value);
-              return value;
-            });
+        .map(record -> {
+          ByteBuffer payload = Records.open(record, VERSION, store, Keyspace.META, recordKey);
+          byte[] value = new byte[payload.remaining()];
+          payload.get(value);
+          return value;
+        });
   }
 
   /** Stores a value under {@code key}. */

@@ -140,9 +140,8 @@ final class RocksFiles implements Engine, AutoCloseable {
       }
       List<ColumnFamilyDescriptor> descriptors =
           keyspaces.stream()
-              .map(
-                  keyspace ->
-                      new ColumnFamilyDescriptor(keyspace.family(), options.family(keyspace)))
+              .map(keyspace ->
+                  new ColumnFamilyDescriptor(keyspace.family(), options.family(keyspace)))
               .toList();
       List<ColumnFamilyHandle> handles = new ArrayList<>();
       RocksDB db = opening.open(options.db(), descriptors, handles);
@@ -231,16 +230,15 @@ final class RocksFiles implements Engine, AutoCloseable {
 
   /** Changes options of a keyspace until the database is closed. */
   void configure(Keyspace keyspace, MutableColumnFamilyOptions changes) {
-    reading(
-        () -> {
-          try {
-            db.setOptions(families.get(keyspace), changes);
-            return changes;
-          } catch (RocksDBException e) {
-            throw new StoreException(
-                "cannot change the options in %s (%s)".formatted(folder, e.getMessage()), e);
-          }
-        });
+    reading(() -> {
+      try {
+        db.setOptions(families.get(keyspace), changes);
+        return changes;
+      } catch (RocksDBException e) {
+        throw new StoreException(
+            "cannot change the options in %s (%s)".formatted(folder, e.getMessage()), e);
+      }
+    });
   }
 
   /** Starts to count the reads of this thread, and returns the counters. */
@@ -254,31 +252,29 @@ final class RocksFiles implements Engine, AutoCloseable {
    * blob files as of the table files.
    */
   long diskBytes(Keyspace keyspace, byte[] from, byte[] to) {
-    return reading(
-        () -> {
-          try (Slice first = new Slice(from);
-              Slice end = new Slice(to)) {
-            return db.getApproximateSizes(
-                    families.get(keyspace),
-                    List.of(new Range(first, end)),
-                    SizeApproximationFlag.INCLUDE_FILES,
-                    SizeApproximationFlag.INCLUDE_BLOB_FILES)[0];
-          }
-        });
+    return reading(() -> {
+      try (Slice first = new Slice(from);
+          Slice end = new Slice(to)) {
+        return db.getApproximateSizes(
+                families.get(keyspace),
+                List.of(new Range(first, end)),
+                SizeApproximationFlag.INCLUDE_FILES,
+                SizeApproximationFlag.INCLUDE_BLOB_FILES)[0];
+      }
+    });
   }
 
   /** Deletes the table files within a range, even if a view needs them. */
   void deleteFiles(Keyspace keyspace, byte[] from, byte[] to) {
-    reading(
-        () -> {
-          try {
-            db.deleteFilesInRanges(families.get(keyspace), List.of(from, to), false);
-            return keyspace;
-          } catch (RocksDBException e) {
-            throw new StoreException(
-                "cannot delete files in %s (%s)".formatted(folder, e.getMessage()), e);
-          }
-        });
+    reading(() -> {
+      try {
+        db.deleteFilesInRanges(families.get(keyspace), List.of(from, to), false);
+        return keyspace;
+      } catch (RocksDBException e) {
+        throw new StoreException(
+            "cannot delete files in %s (%s)".formatted(folder, e.getMessage()), e);
+      }
+    });
   }
 
   List<Snapshot> openViews() {
@@ -292,12 +288,11 @@ final class RocksFiles implements Engine, AutoCloseable {
 
   /** Returns a reader of the present state, which later writes do not change. */
   StoreReader.View view() {
-    return reading(
-        () -> {
-          Snapshot snapshot = db.getSnapshot();
-          snapshots.add(snapshot);
-          return new RocksReader(this, snapshot);
-        });
+    return reading(() -> {
+      Snapshot snapshot = db.getSnapshot();
+      snapshots.add(snapshot);
+      return new RocksReader(this, snapshot);
+    });
   }
 
   /** Returns whether a snapshot is still open. */
@@ -344,14 +339,13 @@ final class RocksFiles implements Engine, AutoCloseable {
 
   /** Returns a numeric property of RocksDB, summed over all keyspaces. */
   long property(String name) {
-    return reading(
-        () -> {
-          try {
-            return db.getAggregatedLongProperty(name);
-          } catch (RocksDBException e) {
-            throw new StoreException("RocksDB has no property '%s'".formatted(name), e);
-          }
-        });
+    return reading(() -> {
+      try {
+        return db.getAggregatedLongProperty(name);
+      } catch (RocksDBException e) {
+        throw new StoreException("RocksDB has no property '%s'".formatted(name), e);
+      }
+    });
   }
 
   /** Returns the names of the files that the database consists of now. */
@@ -384,18 +378,17 @@ final class RocksFiles implements Engine, AutoCloseable {
   }
 
   void checkpoint(Path target) {
-    reading(
-        () -> {
-          try (Checkpoint checkpoint = Checkpoint.create(db)) {
-            checkpoint.createCheckpoint(target.toString());
-            return target;
-          } catch (RocksDBException e) {
-            throw new StoreException(
-                "cannot make a checkpoint in %s (%s); check the free space there"
-                    .formatted(target, e.getMessage()),
-                e);
-          }
-        });
+    reading(() -> {
+      try (Checkpoint checkpoint = Checkpoint.create(db)) {
+        checkpoint.createCheckpoint(target.toString());
+        return target;
+      } catch (RocksDBException e) {
+        throw new StoreException(
+            "cannot make a checkpoint in %s (%s); check the free space there"
+                .formatted(target, e.getMessage()),
+            e);
+      }
+    });
   }
 
   Path folder() {

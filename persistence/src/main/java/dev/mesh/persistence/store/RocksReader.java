@@ -27,54 +27,50 @@ final class RocksReader implements StoreReader.View {
 
   @Override
   public byte[] get(Keyspace keyspace, byte[] key) {
-    return files.reading(
-        () -> {
-          try (ReadOptions options = options()) {
-            return files.get(options, keyspace, key);
-          } catch (RocksDBException e) {
-            throw unreadable(e);
-          }
-        });
+    return files.reading(() -> {
+      try (ReadOptions options = options()) {
+        return files.get(options, keyspace, key);
+      } catch (RocksDBException e) {
+        throw unreadable(e);
+      }
+    });
   }
 
   @Override
   public void scan(Keyspace keyspace, byte[] from, byte[] to, Visitor visitor) {
-    files.reading(
-        () -> {
-          try (Slice end = new Slice(to);
-              ReadOptions options = options().setIterateUpperBound(end);
-              RocksIterator iterator = files.iterate(options, keyspace)) {
-            iterator.seek(from);
-            while (iterator.isValid() && visitor.visit(iterator.key(), iterator.value())) {
-              iterator.next();
-            }
-            iterator.status();
-            return null;
-          } catch (RocksDBException e) {
-            throw unreadable(e);
-          }
-        });
+    files.reading(() -> {
+      try (Slice end = new Slice(to);
+          ReadOptions options = options().setIterateUpperBound(end);
+          RocksIterator iterator = files.iterate(options, keyspace)) {
+        iterator.seek(from);
+        while (iterator.isValid() && visitor.visit(iterator.key(), iterator.value())) {
+          iterator.next();
+        }
+        iterator.status();
+        return null;
+      } catch (RocksDBException e) {
+        throw unreadable(e);
+      }
+    });
   }
 
   @Override
   public void scanBackwards(Keyspace keyspace, byte[] from, byte[] to, Visitor visitor) {
-    files.reading(
-        () -> {
-          try (Slice start = new Slice(from);
-              Slice end = new Slice(to);
-              ReadOptions options =
-                  options().setIterateLowerBound(start).setIterateUpperBound(end);
-              RocksIterator iterator = files.iterate(options, keyspace)) {
-            iterator.seekToLast();
-            while (iterator.isValid() && visitor.visit(iterator.key(), iterator.value())) {
-              iterator.prev();
-            }
-            iterator.status();
-            return null;
-          } catch (RocksDBException e) {
-            throw unreadable(e);
-          }
-        });
+    files.reading(() -> {
+      try (Slice start = new Slice(from);
+          Slice end = new Slice(to);
+          ReadOptions options = options().setIterateLowerBound(start).setIterateUpperBound(end);
+          RocksIterator iterator = files.iterate(options, keyspace)) {
+        iterator.seekToLast();
+        while (iterator.isValid() && visitor.visit(iterator.key(), iterator.value())) {
+          iterator.prev();
+        }
+        iterator.status();
+        return null;
+      } catch (RocksDBException e) {
+        throw unreadable(e);
+      }
+    });
   }
 
   @Override

@@ -90,14 +90,11 @@ class LedgerMigrationTest {
   /** Lets a task finish a step, fall asleep, and get a signal. */
   private void runSteps(String id, long token) {
     apply(entry -> entry.add(new Change.Award(id, WORKER)));
-    apply(
-        entry ->
-            entry.add(
-                new Change.CarryOut(
-                    id, token, List.of(new StepCommand.Store("pay", Bytes.EMPTY)))));
-    apply(
-        entry ->
-            entry.add(new Change.Suspend(id, token, History.Wait.forSignal("go"), Long.MAX_VALUE)));
+    apply(entry ->
+        entry.add(
+            new Change.CarryOut(id, token, List.of(new StepCommand.Store("pay", Bytes.EMPTY)))));
+    apply(entry ->
+        entry.add(new Change.Suspend(id, token, History.Wait.forSignal("go"), Long.MAX_VALUE)));
     apply(
         entry -> entry.add(new Change.Signal(id, HistoryEntry.signal("other", NOW, Bytes.EMPTY))));
   }
@@ -144,15 +141,14 @@ class LedgerMigrationTest {
     apply(entry -> entry.add(new Change.Award("held", WORKER)));
     apply(entry -> entry.add(new Change.Pause("mail", true)));
     IntStream.range(0, largeTasks).forEach(i -> submit("large" + i, 128 << 10));
-    replayed.forEachTask(
-        task -> {
-          if (task.record().isOpen()) {
-            put(
-                4,
-                Bytes.utf8(task.id()),
-                new BinaryWriter(64).append(asReleased(task.record()).toBytes()));
-          }
-        });
+    replayed.forEachTask(task -> {
+      if (task.record().isOpen()) {
+        put(
+            4,
+            Bytes.utf8(task.id()),
+            new BinaryWriter(64).append(asReleased(task.record()).toBytes()));
+      }
+    });
     put(
         5,
         Bytes.utf8("g"),

@@ -64,24 +64,23 @@ class LogInspectorTest {
   @BeforeEach
   void aPeerHasRun() {
     folder = temp.resolve("data");
-    change(
-        store -> {
-          PeerIdentity identity = new PeerIdentity(store);
-          identity.claim(A);
-          identity.putFounders(FoundingSet.of(List.of(A, B)));
-          new HeldReplicas(store, new RaftLogStore(store, MESH)).add(GROUP, FIRST);
-          append(
-              store,
-              new LogRecord.TermAndVote(VOTED),
-              new LogRecord.Appended(
-                  List.of(
-                      new Entry(1, 1, EntryType.NO_OP, Bytes.EMPTY),
-                      new Entry(2, 1, EntryType.COMMANDS, COMMAND),
-                      new Entry(3, 1, EntryType.CONFIGURATION, SECOND.toBytes()),
-                      new Entry(4, 2, EntryType.COMMANDS, COMMAND),
-                      new Entry(5, 2, EntryType.COMMANDS, COMMAND))));
-          apply(store, 3);
-        });
+    change(store -> {
+      PeerIdentity identity = new PeerIdentity(store);
+      identity.claim(A);
+      identity.putFounders(FoundingSet.of(List.of(A, B)));
+      new HeldReplicas(store, new RaftLogStore(store, MESH)).add(GROUP, FIRST);
+      append(
+          store,
+          new LogRecord.TermAndVote(VOTED),
+          new LogRecord.Appended(
+              List.of(
+                  new Entry(1, 1, EntryType.NO_OP, Bytes.EMPTY),
+                  new Entry(2, 1, EntryType.COMMANDS, COMMAND),
+                  new Entry(3, 1, EntryType.CONFIGURATION, SECOND.toBytes()),
+                  new Entry(4, 2, EntryType.COMMANDS, COMMAND),
+                  new Entry(5, 2, EntryType.COMMANDS, COMMAND))));
+      apply(store, 3);
+    });
   }
 
   private void change(Consumer<Store> with) {
@@ -180,12 +179,11 @@ class LogInspectorTest {
 
   @Test
   void reportsAMachineBehindTheCompactionPoint() {
-    change(
-        store ->
-            append(
-                store,
-                new LogRecord.SnapshotInstalled(new SnapshotMark(20, 2, FIRST)),
-                new LogRecord.TermAndVote(VOTED)));
+    change(store ->
+        append(
+            store,
+            new LogRecord.SnapshotInstalled(new SnapshotMark(20, 2, FIRST)),
+            new LogRecord.TermAndVote(VOTED)));
     assertProblem("the state machine stands at entry 3");
   }
 
@@ -197,25 +195,23 @@ class LogInspectorTest {
 
   @Test
   void listsALimitedNumberOfProblems() {
-    change(
-        store -> {
-          for (int i = 0; i < LogInspector.MAX_PROBLEMS + 2; i++) {
-            append(store, entry(6 + i, EntryType.COMMANDS, Bytes.EMPTY));
-          }
-        });
+    change(store -> {
+      for (int i = 0; i < LogInspector.MAX_PROBLEMS + 2; i++) {
+        append(store, entry(6 + i, EntryType.COMMANDS, Bytes.EMPTY));
+      }
+    });
     List<String> problems = inspect().problems();
     assertEquals("and 2 more", problems.get(LogInspector.MAX_PROBLEMS));
   }
 
   @Test
   void reportsALogWithoutARecordedReplica() {
-    change(
-        store -> {
-          CompletableFuture<Throwable> done = new CompletableFuture<>();
-          LogWriter writer = new RaftLogStore(store, MESH).open(new GroupId(9), record -> {});
-          writer.append(1, List.of(new LogRecord.TermAndVote(VOTED)), done::complete);
-          done.join();
-        });
+    change(store -> {
+      CompletableFuture<Throwable> done = new CompletableFuture<>();
+      LogWriter writer = new RaftLogStore(store, MESH).open(new GroupId(9), record -> {});
+      writer.append(1, List.of(new LogRecord.TermAndVote(VOTED)), done::complete);
+      done.join();
+    });
     try (LogInspector inspector = open()) {
       assertEquals(List.of(GROUP, new GroupId(9)), inspector.groups());
       List<String> problems = inspector.inspect(new GroupId(9)).problems();

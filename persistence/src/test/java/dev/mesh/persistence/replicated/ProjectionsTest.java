@@ -187,11 +187,10 @@ class ProjectionsTest {
     /** Waits for the lines. Their order counts within each notebook, whose id is the first word. */
     void awaitLines(List<String> expected) {
       await()
-          .untilAsserted(
-              () ->
-                  assertEquals(
-                      byNotebook(expected),
-                      byNotebook(sql(database, "select line from " + name + " order by n"))));
+          .untilAsserted(() ->
+              assertEquals(
+                  byNotebook(expected),
+                  byNotebook(sql(database, "select line from " + name + " order by n"))));
     }
 
     private static Map<String, List<String>> byNotebook(List<String> lines) {
@@ -214,12 +213,11 @@ class ProjectionsTest {
 
   private static List<String> idsOf(String entityType) {
     return Stream.of(1, 2)
-        .flatMap(
-            group ->
-                Stream.iterate(0, i -> i + 1)
-                    .map(i -> entityType + "|" + i)
-                    .filter(id -> Slices.groupOf(id, 2).value() == group)
-                    .limit(2))
+        .flatMap(group ->
+            Stream.iterate(0, i -> i + 1)
+                .map(i -> entityType + "|" + i)
+                .filter(id -> Slices.groupOf(id, 2).value() == group)
+                .limit(2))
         .toList();
   }
 

@@ -94,13 +94,12 @@ class ReplicatedPluginsTest {
     }
     List<String> all = write(first, "last");
     kit.createTestProbe()
-        .awaitAssert(
-            () -> {
-              MachineProbe machine = new MachineProbe(group.machine);
-              assertTrue(machine.snapshots("n").get(0).parts() > 1);
-              assertTrue(machine.state("n").deletedTo() > 0);
-              return true;
-            });
+        .awaitAssert(() -> {
+          MachineProbe machine = new MachineProbe(group.machine);
+          assertTrue(machine.snapshots("n").get(0).parts() > 1);
+          assertTrue(machine.state("n").deletedTo() > 0);
+          return true;
+        });
     stopAndWait(first);
     assertEquals(all, lines(notebook("n")));
   }

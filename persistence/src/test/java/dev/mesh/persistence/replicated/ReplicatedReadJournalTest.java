@@ -186,19 +186,15 @@ class ReplicatedReadJournalTest {
     List<String> found = new ArrayList<>();
     journal
         .sliceRanges(4)
-        .forEach(
-            range -> {
-              int min = range.first();
-              int max = range.second();
-              all(journal.<Notebook.Line>currentEventsBySlices(
-                      "Notebook", min, max, Offset.noOffset()))
-                  .forEach(
-                      event -> {
-                        assertEquals(
-                            event.slice(), journal.sliceForPersistenceId(event.persistenceId()));
-                        found.add(event.event().text());
-                      });
-            });
+        .forEach(range -> {
+          int min = range.first();
+          int max = range.second();
+          all(journal.<Notebook.Line>currentEventsBySlices("Notebook", min, max, Offset.noOffset()))
+              .forEach(event -> {
+                assertEquals(event.slice(), journal.sliceForPersistenceId(event.persistenceId()));
+                found.add(event.event().text());
+              });
+        });
     assertEquals(3 * IDS.size(), found.size());
     assertEquals(3 * IDS.size(), Set.copyOf(found).size());
   }
@@ -226,20 +222,18 @@ class ReplicatedReadJournalTest {
       write(notebook, "line " + i);
     }
     await()
-        .untilAsserted(
-            () -> {
-              List<String> left =
-                  texts(all(journal.currentEventsByPersistenceId(IDS.get(0), 0, Long.MAX_VALUE)));
-              assertEquals(left, texts(all(journal.currentEventsByTag("line", Offset.noOffset()))));
-              assertEquals(written - 2 * Notebook.SNAPSHOT_EVERY, left.size());
-              assertEquals(
-                  left,
-                  all(
-                      journal
-                          .<Notebook.Line>currentEventsBySlices(
-                              "Notebook", 0, 1023, Offset.noOffset())
-                          .map(event -> event.event().text())));
-            });
+        .untilAsserted(() -> {
+          List<String> left =
+              texts(all(journal.currentEventsByPersistenceId(IDS.get(0), 0, Long.MAX_VALUE)));
+          assertEquals(left, texts(all(journal.currentEventsByTag("line", Offset.noOffset()))));
+          assertEquals(written - 2 * Notebook.SNAPSHOT_EVERY, left.size());
+          assertEquals(
+              left,
+              all(
+                  journal
+                      .<Notebook.Line>currentEventsBySlices("Notebook", 0, 1023, Offset.noOffset())
+                      .map(event -> event.event().text())));
+        });
   }
 
   @Test
@@ -354,14 +348,12 @@ class ReplicatedReadJournalTest {
     assertEquals(List.of(2L, 3L), sequenceNumbersAfter(group, 1));
     assertEquals(List.of(3L), sequenceNumbersAfter(group, 1_001));
     Map.of(2L, 1L, 1_002L, 1_001L)
-        .forEach(
-            (lost, kept) -> {
-              String message =
-                  assertThrows(CompletionException.class, () -> sequenceNumbersAfter(group, lost))
-                      .getMessage();
-              assertTrue(
-                  message.contains("to %d:%d to keep".formatted(group.value(), kept)), message);
-            });
+        .forEach((lost, kept) -> {
+          String message =
+              assertThrows(CompletionException.class, () -> sequenceNumbersAfter(group, lost))
+                  .getMessage();
+          assertTrue(message.contains("to %d:%d to keep".formatted(group.value(), kept)), message);
+        });
   }
 
   private List<Long> sequenceNumbersAfter(GroupId group, long number) {

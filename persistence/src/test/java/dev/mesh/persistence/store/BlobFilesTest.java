@@ -69,11 +69,10 @@ class BlobFilesTest extends UpkeepTest {
     store.writeNow(new Batch().deleteRange(Keyspace.MACHINE, utf8("r"), utf8("s")));
 
     Awaitility.await()
-        .until(
-            () -> {
-              letTimePass();
-              return store.sizes().files() < ROWS * ROW_BYTES / 5;
-            });
+        .until(() -> {
+          letTimePass();
+          return store.sizes().files() < ROWS * ROW_BYTES / 5;
+        });
 
     assertEquals(ROW_BYTES, store.get(Keyspace.MACHINE, utf8("zeros1")).length);
   }

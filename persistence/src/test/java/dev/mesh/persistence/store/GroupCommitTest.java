@@ -150,10 +150,9 @@ class GroupCommitTest {
   void writesOnItsOwnThreadOnceTheExecutorHasEnded() {
     try (Store store = open(settings())) {
       store.writeOn(
-          Optional.of(
-              task -> {
-                throw new RejectedExecutionException("ended");
-              }));
+          Optional.of(task -> {
+            throw new RejectedExecutionException("ended");
+          }));
       disk.permits.release(1);
       write(store, "a", Durability.SYNCED).join();
       assertNotNull(store.get(Keyspace.EVENTS, utf8("a")));

@@ -42,12 +42,11 @@ class UpkeepTest {
   void fill() {
     store = open();
     Random random = new Random(1);
-    changeAllButOne(
-        (batch, key) -> {
-          byte[] value = new byte[ROW_BYTES];
-          random.nextBytes(value);
-          batch.put(Keyspace.MACHINE, key, value);
-        });
+    changeAllButOne((batch, key) -> {
+      byte[] value = new byte[ROW_BYTES];
+      random.nextBytes(value);
+      batch.put(Keyspace.MACHINE, key, value);
+    });
     store.writeNow(new Batch().put(Keyspace.MACHINE, utf8("stays"), utf8("value")));
     letTimePass();
   }
@@ -77,11 +76,10 @@ class UpkeepTest {
 
   private void assertSpaceReturns() {
     Awaitility.await()
-        .until(
-            () -> {
-              letTimePass();
-              return files("").mapToLong(File::length).sum() < 5 * ROW_BYTES;
-            });
+        .until(() -> {
+          letTimePass();
+          return files("").mapToLong(File::length).sum() < 5 * ROW_BYTES;
+        });
     store.close();
     store = open();
     assertNotNull(store.get(Keyspace.MACHINE, utf8("stays")));
@@ -128,11 +126,10 @@ class UpkeepTest {
     store.writeNow(batch);
 
     Awaitility.await()
-        .until(
-            () -> {
-              letTimePass();
-              return store.sizes().files() < ROWS * ROW_BYTES / 4;
-            });
+        .until(() -> {
+          letTimePass();
+          return store.sizes().files() < ROWS * ROW_BYTES / 4;
+        });
 
     assertTrue(store.sizes().files() > ROWS * ROW_BYTES / 5);
     assertArrayEquals(kept, store.get(Keyspace.MACHINE, utf8("row10")));

@@ -15,11 +15,10 @@ class WriteBudgetTest {
   private void writeOnceThereIsRoom(int writer) {
     budget
         .whenRoom()
-        .thenRun(
-            () -> {
-              wrote.add(writer);
-              budget.add(BATCH);
-            });
+        .thenRun(() -> {
+          wrote.add(writer);
+          budget.add(BATCH);
+        });
   }
 
   @Test

@@ -56,17 +56,16 @@ public record MeshTime(Basis basis, long offsetMillis, Map<PeerId, Long> wrongCl
             ? "set it right, for example with NTP; until then the mesh uses the majority's time"
             : "no majority of the clocks agrees, so check all of them; set them right, for example with NTP";
     SortedMap<PeerId, Finding> warnings = new TreeMap<>();
-    wrongClocks.forEach(
-        (peer, aheadMillis) -> {
-          String what =
-              String.format(
-                  Locale.ROOT,
-                  "the clock of %s is %.1f s %s the mesh's time",
-                  peer,
-                  Math.abs(aheadMillis) / 1e3,
-                  aheadMillis > 0 ? "ahead of" : "behind");
-          warnings.put(peer, new Finding(what, remedy));
-        });
+    wrongClocks.forEach((peer, aheadMillis) -> {
+      String what =
+          String.format(
+              Locale.ROOT,
+              "the clock of %s is %.1f s %s the mesh's time",
+              peer,
+              Math.abs(aheadMillis) / 1e3,
+              aheadMillis > 0 ? "ahead of" : "behind");
+      warnings.put(peer, new Finding(what, remedy));
+    });
     return warnings;
   }
 

@@ -231,10 +231,8 @@ public final class ByzantineDecisionTable {
   public List<DecisionCommand> overdue(
       DecisionExpiry expiry, long meshMillis, long monotonicMillis) {
     return expiry.overdue(table, meshMillis, monotonicMillis).stream()
-        .filter(
-            it ->
-                ((DecisionCommand.Expire) it).nowMillis()
-                    > decision(it.id()).motion().deadlineMillis())
+        .filter(it ->
+            ((DecisionCommand.Expire) it).nowMillis() > decision(it.id()).motion().deadlineMillis())
         .toList();
   }
 

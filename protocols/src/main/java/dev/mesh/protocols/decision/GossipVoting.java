@@ -117,12 +117,11 @@ public final class GossipVoting {
     theirs.delivery().ifPresent(note -> delivered(theirs.id(), note));
     other
         .forwarded()
-        .forEach(
-            (voter, approves) -> {
-              if (other.tellerOf(voter).equals(self) && other.acceptsForwardedVotes(nowMillis)) {
-                update(theirs.id(), ours -> ours.withVotes(Map.of(voter, approves), nowMillis));
-              }
-            });
+        .forEach((voter, approves) -> {
+          if (other.tellerOf(voter).equals(self) && other.acceptsForwardedVotes(nowMillis)) {
+            update(theirs.id(), ours -> ours.withVotes(Map.of(voter, approves), nowMillis));
+          }
+        });
   }
 
   /**

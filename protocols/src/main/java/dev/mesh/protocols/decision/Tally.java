@@ -35,13 +35,12 @@ public record Tally(
   public static Tally open(Motion motion, Set<PeerId> peers, Ring ring, long spreadingMillis) {
     List<PeerId> tellers =
         motion.voters().stream()
-            .map(
-                voter ->
-                    peers.stream()
-                        .filter(peer -> peer.value().equals(voter))
-                        .findFirst()
-                        .or(() -> ring.owner(voter))
-                        .orElseThrow())
+            .map(voter ->
+                peers.stream()
+                    .filter(peer -> peer.value().equals(voter))
+                    .findFirst()
+                    .or(() -> ring.owner(voter))
+                    .orElseThrow())
             .toList();
     return new Tally(
         Decision.open(motion), tellers, motion.deadlineMillis() + spreadingMillis, Map.of());

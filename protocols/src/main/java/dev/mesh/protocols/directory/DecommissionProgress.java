@@ -59,10 +59,9 @@ public final class DecommissionProgress {
       return directory.groups().entrySet().stream()
           .filter(group -> !hasQuorum(group.getValue().members().voters()))
           .findFirst()
-          .map(
-              group ->
-                  "%s has no quorum and cannot confirm that %s holds no replica of it"
-                      .formatted(group.getKey(), leavingPeer));
+          .map(group ->
+              "%s has no quorum and cannot confirm that %s holds no replica of it"
+                  .formatted(group.getKey(), leavingPeer));
     }
     return held.stream().anyMatch(this::canHandOver)
         ? Optional.empty()

@@ -171,20 +171,19 @@ public record Diagnosis(
     List<Finding> problems = new ArrayList<>();
     directory
         .peers()
-        .forEach(
-            (peer, entry) -> {
-              PeerCheck answer = answers.get(peer);
-              if (answer == null) {
-                problems.add(
-                    new Finding(
-                        "%s does not answer".formatted(peer),
-                        "start it again; if its machine will never return: mesh %s %s"
-                            .formatted(hasQuorum ? "leave" : "forget", peer)));
-              } else {
-                answer.trouble().ifPresent(problems::add);
-              }
-              statusProblem(directory, peer, entry.state()).ifPresent(problems::add);
-            });
+        .forEach((peer, entry) -> {
+          PeerCheck answer = answers.get(peer);
+          if (answer == null) {
+            problems.add(
+                new Finding(
+                    "%s does not answer".formatted(peer),
+                    "start it again; if its machine will never return: mesh %s %s"
+                        .formatted(hasQuorum ? "leave" : "forget", peer)));
+          } else {
+            answer.trouble().ifPresent(problems::add);
+          }
+          statusProblem(directory, peer, entry.state()).ifPresent(problems::add);
+        });
     return problems;
   }
 
@@ -192,11 +191,10 @@ public record Diagnosis(
     return answering.stream()
         .filter(peer -> !directory.peers().containsKey(peer))
         .sorted()
-        .map(
-            peer ->
-                new Finding(
-                    "%s is not registered in the mesh".formatted(peer),
-                    "wait while the peer joins; after a few minutes, read the peer's log"))
+        .map(peer ->
+            new Finding(
+                "%s is not registered in the mesh".formatted(peer),
+                "wait while the peer joins; after a few minutes, read the peer's log"))
         .toList();
   }
 
@@ -243,10 +241,9 @@ public record Diagnosis(
     int peers = directory.ringZones().size();
     List<GroupCheck> incomplete =
         unexplained.stream()
-            .filter(
-                it ->
-                    it.leader().isPresent()
-                        && it.upToDate().size() < directory.replicasOf(it.group(), peers))
+            .filter(it ->
+                it.leader().isPresent()
+                    && it.upToDate().size() < directory.replicasOf(it.group(), peers))
             .toList();
     if (!incomplete.isEmpty()) {
       problems.add(

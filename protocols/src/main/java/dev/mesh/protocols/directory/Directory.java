@@ -317,15 +317,14 @@ public record Directory(
     SortedMap<PeerId, PeerEntry> left = new TreeMap<>(peers);
     left.keySet().removeAll(forgotten);
     SortedMap<GroupId, GroupEntry> held = new TreeMap<>(groups);
-    held.replaceAll(
-        (id, group) -> {
-          Membership members = group.members().afterLossOf(forgotten);
-          boolean isEmpty = members.voters().isEmpty();
-          return new GroupEntry(
-              group.name(),
-              isEmpty ? Membership.of(group.members().voters()) : members,
-              group.membersIndex());
-        });
+    held.replaceAll((id, group) -> {
+      Membership members = group.members().afterLossOf(forgotten);
+      boolean isEmpty = members.voters().isEmpty();
+      return new GroupEntry(
+          group.name(),
+          isEmpty ? Membership.of(group.members().voters()) : members,
+          group.membersIndex());
+    });
     return new Directory(
         version, slicedGroups, left, held, levels, ledgerReplicas, discards, leaders, seal);
   }
@@ -354,12 +353,11 @@ public record Directory(
   /** Returns the peers that should hold replicas, with their zones, for a {@link Ring}. */
   public SortedMap<PeerId, String> ringZones() {
     SortedMap<PeerId, String> zones = new TreeMap<>();
-    peers.forEach(
-        (id, peer) -> {
-          if (peer.state() != PeerStatus.LEAVING) {
-            zones.put(id, peer.zone());
-          }
-        });
+    peers.forEach((id, peer) -> {
+      if (peer.state() != PeerStatus.LEAVING) {
+        zones.put(id, peer.zone());
+      }
+    });
     return zones;
   }
 

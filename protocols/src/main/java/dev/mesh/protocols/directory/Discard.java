@@ -30,9 +30,8 @@ public record Discard(GroupId ledger, long index, String task) {
     all.add(this);
     if (all.size() > MAX) {
       earlier.stream()
-          .filter(
-              old ->
-                  all.stream().anyMatch(it -> it.ledger.equals(old.ledger) && it.index > old.index))
+          .filter(old ->
+              all.stream().anyMatch(it -> it.ledger.equals(old.ledger) && it.index > old.index))
           .findFirst()
           .ifPresent(all::remove);
     }

@@ -44,12 +44,11 @@ public record LedgerChoice(int count, int replicas) {
       groups.put(new GroupId(groups.lastKey().value() + 1), groups.get(first.ledger()));
     }
     LedgerPlacement.of(with(first, groups, wanted), Ring.of(first.ringZones()))
-        .forEach(
-            (group, peers) -> {
-              if (!before.contains(group)) {
-                groups.put(group, new GroupEntry(Directory.LEDGER, Membership.of(peers), 0));
-              }
-            });
+        .forEach((group, peers) -> {
+          if (!before.contains(group)) {
+            groups.put(group, new GroupEntry(Directory.LEDGER, Membership.of(peers), 0));
+          }
+        });
     return with(first, groups, wanted);
   }
 

@@ -290,12 +290,11 @@ public final class ReplicaPlan {
         .min(
             Comparator.comparing((PeerId voter) -> voter.equals(status.replica()))
                 .thenComparing(voter -> !isLost(voter)))
-        .flatMap(
-            voter ->
-                voter.equals(status.replica())
-                    ? transferLeadership(status, trusted(ranked, ranking))
-                        .or(() -> transferLeadership(status, ranked))
-                    : ifQuorumRemains(new ReplicaStep.RemoveVoter(voter), status));
+        .flatMap(voter ->
+            voter.equals(status.replica())
+                ? transferLeadership(status, trusted(ranked, ranking))
+                    .or(() -> transferLeadership(status, ranked))
+                : ifQuorumRemains(new ReplicaStep.RemoveVoter(voter), status));
   }
 
   /**

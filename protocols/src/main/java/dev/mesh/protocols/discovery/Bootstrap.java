@@ -338,10 +338,8 @@ public final class Bootstrap {
   private boolean canBeCompleted(FoundingSet set) {
     return set.members().stream()
         .filter(member -> !member.equals(self))
-        .allMatch(
-            member ->
-                heard.containsKey(member)
-                    && latestOf(member).promise().stream().allMatch(set::equals));
+        .allMatch(member ->
+            heard.containsKey(member) && latestOf(member).promise().stream().allMatch(set::equals));
   }
 
   /** Returns whether it is this peer's turn to make its promise to {@code set}. */
@@ -353,10 +351,9 @@ public final class Bootstrap {
     return set.members().stream()
         .filter(member -> !member.equals(self))
         .filter(member -> isLowest || member.compareTo(self) < 0)
-        .allMatch(
-            member ->
-                hasPromised(member, set)
-                    || (isLowest && latestOf(member).candidate().equals(Optional.of(set))));
+        .allMatch(member ->
+            hasPromised(member, set)
+                || (isLowest && latestOf(member).candidate().equals(Optional.of(set))));
   }
 
   private boolean hasPromised(PeerId member, FoundingSet set) {

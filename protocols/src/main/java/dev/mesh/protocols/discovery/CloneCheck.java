@@ -111,11 +111,10 @@ public final class CloneCheck {
 
   /** Returns why this peer must stop, and the remedy; empty while no original has answered. */
   public Optional<String> refusal() {
-    return original.map(
-        address ->
-            ("its data folder is a copy of that of %s, which runs at %s; give this peer an empty"
-                    + " data folder, or stop the other peer for good if you want to move it")
-                .formatted(self.peer(), address));
+    return original.map(address ->
+        ("its data folder is a copy of that of %s, which runs at %s; give this peer an empty"
+                + " data folder, or stop the other peer for good if you want to move it")
+            .formatted(self.peer(), address));
   }
 
   /** Returns whether this peer may start. */

@@ -60,11 +60,10 @@ final class Contacts {
     }
     known
         .values()
-        .removeIf(
-            other ->
-                other.address().equals(contact.address())
-                    && other.incarnation() < contact.incarnation()
-                    && !protectedPeers.contains(other.peer()));
+        .removeIf(other ->
+            other.address().equals(contact.address())
+                && other.incarnation() < contact.incarnation()
+                && !protectedPeers.contains(other.peer()));
     known.put(contact.peer(), contact);
     return true;
   }

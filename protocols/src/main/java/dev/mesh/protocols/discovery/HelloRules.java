@@ -51,11 +51,10 @@ final class HelloRules {
         .announcement()
         .mesh()
         .filter(other -> !other.founders().equals(own.founders()))
-        .map(
-            other ->
-                "it belongs to mesh %s founded by %s and this peer to mesh %s founded by %s; correct"
-                        .formatted(other.id(), other.founders(), own.id(), own.founders())
-                    + " the seeds, or give the peer that should change its mesh a new, empty data"
-                    + " folder");
+        .map(other ->
+            "it belongs to mesh %s founded by %s and this peer to mesh %s founded by %s; correct"
+                    .formatted(other.id(), other.founders(), own.id(), own.founders())
+                + " the seeds, or give the peer that should change its mesh a new, empty data"
+                + " folder");
   }
 }

@@ -46,12 +46,11 @@ final class AppEntries {
     this.self = self;
     this.limits = limits;
     this.tree = tree;
-    tree.forEach(
-        entry -> {
-          if (entry.isTombstone()) {
-            tombstones.add(entry.key());
-          }
-        });
+    tree.forEach(entry -> {
+      if (entry.isTombstone()) {
+        tombstones.add(entry.key());
+      }
+    });
   }
 
   HashTree<AppEntry> tree() {

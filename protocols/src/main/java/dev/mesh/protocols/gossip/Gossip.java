@@ -284,11 +284,10 @@ public final class Gossip {
   private void publishIfDue() {
     ownFacts
         .nextToPublish(state.facts().get(self.value()), round, otherPeerCount())
-        .ifPresent(
-            next -> {
-              state.put(next);
-              startRumour(GossipTree.PEERS, self.value());
-            });
+        .ifPresent(next -> {
+          state.put(next);
+          startRumour(GossipTree.PEERS, self.value());
+        });
   }
 
   private void onWrite(Input.Write write) {

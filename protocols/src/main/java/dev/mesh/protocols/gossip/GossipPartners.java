@@ -93,12 +93,11 @@ final class GossipPartners {
   /** Returns a peer that is no longer registered, so that its facts can be forgotten. */
   Optional<PeerId> findUnregistered(HashTree<PeerFacts> facts) {
     List<PeerId> found = new ArrayList<>();
-    facts.forEach(
-        other -> {
-          if (found.isEmpty() && !other.peer().equals(self) && !isRegistered(other.peer())) {
-            found.add(other.peer());
-          }
-        });
+    facts.forEach(other -> {
+      if (found.isEmpty() && !other.peer().equals(self) && !isRegistered(other.peer())) {
+        found.add(other.peer());
+      }
+    });
     return found.stream().findFirst();
   }
 

@@ -121,19 +121,18 @@ final class FalseAccusations {
   List<Effect> findRefuted(
       PeerId accused, Incarnation current, ObserverRings rings, long nowNanos) {
     List<Effect> refuted = new ArrayList<>();
-    accusations.forEach(
-        (accuser, ofAccuser) -> {
-          Accusation accusation = ofAccuser.get(accused);
-          if (accusation != null && accusation.isRefutedBy(current)) {
-            boolean hasCounted = accusation.wasFalseSince(nowNanos - memoryNanos);
-            accusation.markFalse(nowNanos);
-            boolean accusesMost =
-                isMost(ofAccuser.values(), rings.subjectsOf(accuser).size(), nowNanos);
-            if (accusesMost || !hasCounted) {
-              refuted.add(new Effect.FalseAccusation(accused, accuser, accusesMost));
-            }
-          }
-        });
+    accusations.forEach((accuser, ofAccuser) -> {
+      Accusation accusation = ofAccuser.get(accused);
+      if (accusation != null && accusation.isRefutedBy(current)) {
+        boolean hasCounted = accusation.wasFalseSince(nowNanos - memoryNanos);
+        accusation.markFalse(nowNanos);
+        boolean accusesMost =
+            isMost(ofAccuser.values(), rings.subjectsOf(accuser).size(), nowNanos);
+        if (accusesMost || !hasCounted) {
+          refuted.add(new Effect.FalseAccusation(accused, accuser, accusesMost));
+        }
+      }
+    });
     return refuted;
   }
 

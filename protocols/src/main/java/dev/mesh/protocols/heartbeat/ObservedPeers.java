@@ -72,12 +72,11 @@ final class ObservedPeers {
   /** Returns the peers whose connections must be replaced now. Call it at each tick. */
   List<PeerId> tickReconnects(long nowNanos) {
     List<PeerId> due = new ArrayList<>();
-    peers.forEach(
-        (id, peer) -> {
-          if (peer.tickReconnect(nowNanos)) {
-            due.add(id);
-          }
-        });
+    peers.forEach((id, peer) -> {
+      if (peer.tickReconnect(nowNanos)) {
+        due.add(id);
+      }
+    });
     return due;
   }
 

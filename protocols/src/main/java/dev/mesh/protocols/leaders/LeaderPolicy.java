@@ -66,12 +66,11 @@ public record LeaderPolicy(
     weak.keySet().retainAll(registered);
     SortedMap<GroupId, Pin> kept = new TreeMap<>(pins);
     kept.values().removeIf(pin -> !registered.contains(pin.peer()));
-    kept.replaceAll(
-        (group, pin) ->
-            new Pin(
-                pin.peer(),
-                pin.despiteDrain() && isDrained.test(pin.peer()),
-                pin.despiteWeakness() && weak.containsKey(pin.peer())));
+    kept.replaceAll((group, pin) ->
+        new Pin(
+            pin.peer(),
+            pin.despiteDrain() && isDrained.test(pin.peer()),
+            pin.despiteWeakness() && weak.containsKey(pin.peer())));
     return new LeaderPolicy(preferredZone, kept, weak);
   }
 
@@ -88,12 +87,11 @@ public record LeaderPolicy(
 
   public void writeTo(BinaryWriter out) {
     out.text(preferredZone.orElse("")).i32(pins.size());
-    pins.forEach(
-        (group, pin) ->
-            out.i32(group.value())
-                .text(pin.peer().value())
-                .u8(pin.despiteDrain() ? 1 : 0)
-                .u8(pin.despiteWeakness() ? 1 : 0));
+    pins.forEach((group, pin) ->
+        out.i32(group.value())
+            .text(pin.peer().value())
+            .u8(pin.despiteDrain() ? 1 : 0)
+            .u8(pin.despiteWeakness() ? 1 : 0));
     out.i32(avoided.size());
     avoided.forEach((peer, weakness) -> weakness.writeTo(out.text(peer.value())));
   }

@@ -20,15 +20,13 @@ final class MajorityTimes {
   private final int median;
 
   MajorityTimes(Map<PeerId, List<LinkTimes>> reports, ToIntFunction<LinkTimes> measure) {
-    reports.forEach(
-        (from, report) ->
-            report.stream()
-                .filter(link -> measure.applyAsInt(link) > 0)
-                .forEach(
-                    link -> {
-                      add(from, link.to(), measure.applyAsInt(link));
-                      add(link.to(), from, measure.applyAsInt(link));
-                    }));
+    reports.forEach((from, report) ->
+        report.stream()
+            .filter(link -> measure.applyAsInt(link) > 0)
+            .forEach(link -> {
+              add(from, link.to(), measure.applyAsInt(link));
+              add(link.to(), from, measure.applyAsInt(link));
+            }));
     int[] all = links.keySet().stream().mapToInt(this::of).filter(it -> it > 0).sorted().toArray();
     this.median = all.length == 0 ? 0 : all[Quorum.majority(all.length) - 1];
   }

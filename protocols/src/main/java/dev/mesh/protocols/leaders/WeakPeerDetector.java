@@ -80,14 +80,13 @@ public final class WeakPeerDetector {
     histories.keySet().retainAll(lives.keySet());
     Times times = times(present);
     Verdict verdict = new Verdict(new TreeMap<>(), new TreeSet<>());
-    lives.forEach(
-        (peer, life) -> {
-          History history = histories.computeIfAbsent(peer, any -> new History(life));
-          history.observe(life, avoided.contains(peer), nowMillis);
-          if (present.contains(peer)) {
-            judge(peer, history, times, verdict);
-          }
-        });
+    lives.forEach((peer, life) -> {
+      History history = histories.computeIfAbsent(peer, any -> new History(life));
+      history.observe(life, avoided.contains(peer), nowMillis);
+      if (present.contains(peer)) {
+        judge(peer, history, times, verdict);
+      }
+    });
     return verdict;
   }
 

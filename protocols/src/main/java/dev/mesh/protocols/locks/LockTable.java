@@ -277,11 +277,10 @@ public final class LockTable {
 
   public Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(1024).i64(lastToken).i32(sessions.size());
-    sessions.forEach(
-        (id, session) -> {
-          out.text(id).text(session.owner).i64(session.timeoutMillis).i64(session.renewals);
-          out.texts(session.locks).list(session.ended, (request, to) -> to.i64(request));
-        });
+    sessions.forEach((id, session) -> {
+      out.text(id).text(session.owner).i64(session.timeoutMillis).i64(session.renewals);
+      out.texts(session.locks).list(session.ended, (request, to) -> to.i64(request));
+    });
     out.i32(locks.size());
     locks.forEach((name, lock) -> lock.writeTo(out.text(name)));
     return out.done();

@@ -63,12 +63,11 @@ public final class SessionExpiry {
       sessions.replaceAll((id, it) -> it.later(Math.min(lateMillis, now - it.at())));
     }
     List<LockCommand> overdue = new ArrayList<>();
-    sessions.forEach(
-        (id, it) -> {
-          if (now - it.at() >= it.timeoutMillis()) {
-            overdue.add(new LockCommand.Expire(id, it.renewals()));
-          }
-        });
+    sessions.forEach((id, it) -> {
+      if (now - it.at() >= it.timeoutMillis()) {
+        overdue.add(new LockCommand.Expire(id, it.renewals()));
+      }
+    });
     return overdue;
   }
 }

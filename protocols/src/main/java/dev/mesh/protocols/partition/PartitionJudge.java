@@ -385,10 +385,8 @@ public final class PartitionJudge {
   private Set<PeerId> cutOffFrom(Set<PeerId> peers) {
     Set<PeerId> cutOff = new TreeSet<>(peers);
     cutOff.remove(self);
-    cutOff.removeIf(
-        peer ->
-            latest.connectivity().live().contains(peer)
-                && !latest.connectivity().isCut(self, peer));
+    cutOff.removeIf(peer ->
+        latest.connectivity().live().contains(peer) && !latest.connectivity().isCut(self, peer));
     return cutOff;
   }
 }

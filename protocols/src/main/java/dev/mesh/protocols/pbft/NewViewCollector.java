@@ -64,10 +64,8 @@ final class NewViewCollector {
     List<Vote> missing =
         change.prepared().stream()
             .map(Certificate::vote)
-            .filter(
-                it ->
-                    it.sequence() > state.lowWatermark()
-                        && batch(it.sequence(), it.digest()).isEmpty())
+            .filter(it ->
+                it.sequence() > state.lowWatermark() && batch(it.sequence(), it.digest()).isEmpty())
             .toList();
     if (asked.add(change.signer())) {
       for (Vote vote : missing) {

@@ -169,9 +169,8 @@ final class ViewChanges {
     state
         .carriedOver
         .tailMap(state.lowWatermark(), false)
-        .forEach(
-            (sequence, digest) ->
-                normalCase.propose(sequence, collector.batch(sequence, digest).orElseThrow()));
+        .forEach((sequence, digest) ->
+            normalCase.propose(sequence, collector.batch(sequence, digest).orElseThrow()));
     collector.dropBatches();
   }
 

@@ -82,12 +82,11 @@ final class IdleHeartbeats {
     long againMillis = state.settings.timing().idleHeartbeatMillis();
     effects.add(new Effect.SetTimer(Timer.HEARTBEAT, againMillis));
     Message heartbeat = new Message.ShortHeartbeat(state.term());
-    followers.forEach(
-        (peer, progress) -> {
-          progress.heartbeat();
-          progress.sentShortHeartbeat();
-          effects.add(new Effect.Send(peer, heartbeat));
-        });
+    followers.forEach((peer, progress) -> {
+      progress.heartbeat();
+      progress.sentShortHeartbeat();
+      effects.add(new Effect.Send(peer, heartbeat));
+    });
     return effects;
   }
 }

@@ -147,12 +147,11 @@ final class LeaderState {
 
   Map<PeerId, FollowerStatus> followers() {
     Map<PeerId, FollowerStatus> status = new TreeMap<>();
-    followers.forEach(
-        (peer, progress) ->
-            status.put(
-                peer,
-                progress.status(
-                    state.log.lastIndex(), kept.reaches(replicator.neededAfter(peer, progress)))));
+    followers.forEach((peer, progress) ->
+        status.put(
+            peer,
+            progress.status(
+                state.log.lastIndex(), kept.reaches(replicator.neededAfter(peer, progress)))));
     return status;
   }
 

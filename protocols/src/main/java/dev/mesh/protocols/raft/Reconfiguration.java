@@ -147,11 +147,10 @@ final class Reconfiguration {
 
   /** Refuses the open request, because the leadership has ended. */
   void end() {
-    asked.ifPresent(
-        id ->
-            state.refuse(
-                id,
-                "the leader stepped down before the change was committed: it may still take effect;"
-                    + " look at the membership before trying again"));
+    asked.ifPresent(id ->
+        state.refuse(
+            id,
+            "the leader stepped down before the change was committed: it may still take effect;"
+                + " look at the membership before trying again"));
   }
 }

@@ -123,12 +123,8 @@ final class Transfer {
     if (state.isRetiring() && underWay.isEmpty()) {
       leadership
           .successor(unable)
-          .ifPresent(
-              to ->
-                  begin(
-                      OptionalLong.empty(),
-                      to,
-                      state.settings.timing().electionTimeoutMinMillis()));
+          .ifPresent(to ->
+              begin(OptionalLong.empty(), to, state.settings.timing().electionTimeoutMinMillis()));
     }
     if (underWay.isPresent() && !underWay.get().asked() && leadership.holdsAll(target().get())) {
       leadership.callElection(target().get());
@@ -140,11 +136,10 @@ final class Transfer {
   void leaderKnown(PeerId leader) {
     if (underWay.isPresent()) {
       boolean done = underWay.get().to().equals(leader);
-      settle(
-          id ->
-              done
-                  ? new Effect.LeadershipTransferred(id)
-                  : new Effect.Refused(id, Optional.of(leader), leader + " was elected instead"));
+      settle(id ->
+          done
+              ? new Effect.LeadershipTransferred(id)
+              : new Effect.Refused(id, Optional.of(leader), leader + " was elected instead"));
     }
   }
 
@@ -153,10 +148,9 @@ final class Transfer {
       PeerId to = underWay.get().to();
       unable = Optional.of(to);
       long waited = state.settings.timing().electionTimeoutMaxMillis();
-      settle(
-          id ->
-              new Effect.Refused(
-                  id, state.leader(), to + " did not become the leader within " + waited + " ms"));
+      settle(id ->
+          new Effect.Refused(
+              id, state.leader(), to + " did not become the leader within " + waited + " ms"));
     }
   }
 

@@ -84,13 +84,12 @@ public final class Reputation {
     }
     Map<PeerId, Double> kept = new HashMap<>();
     new TreeMap<>(opinions)
-        .forEach(
-            (subject, score) -> {
-              boolean isScore = score >= 0 && score <= 1;
-              if (isScore && !subject.equals(reporter) && kept.size() < MAX_OPINIONS) {
-                kept.put(subject, score);
-              }
-            });
+        .forEach((subject, score) -> {
+          boolean isScore = score >= 0 && score <= 1;
+          if (isScore && !subject.equals(reporter) && kept.size() < MAX_OPINIONS) {
+            kept.put(subject, score);
+          }
+        });
     if (kept.isEmpty()) {
       opinionsByReporter.remove(reporter);
     } else {
@@ -113,10 +112,8 @@ public final class Reputation {
     experience.entrySet().stream()
         .sorted(Comparator.comparingLong(entry -> -entry.getValue().lastSeen()))
         .limit(settings.opinions())
-        .forEach(
-            entry ->
-                opinions.put(
-                    entry.getKey(), Math.round(entry.getValue().score() * HUNDRED) / HUNDRED));
+        .forEach(entry ->
+            opinions.put(entry.getKey(), Math.round(entry.getValue().score() * HUNDRED) / HUNDRED));
     return opinions;
   }
 
@@ -125,13 +122,11 @@ public final class Reputation {
     fade(now);
     Map<PeerId, List<Opinion>> about = new TreeMap<>();
     experience.keySet().forEach(subject -> about.put(subject, new ArrayList<>()));
-    opinionsByReporter.forEach(
-        (reporter, told) ->
-            told.forEach(
-                (subject, score) ->
-                    about
-                        .computeIfAbsent(subject, any -> new ArrayList<>())
-                        .add(new Opinion(score, trust(reporter)))));
+    opinionsByReporter.forEach((reporter, told) ->
+        told.forEach((subject, score) ->
+            about
+                .computeIfAbsent(subject, any -> new ArrayList<>())
+                .add(new Opinion(score, trust(reporter)))));
     Map<PeerId, Double> scores = new TreeMap<>();
     about.forEach((subject, opinions) -> scores.put(subject, score(subject, opinions)));
     return scores;

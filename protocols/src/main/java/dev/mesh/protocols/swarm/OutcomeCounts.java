@@ -55,13 +55,11 @@ public record OutcomeCounts(Map<String, Long> counts, String latestMetadata) {
     double n = total();
     return counts.entrySet().stream()
         .max(Map.Entry.comparingByValue())
-        .map(
-            most -> {
-              double rate = most.getValue() / n;
-              double centre = (most.getValue() + Z * Z / 2) / (n + Z * Z);
-              double margin = Z / (n + Z * Z) * Math.sqrt(n * rate * (1 - rate) + Z * Z / 4);
-              return new Prediction(
-                  most.getKey(), rate, centre - margin, Math.min(1, centre + margin));
-            });
+        .map(most -> {
+          double rate = most.getValue() / n;
+          double centre = (most.getValue() + Z * Z / 2) / (n + Z * Z);
+          double margin = Z / (n + Z * Z) * Math.sqrt(n * rate * (1 - rate) + Z * Z / 4);
+          return new Prediction(most.getKey(), rate, centre - margin, Math.min(1, centre + margin));
+        });
   }
 }

@@ -32,10 +32,8 @@ final class PathPatterns {
         || pattern.contains("\\")
         || pattern.contains("{")
         || names.stream()
-            .anyMatch(
-                name ->
-                    name.equals("..")
-                        || (name.contains(ANY_FOLDERS) && !name.equals(ANY_FOLDERS)))) {
+            .anyMatch(name ->
+                name.equals("..") || (name.contains(ANY_FOLDERS) && !name.equals(ANY_FOLDERS)))) {
       throw new SwarmException(
           ("cannot reserve '%.200s'; give a path of up to %s characters from the project's root, like src/api/** or **/*.md,"
                   + " without '..', braces and backslashes")

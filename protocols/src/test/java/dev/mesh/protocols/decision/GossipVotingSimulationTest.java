@@ -175,12 +175,11 @@ class GossipVotingSimulationTest {
       trace = 31 * trace + decision.votes().hashCode() + events.now();
       decision
           .votes()
-          .forEach(
-              (voter, approves) ->
-                  assertEquals(
-                      firstVotes.computeIfAbsent(voter, any -> approves),
-                      approves,
-                      "a voter has two votes"));
+          .forEach((voter, approves) ->
+              assertEquals(
+                  firstVotes.computeIfAbsent(voter, any -> approves),
+                  approves,
+                  "a voter has two votes"));
       if (!decision.isOpen()) {
         outcomes.putIfAbsent(peer, decision.status());
       }

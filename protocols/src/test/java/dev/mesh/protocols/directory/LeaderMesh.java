@@ -184,11 +184,10 @@ final class LeaderMesh {
   private void lead(WeakPeerDetector.Verdict verdict) {
     verdict
         .changes()
-        .forEach(
-            (peer, weakness) -> {
-              changes.add("%d ms: %s has %s".formatted(events.now(), peer, weakness));
-              directory = directory.next(directory.leaders().withWeakness(peer, weakness));
-            });
+        .forEach((peer, weakness) -> {
+          changes.add("%d ms: %s has %s".formatted(events.now(), peer, weakness));
+          directory = directory.next(directory.leaders().withWeakness(peer, weakness));
+        });
     List<?> inputs = List.of(directory.version(), verdict.doubtful(), Map.copyOf(leaders));
     if (!inputs.equals(lastPlanned)) {
       lastPlanned = inputs;
@@ -205,15 +204,14 @@ final class LeaderMesh {
 
   private Map<GroupId, GroupStatus> statuses() {
     Map<GroupId, GroupStatus> statuses = new TreeMap<>();
-    voters.forEach(
-        (group, all) ->
-            statuses.put(
+    voters.forEach((group, all) ->
+        statuses.put(
+            group,
+            LeaderStatus.of(
                 group,
-                LeaderStatus.of(
-                    group,
-                    leaders.get(group),
-                    new GroupStatus.Configuration(Membership.of(all), 0, true),
-                    Set.copyOf(all))));
+                leaders.get(group),
+                new GroupStatus.Configuration(Membership.of(all), 0, true),
+                Set.copyOf(all))));
     return statuses;
   }
 }

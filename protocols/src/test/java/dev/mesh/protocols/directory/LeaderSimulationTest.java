@@ -131,11 +131,10 @@ class LeaderSimulationTest {
 
     void check() {
       assertEquals(bad, mesh.avoided(), mesh.changes::toString);
-      mesh.leaders.forEach(
-          (group, leader) ->
-              assertTrue(
-                  acceptable(group).contains(leader),
-                  () -> "%s leads %s after %s".formatted(leader, group, mesh.changes)));
+      mesh.leaders.forEach((group, leader) ->
+          assertTrue(
+              acceptable(group).contains(leader),
+              () -> "%s leads %s after %s".formatted(leader, group, mesh.changes)));
     }
 
     void checkNothingChangesFor(long seconds) {
@@ -281,9 +280,8 @@ class LeaderSimulationTest {
             trial.check();
             trial.mesh.restart(peer);
             // A process that restarts loses its leaderships.
-            trial.mesh.leaders.replaceAll(
-                (group, leader) ->
-                    leader.equals(peer) ? trial.mesh.voters.get(group).get(1) : leader);
+            trial.mesh.leaders.replaceAll((group, leader) ->
+                leader.equals(peer) ? trial.mesh.voters.get(group).get(1) : leader);
             trial.mesh.run(30);
           }
           trial.bad.add(peer);

@@ -135,12 +135,11 @@ final class ReplicaMoves {
 
   ReplicaPlan plan() {
     Set<PeerId> gone = new HashSet<>();
-    deadSince.forEach(
-        (peer, since) -> {
-          if (time - since > GONE_AFTER) {
-            gone.add(peer);
-          }
-        });
+    deadSince.forEach((peer, since) -> {
+      if (time - since > GONE_AFTER) {
+        gone.add(peer);
+      }
+    });
     return new ReplicaPlan(directory(), alive, gone, MAX_MOVES);
   }
 
@@ -163,13 +162,12 @@ final class ReplicaMoves {
     plan.removable(reports).forEach(this::removeFromRegistry);
     SortedMap<GroupId, ReplicaStep> steps = plan.steps(reports, Set.of());
     checkMoves(reports, steps);
-    steps.forEach(
-        (id, step) -> {
-          trace.add(time + " " + id + " " + step);
-          if (!random.chance(LOST_CALLS_PERCENT)) {
-            take(step, groups.get(id), plan.targetReplicas(id));
-          }
-        });
+    steps.forEach((id, step) -> {
+      trace.add(time + " " + id + " " + step);
+      if (!random.chance(LOST_CALLS_PERCENT)) {
+        take(step, groups.get(id), plan.targetReplicas(id));
+      }
+    });
   }
 
   private void passTime(GroupId id, Group group) {
@@ -200,25 +198,24 @@ final class ReplicaMoves {
 
   private Map<GroupId, GroupStatus> reports() {
     Map<GroupId, GroupStatus> reports = new HashMap<>();
-    groups.forEach(
-        (id, group) -> {
-          if (group.leader != null) {
-            Set<PeerId> caughtUp = new HashSet<>();
-            for (PeerId peer : alive) {
-              boolean complete = group.copied.getOrDefault(peer, 0) >= LOG;
-              if (complete && group.members.isMember(peer) && !peer.equals(group.leader)) {
-                caughtUp.add(peer);
-              }
-            }
-            reports.put(
-                id,
-                LeaderStatus.of(
-                    id,
-                    group.leader,
-                    new GroupStatus.Configuration(group.members, group.index, group.committed),
-                    caughtUp));
+    groups.forEach((id, group) -> {
+      if (group.leader != null) {
+        Set<PeerId> caughtUp = new HashSet<>();
+        for (PeerId peer : alive) {
+          boolean complete = group.copied.getOrDefault(peer, 0) >= LOG;
+          if (complete && group.members.isMember(peer) && !peer.equals(group.leader)) {
+            caughtUp.add(peer);
           }
-        });
+        }
+        reports.put(
+            id,
+            LeaderStatus.of(
+                id,
+                group.leader,
+                new GroupStatus.Configuration(group.members, group.index, group.committed),
+                caughtUp));
+      }
+    });
     return reports;
   }
 
@@ -303,11 +300,10 @@ final class ReplicaMoves {
     assertEquals(groups.keySet(), reports.keySet());
     assertEquals(Map.of(), plan.steps(reports, Set.of()));
     assertEquals(Set.of(), plan.removable(reports));
-    groups.forEach(
-        (id, group) -> {
-          List<PeerId> target = plan.targetReplicas(id);
-          assertEquals(Membership.of(target), group.members, id + " at " + time);
-          assertEquals(target.get(0), group.leader);
-        });
+    groups.forEach((id, group) -> {
+      List<PeerId> target = plan.targetReplicas(id);
+      assertEquals(Membership.of(target), group.members, id + " at " + time);
+      assertEquals(target.get(0), group.leader);
+    });
   }
 }

@@ -155,11 +155,10 @@ class ReplicaPlanTest {
     mesh.assertSettled();
     long news =
         targets(mesh).entrySet().stream()
-            .mapToLong(
-                group ->
-                    group.getValue().stream()
-                        .filter(peer -> !targets.get(group.getKey()).contains(peer))
-                        .count())
+            .mapToLong(group ->
+                group.getValue().stream()
+                    .filter(peer -> !targets.get(group.getKey()).contains(peer))
+                    .count())
             .sum();
     assertEquals(news, mesh.copies() - before);
     assertTrue(news > 0 && news < 33, news + " copies for a sixth peer, 101 in all");

@@ -120,11 +120,10 @@ final class UpgradeSimulation {
 
   private void report(PeerId id) {
     Peer peer = peers.get(id);
-    peer.running.ifPresent(
-        reporter -> {
-          peer.promised = reporter.promise(peer.stored);
-          reporter.report(peer.stored).ifPresent(inFlight::add);
-        });
+    peer.running.ifPresent(reporter -> {
+      peer.promised = reporter.promise(peer.stored);
+      reporter.report(peer.stored).ifPresent(inFlight::add);
+    });
   }
 
   private void commitAnyReport() {
@@ -159,10 +158,9 @@ final class UpgradeSimulation {
   }
 
   private void checkInvariants() {
-    peers.forEach(
-        (id, peer) ->
-            peer.running.ifPresent(
-                it -> assertTrue(it.build().supports(level()), it + " runs at level " + level())));
+    peers.forEach((id, peer) ->
+        peer.running.ifPresent(
+            it -> assertTrue(it.build().supports(level()), it + " runs at level " + level())));
   }
 
   private Directory latest() {

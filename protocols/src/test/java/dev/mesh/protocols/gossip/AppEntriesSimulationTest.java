@@ -86,21 +86,19 @@ class AppEntriesSimulationTest {
     String key = "k" + random.nextInt(KEYS);
     network
         .write(random.nextInt(PEERS), key, value)
-        .ifPresent(
-            written ->
-                last.merge(
-                    key,
-                    written,
-                    (one, other) -> one.stamp().isNewerThan(other.stamp()) ? one : other));
+        .ifPresent(written ->
+            last.merge(
+                key,
+                written,
+                (one, other) -> one.stamp().isNewerThan(other.stamp()) ? one : other));
   }
 
   private void check(GossipNetwork network) {
     assertTrue(network.agree(), "all peers have the same entries");
-    last.forEach(
-        (key, entry) -> {
-          for (int i = 0; i < PEERS; i++) {
-            assertEquals(entry.value().map(Bytes::asUtf8), network.read(i, key), key);
-          }
-        });
+    last.forEach((key, entry) -> {
+      for (int i = 0; i < PEERS; i++) {
+        assertEquals(entry.value().map(Bytes::asUtf8), network.read(i, key), key);
+      }
+    });
   }
 }

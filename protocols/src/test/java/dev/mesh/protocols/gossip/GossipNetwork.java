@@ -147,10 +147,9 @@ final class GossipNetwork {
     Gossip first = peer(0);
     return first.peers().size() == peers.size()
         && peers.values().stream()
-            .allMatch(
-                peer ->
-                    peer.peers().hash() == first.peers().hash()
-                        && peer.entries().hash() == first.entries().hash());
+            .allMatch(peer ->
+                peer.peers().hash() == first.peers().hash()
+                    && peer.entries().hash() == first.entries().hash());
   }
 
   Gossip peer(int index) {

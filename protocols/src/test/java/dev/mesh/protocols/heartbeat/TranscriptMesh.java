@@ -79,12 +79,11 @@ final class TranscriptMesh {
         peer,
         new Input.PeersChanged(
             nowNanos, ObserverRings.of(lives.keySet(), HeartbeatSettings.OBSERVERS)));
-    lives.forEach(
-        (other, life) -> {
-          if (!other.equals(peer)) {
-            handle(peer, new Input.PeerKnown(nowNanos, other, life));
-          }
-        });
+    lives.forEach((other, life) -> {
+      if (!other.equals(peer)) {
+        handle(peer, new Input.PeerKnown(nowNanos, other, life));
+      }
+    });
     deliver();
   }
 

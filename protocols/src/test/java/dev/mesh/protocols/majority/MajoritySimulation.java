@@ -296,11 +296,10 @@ final class MajoritySimulation {
         .filter(SimulatedPeer::mayWrite)
         .filter(peer -> peer.cluster().isPresent())
         .findFirst()
-        .ifPresent(
-            peer -> {
-              registered.addAll(peer.cluster().get().members().keySet());
-              peer.learnRegistry(Set.copyOf(registered));
-            });
+        .ifPresent(peer -> {
+          registered.addAll(peer.cluster().get().members().keySet());
+          peer.learnRegistry(Set.copyOf(registered));
+        });
   }
 
   void removes(SimulatedPeer by, Set<PeerId> members) {
@@ -425,10 +424,9 @@ final class MajoritySimulation {
   boolean isConverged(ClusterState cluster) {
     return cluster.members().keySet().stream()
         .map(byId::get)
-        .allMatch(
-            one ->
-                cluster.members().entrySet().stream()
-                    .allMatch(other -> isLinked(one, other.getKey(), other.getValue())));
+        .allMatch(one ->
+            cluster.members().entrySet().stream()
+                .allMatch(other -> isLinked(one, other.getKey(), other.getValue())));
   }
 
   void send(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {

@@ -225,16 +225,15 @@ final class SimulatedPeer {
   private void send(PeerId to, Heartbeat message) {
     discovery.contacts().stream()
         .filter(contact -> contact.peer().equals(to))
-        .forEach(
-            contact ->
-                mesh.send(
-                    this,
-                    to,
-                    there -> {
-                      if (there.life == contact.incarnation()) {
-                        there.handle(new FailureDetector.Input.Received(there.nanos(), message));
-                      }
-                    }));
+        .forEach(contact ->
+            mesh.send(
+                this,
+                to,
+                there -> {
+                  if (there.life == contact.incarnation()) {
+                    there.handle(new FailureDetector.Input.Received(there.nanos(), message));
+                  }
+                }));
   }
 
   private long nanos() {
@@ -314,17 +313,16 @@ final class SimulatedPeer {
   private void carryOut(Discovery.Effect effect) {
     if (effect instanceof Discovery.Effect.SendHello it) {
       mesh.peerAt(it.address())
-          .ifPresent(
-              to ->
-                  mesh.send(
-                      this,
-                      to.id,
-                      there -> {
-                        if (founded.equals(there.founded)) {
-                          there.learnRegistry(registry);
-                        }
-                        there.hear(it.hello());
-                      }));
+          .ifPresent(to ->
+              mesh.send(
+                  this,
+                  to.id,
+                  there -> {
+                    if (founded.equals(there.founded)) {
+                      there.learnRegistry(registry);
+                    }
+                    there.hear(it.hello());
+                  }));
     } else if (effect instanceof Discovery.Effect.FormCluster) {
       cluster = Optional.of(ClusterState.formedBy(mesh.formed(), id, life));
     } else if (effect instanceof Discovery.Effect.JoinCluster it) {

@@ -128,11 +128,10 @@ class OverlayTest {
     PeerId successor =
         IntStream.range(0, 50)
             .mapToObj(i -> new PeerId("p" + i))
-            .min(
-                (a, b) ->
-                    Long.compareUnsigned(
-                        RingPosition.ahead(self, RingPosition.of(a)),
-                        RingPosition.ahead(self, RingPosition.of(b))))
+            .min((a, b) ->
+                Long.compareUnsigned(
+                    RingPosition.ahead(self, RingPosition.of(a)),
+                    RingPosition.ahead(self, RingPosition.of(b))))
             .orElseThrow();
     assertTrue(overlay.neighbours().contains(successor));
   }

@@ -114,14 +114,13 @@ final class TranscriptMesh {
   /** Removes members from the cluster view of {@code by} and of all peers that hear {@code by}. */
   private void remove(PeerId by, Set<PeerId> members) {
     Set<PeerId> unheard = unheardBy(by);
-    clusters.replaceAll(
-        (peer, known) -> {
-          Set<PeerId> left = new TreeSet<>(known);
-          if (!unheard.contains(peer) && !members.contains(peer)) {
-            left.removeAll(members);
-          }
-          return left;
-        });
+    clusters.replaceAll((peer, known) -> {
+      Set<PeerId> left = new TreeSet<>(known);
+      if (!unheard.contains(peer) && !members.contains(peer)) {
+        left.removeAll(members);
+      }
+      return left;
+    });
   }
 
   private Set<PeerId> unheardBy(PeerId peer) {

@@ -204,10 +204,8 @@ final class EpochAttackers {
 
   private ReplicaSet replicasOf(Bytes id) {
     return world.invariants.epochs().stream()
-        .flatMap(
-            epoch ->
-                Stream.concat(Stream.of(Epoch.CONTROL), world.groups.stream())
-                    .map(epoch::replicaSet))
+        .flatMap(epoch ->
+            Stream.concat(Stream.of(Epoch.CONTROL), world.groups.stream()).map(epoch::replicaSet))
         .filter(it -> it.groupId().equals(id))
         .findAny()
         .orElseGet(() -> new ReplicaSet(id, world.latest().roster().replicas()));

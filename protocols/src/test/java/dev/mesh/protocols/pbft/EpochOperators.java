@@ -197,10 +197,9 @@ final class EpochOperators {
         Situation.COMPETING_LISTS);
     Roster list = status.epoch().roster();
     if (status.pendingGroups().isEmpty()) {
-      peer.keys.removeIf(
-          key ->
-              madeFor.getOrDefault(key, 0L) <= peer.epoch()
-                  && !list.keyOf(peer.self()).equals(Optional.of(key)));
+      peer.keys.removeIf(key ->
+          madeFor.getOrDefault(key, 0L) <= peer.epoch()
+              && !list.keyOf(peer.self()).equals(Optional.of(key)));
     }
     if (isUnwanted(peer)) {
       peer.isInService = false;

@@ -286,12 +286,11 @@ final class EpochSimulation {
     }
     listed()
         .filter(this::isStranded)
-        .forEach(
-            peer -> {
-              peer.crash();
-              peer.anchor = latest();
-              peer.start();
-            });
+        .forEach(peer -> {
+          peer.crash();
+          peer.anchor = latest();
+          peer.start();
+        });
   }
 
   /** Returns whether all correct peers that had the link which a peer needs have left. */
@@ -300,11 +299,10 @@ final class EpochSimulation {
         && !isDeaf(peer.self())
         && peer.epoch() < latest().number() - 1
         && listed()
-            .noneMatch(
-                it ->
-                    it.anchor.number() <= peer.epoch()
-                        && it.epoch() > peer.epoch()
-                        && !isDeaf(it.self()));
+            .noneMatch(it ->
+                it.anchor.number() <= peer.epoch()
+                    && it.epoch() > peer.epoch()
+                    && !isDeaf(it.self()));
   }
 
   private void wake(PeerId name) {

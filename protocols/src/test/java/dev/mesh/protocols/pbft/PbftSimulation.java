@@ -352,11 +352,10 @@ final class PbftSimulation implements Attacker.World {
       clients
           .get(to)
           .onReply(from, reply)
-          .ifPresent(
-              answered -> {
-                invariants.onAccepted(reply);
-                unanswered.remove(answered.call());
-              });
+          .ifPresent(answered -> {
+            invariants.onAccepted(reply);
+            unanswered.remove(answered.call());
+          });
     }
     for (SimulatedReplica replica : replicas) {
       if (replica.id.equals(to) && !isWithheld.test(to, message)) {

@@ -153,18 +153,11 @@ class ReturningPeerSimulationTest {
               new Scenario.Pauses(1, 1, 1, 1),
               0,
               snapshotBytes);
-      IDS.forEach(
-          id ->
-              peers.put(
-                  id,
-                  new SimulatedPeer(
-                      id,
-                      scenario,
-                      events,
-                      network,
-                      oracle,
-                      (request, answer) -> {},
-                      draws.fork())));
+      IDS.forEach(id ->
+          peers.put(
+              id,
+              new SimulatedPeer(
+                  id, scenario, events, network, oracle, (request, answer) -> {}, draws.fork())));
       peers.values().forEach(SimulatedPeer::start);
       pass(5_000);
       leader = peers.values().stream().filter(SimulatedPeer::leads).findFirst().orElseThrow();

@@ -216,11 +216,10 @@ final class TranscriptGroup {
 
   /** Damages the snapshot chunks in flight between two peers. */
   private void damage(List<String> words) {
-    flights.replaceAll(
-        flight ->
-            selected(words).test(flight) && flight.message() instanceof Message.InstallSnapshot it
-                ? new Flight(flight.from(), flight.incarnation(), flight.to(), damaged(it))
-                : flight);
+    flights.replaceAll(flight ->
+        selected(words).test(flight) && flight.message() instanceof Message.InstallSnapshot it
+            ? new Flight(flight.from(), flight.incarnation(), flight.to(), damaged(it))
+            : flight);
   }
 
   private static Message damaged(Message.InstallSnapshot chunk) {

@@ -39,14 +39,13 @@ class TranscriptTest {
   private static List<String> replay(List<String> lines) {
     TranscriptGroup group = new TranscriptGroup();
     return lines.stream()
-        .flatMap(
-            line -> {
-              if (line.startsWith("> ")) {
-                return Stream.concat(
-                    Stream.of(line), group.command(line.substring(2)).stream().map("  "::concat));
-              }
-              return line.startsWith("  ") ? Stream.empty() : Stream.of(line);
-            })
+        .flatMap(line -> {
+          if (line.startsWith("> ")) {
+            return Stream.concat(
+                Stream.of(line), group.command(line.substring(2)).stream().map("  "::concat));
+          }
+          return line.startsWith("  ") ? Stream.empty() : Stream.of(line);
+        })
         .toList();
   }
 }

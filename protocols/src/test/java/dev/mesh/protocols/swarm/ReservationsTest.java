@@ -75,14 +75,12 @@ class ReservationsTest {
       matches.put(
           pattern, names.stream().filter(regex.asMatchPredicate()).collect(Collectors.toSet()));
     }
-    matches.forEach(
-        (one, first) ->
-            matches.forEach(
-                (other, second) ->
-                    assertEquals(
-                        !Collections.disjoint(first, second),
-                        PathPatterns.overlap(one, other),
-                        one + " and " + other)));
+    matches.forEach((one, first) ->
+        matches.forEach((other, second) ->
+            assertEquals(
+                !Collections.disjoint(first, second),
+                PathPatterns.overlap(one, other),
+                one + " and " + other)));
   }
 
   private static List<String> words(String letters, int maxLength) {

@@ -66,10 +66,9 @@ class FloorsTest {
     Stream<Dependency> upward =
         classes.stream()
             .flatMap(it -> it.getDirectDependenciesFromSelf().stream())
-            .filter(
-                it ->
-                    floors.indexOf(it.getTargetClass().getPackageName())
-                        > floors.indexOf(it.getOriginClass().getPackageName()));
+            .filter(it ->
+                floors.indexOf(it.getTargetClass().getPackageName())
+                    > floors.indexOf(it.getOriginClass().getPackageName()));
 
     assertEquals(List.of(), upward.map(Dependency::getDescription).toList());
   }
@@ -105,11 +104,10 @@ class FloorsTest {
     assertEquals(
         List.of(),
         writers.stream()
-            .filter(
-                it ->
-                    it.getOwner()
-                        .getPackageName()
-                        .matches(".*\\.(desk|calls|dispatch|bids|books|heads)"))
+            .filter(it ->
+                it.getOwner()
+                    .getPackageName()
+                    .matches(".*\\.(desk|calls|dispatch|bids|books|heads)"))
             .map(JavaCodeUnit::getFullName)
             .sorted()
             .toList());

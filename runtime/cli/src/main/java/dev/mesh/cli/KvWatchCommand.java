@@ -37,10 +37,9 @@ final class KvWatchCommand implements Runnable {
     MemoryJson.Change it = Reply.of(data, MemoryJson.Change.class).value();
     String text =
         it.value()
-            .map(
-                value ->
-                    "%s %s %s %s"
-                        .formatted(event, it.key(), it.version(), KvListCommand.shorten(value)))
+            .map(value ->
+                "%s %s %s %s"
+                    .formatted(event, it.key(), it.version(), KvListCommand.shorten(value)))
             .orElse((event + " " + it.key()).strip());
     mesh.print(Console.MAPPER.createObjectNode().put("event", event).setAll(data), text);
   }

@@ -116,12 +116,10 @@ final class LogInspectCommand implements Callable<Integer> {
         .filter(each -> each.value() == group)
         .findFirst()
         .map(List::of)
-        .orElseThrow(
-            () ->
-                new ParameterException(
-                    spec.commandLine(),
-                    "--group %d is not in %s, which has %s"
-                        .formatted(group, inspector.folder(), all)));
+        .orElseThrow(() ->
+            new ParameterException(
+                spec.commandLine(),
+                "--group %d is not in %s, which has %s".formatted(group, inspector.folder(), all)));
   }
 
   private void printEntries(Console console, GroupInspection found) {

@@ -57,12 +57,11 @@ final class LogText {
     ObjectNode entries = json.putObject("entries");
     found
         .totals()
-        .forEach(
-            (type, total) ->
-                entries
-                    .putObject(name(type))
-                    .put("count", total.entries())
-                    .put("bytes", total.bytes()));
+        .forEach((type, total) ->
+            entries
+                .putObject(name(type))
+                .put("count", total.entries())
+                .put("bytes", total.bytes()));
     found.applied().ifPresent(applied -> json.put("applied", applied));
     found.problems().forEach(json.putArray("problems")::add);
     return json;
@@ -100,11 +99,9 @@ final class LogText {
 
   private static String text(Map<EntryType, GroupInspection.Total> totals) {
     return totals.entrySet().stream()
-        .map(
-            type ->
-                "%d %s (%,d bytes)"
-                    .formatted(
-                        type.getValue().entries(), name(type.getKey()), type.getValue().bytes()))
+        .map(type ->
+            "%d %s (%,d bytes)"
+                .formatted(type.getValue().entries(), name(type.getKey()), type.getValue().bytes()))
         .collect(Collectors.joining(", "));
   }
 

@@ -235,10 +235,9 @@ public final class Main implements Runnable {
 
   private static Duration parseDuration(String text) {
     return DurationText.parse(text)
-        .orElseThrow(
-            () ->
-                new CommandLine.TypeConversionException(
-                    "'%s' is not a duration like 30s, 1m30s or PT30S".formatted(text)));
+        .orElseThrow(() ->
+            new CommandLine.TypeConversionException(
+                "'%s' is not a duration like 30s, 1m30s or PT30S".formatted(text)));
   }
 
   @Override

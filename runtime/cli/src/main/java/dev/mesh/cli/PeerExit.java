@@ -43,10 +43,9 @@ final class PeerExit {
   private static boolean isExitCalled() {
     return Thread.getAllStackTraces().values().stream()
         .flatMap(Arrays::stream)
-        .anyMatch(
-            frame ->
-                frame.getClassName().equals(Runtime.class.getName())
-                    && frame.getMethodName().equals("exit"));
+        .anyMatch(frame ->
+            frame.getClassName().equals(Runtime.class.getName())
+                && frame.getMethodName().equals("exit"));
   }
 
   /** Halts if the JVM is broken, for example out of memory. Any other failure ends its thread. */

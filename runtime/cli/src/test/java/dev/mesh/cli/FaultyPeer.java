@@ -67,10 +67,9 @@ final class FaultyPeer extends UpCommand {
   }
 
   private static void overflow(Executor threads) {
-    threads.execute(
-        () -> {
-          throw new StackOverflowError();
-        });
+    threads.execute(() -> {
+      throw new StackOverflowError();
+    });
   }
 
   /** Puts the store into the state after a failed fsync, and then writes a value. */

@@ -311,10 +311,8 @@ class MainTest extends CommandTest {
   void watchesTheStatusUntilNobodyReadsIt() {
     PrintWriter pipe = new PrintWriter(out, true);
     CompletableFuture<Integer> watch =
-        CompletableFuture.supplyAsync(
-            () ->
-                Main.execute(
-                    pipe, new PrintWriter(err), "status", "--watch", "--mesh", peer.url()));
+        CompletableFuture.supplyAsync(() ->
+            Main.execute(pipe, new PrintWriter(err), "status", "--watch", "--mesh", peer.url()));
     await().until(() -> out.toString().contains("healthy"));
     peer.become(PeerMode.READ_ONLY);
     await().until(() -> out.toString().contains("other does not answer"));

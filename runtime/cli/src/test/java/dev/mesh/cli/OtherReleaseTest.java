@@ -27,14 +27,16 @@ class OtherReleaseTest {
           "/v1/status",
           """
           {'verdict':'healthy','safeToStopOne':true,'shards':[{'peer':'a','new':1.10}],\
-          'alerts':[{'type':'new','what':'it rains','remedy':'wait'}]}""",
+          'alerts':[{'type':'new','what':'it rains','remedy':'wait'}]}\
+          """,
           "/v1/upgrade",
           "{'level':3,'peers':[{'id':'a'}],'new':1.10}",
           "/v1/consensus",
           """
           [{'group':'x','protocol':'new'},\
           {'group':'ab','name':'books','protocol':'pbft','primary':'a','view':2,'commit':9,\
-          'applied':8,'tolerates':1,'members':[{'id':'a'},{'id':'b','voter':true}]}]""",
+          'applied':8,'tolerates':1,'members':[{'id':'a'},{'id':'b','voter':true}]}]\
+          """,
           "/v1/consensus/evidence",
           "[{'accused':'b','time':'2030-01-01T00:00:00Z','new':1.10}]",
           "/v1/tokens",

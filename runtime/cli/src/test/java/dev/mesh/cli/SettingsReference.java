@@ -102,11 +102,9 @@ final class SettingsReference {
   private String tables() {
     return rowsBySection.keySet().stream()
         .sorted(comparing(OTHER_KEYS::equals))
-        .map(
-            it ->
-                "### %s\n\n%s"
-                    .formatted(
-                        it, Markdown.table(rowsBySection.get(it), "Key", "Default", "Meaning")))
+        .map(it ->
+            "### %s\n\n%s"
+                .formatted(it, Markdown.table(rowsBySection.get(it), "Key", "Default", "Meaning")))
         .collect(joining("\n\n"));
   }
 }

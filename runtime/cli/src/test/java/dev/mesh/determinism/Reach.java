@@ -134,13 +134,12 @@ final class Reach {
         Arrays.stream(caller.code().instructions.toArray())
             .flatMap(Reach::targetsOf)
             .filter(it -> classes.containsKey(it.getOwner()))
-            .flatMap(
-                it ->
-                    Stream.concat(
-                        Stream.of(it),
-                        withSupertypes(it.getOwner())
-                            .filter(classes::containsKey)
-                            .flatMap(owner -> writersOf(owner, it.getName()).stream())))
+            .flatMap(it ->
+                Stream.concat(
+                    Stream.of(it),
+                    withSupertypes(it.getOwner())
+                        .filter(classes::containsKey)
+                        .flatMap(owner -> writersOf(owner, it.getName()).stream())))
             .filter(it -> classes.containsKey(it.getOwner()))
             .distinct()
             .flatMap(this::candidatesFor));

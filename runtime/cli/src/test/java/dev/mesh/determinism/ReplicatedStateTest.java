@@ -71,11 +71,10 @@ class ReplicatedStateTest {
 
     List<String> reached = reach.methods().stream().map(it -> it.owner().name).distinct().toList();
     Stream.concat(SHARED_VALUES.stream(), LANDMARKS.stream())
-        .forEach(
-            name ->
-                assertTrue(
-                    reached.stream().anyMatch(it -> it.contains(name)),
-                    "the search has not reached " + name));
+        .forEach(name ->
+            assertTrue(
+                reached.stream().anyMatch(it -> it.contains(name)),
+                "the search has not reached " + name));
     assertEquals(
         "",
         reach.methods().stream()

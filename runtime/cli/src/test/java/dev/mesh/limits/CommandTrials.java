@@ -67,11 +67,10 @@ final class CommandTrials {
     int max = row.number(0);
     String id = exec(peer, "yes | head -c " + max, "whole");
     assertEquals(max, resultOf(peer, id).at("/stored/stdoutBytes").asInt());
-    peer.afterRestart(
-        () -> {
-          JsonNode usage = peer.get("/v1/memory/output-%s?usage=true".formatted(id));
-          assertTrue(usage.get("bytes").asInt() >= max, usage::toString);
-        });
+    peer.afterRestart(() -> {
+      JsonNode usage = peer.get("/v1/memory/output-%s?usage=true".formatted(id));
+      assertTrue(usage.get("bytes").asInt() >= max, usage::toString);
+    });
 
     peer.fails(exec(peer, "yes | head -c " + (max + 1), "whole"), "a stream has " + (max + 1));
   }

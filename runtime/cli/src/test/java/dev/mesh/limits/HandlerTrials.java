@@ -100,11 +100,10 @@ final class HandlerTrials {
     String id = peer.enqueue(Task.of("first", max));
     until(() -> peer.get("/v1/tasks/" + id).path("why").asText().contains("signal"));
 
-    peer.afterRestart(
-        () -> {
-          join(peer.tasks().signal(id, name("s", max - 1, 100), new byte[0]));
-          assertEquals("" + (max - 1), peer.completes(id));
-        });
+    peer.afterRestart(() -> {
+      join(peer.tasks().signal(id, name("s", max - 1, 100), new byte[0]));
+      assertEquals("" + (max - 1), peer.completes(id));
+    });
   }
 
   static void stepRetries(TrialPeer peer, Row row) {

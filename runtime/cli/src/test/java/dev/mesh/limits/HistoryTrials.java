@@ -102,12 +102,11 @@ final class HistoryTrials {
   }
 
   private static void awaitSignalWait(TrialPeer peer, String id) {
-    until(
-        () -> {
-          JsonNode task = peer.get("/v1/tasks/%s?wait=200ms".formatted(id));
-          assertNotEquals("failed", task.get("status").asText(), task.path("error").asText());
-          return task.path("why").asText().contains("signal");
-        });
+    until(() -> {
+      JsonNode task = peer.get("/v1/tasks/%s?wait=200ms".formatted(id));
+      assertNotEquals("failed", task.get("status").asText(), task.path("error").asText());
+      return task.path("why").asText().contains("signal");
+    });
   }
 
   private static void finish(TrialPeer peer, String id) {
@@ -212,11 +211,10 @@ final class HistoryTrials {
     queueSignals(peer, id, max);
 
     peer.send("POST", "/v1/tasks/%s/signals/more?id=1".formatted(id)).expect(400);
-    peer.afterRestart(
-        () -> {
-          join(peer.tasks().resume("signals"));
-          assertEquals("" + max, peer.completes(id));
-        });
+    peer.afterRestart(() -> {
+      join(peer.tasks().resume("signals"));
+      assertEquals("" + max, peer.completes(id));
+    });
   }
 
   /** Fails a fresh start by one byte, and retries the task with a payload that fits. */

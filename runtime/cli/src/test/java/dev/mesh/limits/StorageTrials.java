@@ -95,17 +95,16 @@ final class StorageTrials {
     }
 
     peer.send("PUT", "/v1/limits/one-more", object("max", 1)).expect(400);
-    peer.afterRestart(
-        () -> {
-          LimitPage first = join(peer.tasks().listLimits("set", ""));
-          LimitPage second = join(peer.tasks().listLimits("set", first.after().orElseThrow()));
-          assertEquals(
-              keys.stream().sorted().limit(2L * row.number(1)).toList(),
-              Stream.of(first, second)
-                  .flatMap(it -> it.limits().stream())
-                  .map(LimitPage.Entry::key)
-                  .toList());
-        });
+    peer.afterRestart(() -> {
+      LimitPage first = join(peer.tasks().listLimits("set", ""));
+      LimitPage second = join(peer.tasks().listLimits("set", first.after().orElseThrow()));
+      assertEquals(
+          keys.stream().sorted().limit(2L * row.number(1)).toList(),
+          Stream.of(first, second)
+              .flatMap(it -> it.limits().stream())
+              .map(LimitPage.Entry::key)
+              .toList());
+    });
   }
 
   static void pausedKinds(TrialPeer peer, Row row) {
@@ -116,13 +115,12 @@ final class StorageTrials {
     String id = peer.enqueue(Task.of(last));
 
     peer.send("POST", "/v1/kinds/one-more/pause").expect(400);
-    peer.afterRestart(
-        () -> {
-          assertEquals(Set.copyOf(kinds), Set.copyOf(join(peer.tasks().paused())));
-          assertHas("paused", peer.get("/v1/tasks/" + id).get("why"));
-          join(peer.tasks().resume(last));
-          peer.completes(id);
-        });
+    peer.afterRestart(() -> {
+      assertEquals(Set.copyOf(kinds), Set.copyOf(join(peer.tasks().paused())));
+      assertHas("paused", peer.get("/v1/tasks/" + id).get("why"));
+      join(peer.tasks().resume(last));
+      peer.completes(id);
+    });
   }
 
   /** The tasks have long ids and long errors, so that a list needs several messages. */
@@ -182,14 +180,13 @@ final class StorageTrials {
       boolean isLast = name.equals(names.get(names.size() - 1));
       put(peer, name, "@yearly", payload).expect(isLast ? 413 : 200);
     }
-    peer.afterRestart(
-        () -> {
-          String name = names.get(names.size() - 2);
-          peer.send("POST", "/v1/schedules/%s/run".formatted(name));
-          String tasks = "/v1/tasks?idPrefix=%s:".formatted(name);
-          until(() -> !peer.get(tasks).isEmpty());
-          assertEquals(LARGE, peer.completes(peer.get(tasks).get(0).get("id").asText()).length());
-        });
+    peer.afterRestart(() -> {
+      String name = names.get(names.size() - 2);
+      peer.send("POST", "/v1/schedules/%s/run".formatted(name));
+      String tasks = "/v1/tasks?idPrefix=%s:".formatted(name);
+      until(() -> !peer.get(tasks).isEmpty());
+      assertEquals(LARGE, peer.completes(peer.get(tasks).get(0).get("id").asText()).length());
+    });
   }
 
   private static TrialPeer.Answer put(TrialPeer peer, String name, String when, String payload) {

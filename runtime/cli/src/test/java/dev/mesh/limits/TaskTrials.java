@@ -211,12 +211,11 @@ final class TaskTrials {
         peer.enqueue(max + 1, i -> Task.of("echo").id(name("successor", i, 200)).after(awaited));
 
     assertEquals(max, peer.get("/v1/tasks/" + awaited).get("awaitedBy").size());
-    peer.afterRestart(
-        () -> {
-          assertEquals(max, peer.get("/v1/tasks/" + awaited).get("awaitedBy").size());
-          peer.report(peer.claim(claimOf("awaited")), "result", "result", "done").expect(200);
-          successors.forEach(peer::completes);
-        });
+    peer.afterRestart(() -> {
+      assertEquals(max, peer.get("/v1/tasks/" + awaited).get("awaitedBy").size());
+      peer.report(peer.claim(claimOf("awaited")), "result", "result", "done").expect(200);
+      successors.forEach(peer::completes);
+    });
   }
 
   /** Checks that tasks with the lowest and the highest value complete, and others get 400. */

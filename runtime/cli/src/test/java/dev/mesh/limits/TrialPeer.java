@@ -76,11 +76,10 @@ final class TrialPeer implements AutoCloseable {
     node = TestNode.start(folder.resolve("data"), PERMISSIONS);
     tasks = node.mesh().tasks();
     handlers.forEach(tasks::handle);
-    until(
-        () -> {
-          JsonNode upgrade = get("/v1/upgrade");
-          return upgrade.get("level").equals(upgrade.at("/peers/0/maxLevel"));
-        });
+    until(() -> {
+      JsonNode upgrade = get("/v1/upgrade");
+      return upgrade.get("level").equals(upgrade.at("/peers/0/maxLevel"));
+    });
   }
 
   /** Fails at once if a trial has stopped the ledger, so that the others do not wait in vain. */
@@ -198,11 +197,10 @@ final class TrialPeer implements AutoCloseable {
     join(tasks.await(id, PATIENCE.minusSeconds(10)));
     JsonNode task = get("/v1/tasks/" + id);
     assertEquals(status, task.get("status").asText(), () -> brief(task));
-    afterRestart(
-        () -> {
-          JsonNode again = get("/v1/tasks/" + id);
-          assertTrue(task.equals(again), () -> brief(task) + " has become " + brief(again));
-        });
+    afterRestart(() -> {
+      JsonNode again = get("/v1/tasks/" + id);
+      assertTrue(task.equals(again), () -> brief(task) + " has become " + brief(again));
+    });
     return task;
   }
 

@@ -45,11 +45,10 @@ final class ValueTrials {
         "large",
         task -> "x".repeat(task.step("s", task::payload).length + task.signal("go").length - max));
     String id = peer.enqueue(Task.of("large").payload(new byte[max]));
-    peer.afterRestart(
-        () -> {
-          join(peer.tasks().signal(id, "go", new byte[max]));
-          assertEquals(max, join(peer.tasks().await(id, PATIENCE)).result().orElseThrow().length());
-        });
+    peer.afterRestart(() -> {
+      join(peer.tasks().signal(id, "go", new byte[max]));
+      assertEquals(max, join(peer.tasks().await(id, PATIENCE)).result().orElseThrow().length());
+    });
   }
 
   static void tooLargeValues(TrialPeer peer, Row row) {
@@ -104,10 +103,8 @@ final class ValueTrials {
     for (int size : List.of(chunk - row.number(2), chunk)) {
       String id = peer.enqueue(Task.of("chunks", size));
       peer.completes(id);
-      peer.afterRestart(
-          () ->
-              assertEquals(
-                  size == chunk, join(peer.tasks().stream(id, 0, Duration.ZERO)).hasGap()));
+      peer.afterRestart(() ->
+          assertEquals(size == chunk, join(peer.tasks().stream(id, 0, Duration.ZERO)).hasGap()));
     }
   }
 
@@ -127,14 +124,12 @@ final class ValueTrials {
     for (int i = 0; i <= row.number(1) / max; i++) {
       assertEquals(max, join(ask.apply(i)).orElseThrow().length());
     }
-    peer.afterRestart(
-        () -> {
-          refused(Code.GONE, () -> ask.apply(0));
-          assertTrue(join(ask.apply(2)).isPresent());
-          refused(
-              Code.NOT_COMPLETED,
-              () -> peer.tasks().request(id, "ask", "more", new byte[1], PATIENCE));
-        });
+    peer.afterRestart(() -> {
+      refused(Code.GONE, () -> ask.apply(0));
+      assertTrue(join(ask.apply(2)).isPresent());
+      refused(
+          Code.NOT_COMPLETED, () -> peer.tasks().request(id, "ask", "more", new byte[1], PATIENCE));
+    });
   }
 
   static void tags(TrialPeer peer, Row row) {
@@ -170,11 +165,9 @@ final class ValueTrials {
     refused(Code.INVALID, () -> peer.tasks().enqueue(task.header(first, "x".repeat(length + 1))));
     refused(Code.INVALID, () -> peer.tasks().enqueue(Task.of("headers").header(first + "h", "")));
     join(peer.tasks().enqueue(task));
-    peer.afterRestart(
-        () ->
-            assertEquals(
-                headers,
-                join(peer.tasks().describe(task.id(), Duration.ZERO)).metadata().headers()));
+    peer.afterRestart(() ->
+        assertEquals(
+            headers, join(peer.tasks().describe(task.id(), Duration.ZERO)).metadata().headers()));
   }
 
   private static CompletionStage<List<RetentionRule>> keep(
@@ -210,10 +203,9 @@ final class ValueTrials {
         Code.INVALID, () -> peer.tasks().repair(id, TaskRepair.rerunFrom("").reason(reason + "x")));
     assertEquals(
         1, join(peer.tasks().repair(id, TaskRepair.rerunFrom("").reason(reason))).unlisted());
-    peer.afterRestart(
-        () ->
-            assertTrue(
-                join(peer.tasks().get(id)).history().stream()
-                    .anyMatch(it -> it.note().endsWith(reason))));
+    peer.afterRestart(() ->
+        assertTrue(
+            join(peer.tasks().get(id)).history().stream()
+                .anyMatch(it -> it.note().endsWith(reason))));
   }
 }

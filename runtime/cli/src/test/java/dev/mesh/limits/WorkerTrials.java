@@ -192,12 +192,11 @@ final class WorkerTrials {
 
     peer.report(run, "result", "waitFor", signals).expect(400);
     peer.report(run, "result", "waitFor", signals.subList(0, max)).expect(200);
-    peer.afterRestart(
-        () -> {
-          join(peer.tasks().signal(id, name("s", max - 1, 100), new byte[0]));
-          peer.report(peer.claim(claimOf("waiting")), "result", "result", "woken").expect(200);
-          peer.completes(id);
-        });
+    peer.afterRestart(() -> {
+      join(peer.tasks().signal(id, name("s", max - 1, 100), new byte[0]));
+      peer.report(peer.claim(claimOf("waiting")), "result", "result", "woken").expect(200);
+      peer.completes(id);
+    });
   }
 
   /** Sends the largest report that is accepted, of children that are large without a payload. */
@@ -251,12 +250,11 @@ final class WorkerTrials {
     }
     JsonNode lapsed = peer.claim(claimOf("leased").put("lease", duration(row.millis(0))));
 
-    peer.afterRestart(
-        () -> {
-          JsonNode run = peer.claim(claimOf("leased").put("lease", duration(row.millis(1))));
-          peer.report(lapsed, "result", "result", "late").expect(409);
-          peer.report(run, "result", "result", "done").expect(200);
-          assertEquals("done", peer.completes(id));
-        });
+    peer.afterRestart(() -> {
+      JsonNode run = peer.claim(claimOf("leased").put("lease", duration(row.millis(1))));
+      peer.report(lapsed, "result", "result", "late").expect(409);
+      peer.report(run, "result", "result", "done").expect(200);
+      assertEquals("done", peer.completes(id));
+    });
   }
 }

@@ -45,11 +45,10 @@ abstract class AgentCases extends McpFixture {
       sendAsCommand("ann", CALL);
 
       await()
-          .until(
-              () -> {
-                sendAsCommand("brief", AgentHeartbeat.MESSAGE);
-                return statusOf("ann").equals("gone") && !members().contains("brief");
-              });
+          .until(() -> {
+            sendAsCommand("brief", AgentHeartbeat.MESSAGE);
+            return statusOf("ann").equals("gone") && !members().contains("brief");
+          });
       assertEquals(task, check("ann").at("/tasks/0").asText());
       assertTrue(check("plain").has("lastSeen"));
       assertEquals("up", statusOf("plain"));
@@ -77,17 +76,15 @@ abstract class AgentCases extends McpFixture {
     awaitClaim(bob, submit());
     String ready = "kinds: [%s]".formatted(kind);
     await()
-        .until(
-            () -> {
-              String id = submit();
-              awaitClaim(ann, id);
-              JsonNode task = ann.call("task_claim", "id: " + id).path("task");
-              ann.call(
-                  "task_complete",
-                  "id: %s, token: %s, error: no compiler"
-                      .formatted(task.get("id"), task.get("token")));
-              return ann.call("task_ready", ready).path("note").asText().contains("rests you");
-            });
+        .until(() -> {
+          String id = submit();
+          awaitClaim(ann, id);
+          JsonNode task = ann.call("task_claim", "id: " + id).path("task");
+          ann.call(
+              "task_complete",
+              "id: %s, token: %s, error: no compiler".formatted(task.get("id"), task.get("token")));
+          return ann.call("task_ready", ready).path("note").asText().contains("rests you");
+        });
     IntStream.range(0, 20).forEach(it -> submit());
     assertEquals(20, bob.call("task_ready", ready).path("ready").size());
     assertTrue(ann.call("task_ready", ready).path("ready").size() < 20);

@@ -104,10 +104,8 @@ abstract class ConsensusToolCases extends McpFixture {
     ann.call("task_submit", "id: early, kind: echo, notBefore: 1h");
 
     await() // another test may just have drained the peer
-        .untilAsserted(
-            () ->
-                assertHas(
-                    "awarded to " + node.mesh().self(),
-                    assign("early", node.mesh().self().name())));
+        .untilAsserted(() ->
+            assertHas(
+                "awarded to " + node.mesh().self(), assign("early", node.mesh().self().name())));
   }
 }

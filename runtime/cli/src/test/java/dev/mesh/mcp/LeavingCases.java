@@ -157,25 +157,23 @@ abstract class LeavingCases extends McpFixture {
     await().until(this::states, List.of("absent")::equals);
 
     await()
-        .untilAsserted(
-            () -> {
-              assertFalse(listed().anyMatch(it -> it.toString().contains("working")));
-              assertEquals(1, listed().mapToInt(it -> it.path("running").asInt()).sum());
-              assertEquals(0, demand().path("workers").asInt());
-              assertEquals(List.of(), workersOfKind());
-              assertHas(GONE_OR_LEFT, demand().path("why"));
-              assertHas(GONE_OR_LEFT, node.run(0, "task --why " + waiting));
-              assertEquals(
-                  List.of("absent"),
-                  client.get("/v1/tasks/%s/bids".formatted(waiting)).findValuesAsText("fate"));
-            });
+        .untilAsserted(() -> {
+          assertFalse(listed().anyMatch(it -> it.toString().contains("working")));
+          assertEquals(1, listed().mapToInt(it -> it.path("running").asInt()).sum());
+          assertEquals(0, demand().path("workers").asInt());
+          assertEquals(List.of(), workersOfKind());
+          assertHas(GONE_OR_LEFT, demand().path("why"));
+          assertHas(GONE_OR_LEFT, node.run(0, "task --why " + waiting));
+          assertEquals(
+              List.of("absent"),
+              client.get("/v1/tasks/%s/bids".formatted(waiting)).findValuesAsText("fate"));
+        });
 
     await()
-        .until(
-            () -> {
-              sendAsCommand(name, AgentHeartbeat.MESSAGE);
-              return states().contains("working");
-            });
+        .until(() -> {
+          sendAsCommand(name, AgentHeartbeat.MESSAGE);
+          return states().contains("working");
+        });
   }
 
   @ParameterizedTest

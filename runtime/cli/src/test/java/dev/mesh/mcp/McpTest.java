@@ -92,11 +92,11 @@ class McpTest extends McpFixture {
     System.setIn(
         new ByteArrayInputStream(
             """
-        {"jsonrpc":"2.0","method":"notifications/initialized"}
-        not JSON
-        {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read_messages"}}
-        {"jsonrpc":"2.0","id":2,"method":"tools/call","params":{"name":"task_clam"}}
-        """
+            {"jsonrpc":"2.0","method":"notifications/initialized"}
+            not JSON
+            {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read_messages"}}
+            {"jsonrpc":"2.0","id":2,"method":"tools/call","params":{"name":"task_clam"}}
+            """
                 .getBytes(UTF_8)));
     try {
       String answers = node.run(0, "mcp --agent=cleo");

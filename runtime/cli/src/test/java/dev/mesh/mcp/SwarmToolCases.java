@@ -35,11 +35,10 @@ abstract class SwarmToolCases extends McpFixture {
 
     // Nobody reads the other swarm's reservations before their agent returns.
     await()
-        .until(
-            () ->
-                bob.result("daa_fault_tolerance", json("agentId: eve, swarmId: other-" + swarm))
-                    .path("isError")
-                    .asBoolean());
+        .until(() ->
+            bob.result("daa_fault_tolerance", json("agentId: eve, swarmId: other-" + swarm))
+                .path("isError")
+                .asBoolean());
     assertEquals(
         List.of("new"), elsewhere.call("reserve_paths", "paths: [new]").findValuesAsText("path"));
   }
@@ -83,11 +82,10 @@ abstract class SwarmToolCases extends McpFixture {
   void oneOfManyAgentsGetsAPath() {
     List<CompletableFuture<JsonNode>> answers =
         IntStream.range(0, 8)
-            .mapToObj(
-                i ->
-                    CompletableFuture.supplyAsync(
-                        () -> agent("a" + i).call("reserve_paths", "paths: [x]"),
-                        work -> new Thread(work).start()))
+            .mapToObj(i ->
+                CompletableFuture.supplyAsync(
+                    () -> agent("a" + i).call("reserve_paths", "paths: [x]"),
+                    work -> new Thread(work).start()))
             .toList();
 
     assertEquals(1, answers.stream().filter(it -> it.join().path("granted").asBoolean()).count());

@@ -122,11 +122,10 @@ abstract class TaskToolCases extends McpFixture {
     String cancel = "{'jsonrpc':'2.0','method':'notifications/cancelled','params':{'requestId':1}}";
     await()
         .atMost(Duration.ofSeconds(40))
-        .until(
-            () -> {
-              ann.client().callMcp(ann.query(), Map.of(), cancel.replace('\'', '"'));
-              return claim.isDone();
-            });
+        .until(() -> {
+          ann.client().callMcp(ann.query(), Map.of(), cancel.replace('\'', '"'));
+          return claim.isDone();
+        });
 
     assertFalse(claim.join().path("claimed").asBoolean());
     bob.call("task_submit", "id: rare-1, kind: rare");
@@ -166,12 +165,11 @@ abstract class TaskToolCases extends McpFixture {
   @Test
   void aBacklogOfAnotherKindHidesNoTask() {
     IntStream.range(0, 51)
-        .mapToObj(
-            i ->
-                node.mesh()
-                    .tasks()
-                    .enqueue(Task.of("mail").id("mail-" + i).priority(50))
-                    .toCompletableFuture())
+        .mapToObj(i ->
+            node.mesh()
+                .tasks()
+                .enqueue(Task.of("mail").id("mail-" + i).priority(50))
+                .toCompletableFuture())
         .toList()
         .forEach(CompletableFuture::join);
     ann.call("task_submit", "id: hidden");

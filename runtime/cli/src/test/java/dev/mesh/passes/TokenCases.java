@@ -105,7 +105,8 @@ abstract class TokenCases extends PassFixture {
         .store(
             """
             {'name':'child:v','check':'v','task':{'kind':'mesh.vote',
-             'payload':{'question':'q','voters':['ada'],'needed':1,'withinMillis':3600000}}}""");
+             'payload':{'question':'q','voters':['ada'],'needed':1,'withinMillis':3600000}}}\
+            """);
     return await()
         .atMost(scaledSeconds(30))
         .until(

@@ -25,15 +25,13 @@ abstract class ValidityCases extends PassFixture {
   void aPassLastsFifteenMinutesUnlessItHasATtl() {
     submit("lasting");
     Map.of("", Duration.ofMinutes(15), "'ttl':'30d'", Duration.ofDays(30))
-        .forEach(
-            (fields, ttl) -> {
-              Instant earliest = Instant.now().plus(ttl).minusSeconds(1);
-              Instant expires =
-                  Instant.parse(
-                      admin.askForPass("lasting", fields).json(201).get("expires").asText());
-              assertTrue(expires.isAfter(earliest), fields);
-              assertFalse(expires.isAfter(Instant.now().plus(ttl)), fields);
-            });
+        .forEach((fields, ttl) -> {
+          Instant earliest = Instant.now().plus(ttl).minusSeconds(1);
+          Instant expires =
+              Instant.parse(admin.askForPass("lasting", fields).json(201).get("expires").asText());
+          assertTrue(expires.isAfter(earliest), fields);
+          assertFalse(expires.isAfter(Instant.now().plus(ttl)), fields);
+        });
   }
 
   @Test

@@ -76,11 +76,10 @@ class TrustChangesTest {
   void rotatesAllKeysUnderLoadAndRestartsWithAnyList() throws IOException {
     String next = rotating("a", "b", "c", "d", "z");
     CompletableFuture<Void> change =
-        CompletableFuture.runAsync(
-            () -> {
-              all.approve(next, "b", "c", "d");
-              all.awaitEpoch(1);
-            });
+        CompletableFuture.runAsync(() -> {
+          all.approve(next, "b", "c", "d");
+          all.awaitEpoch(1);
+        });
     long count = 1;
     while (!change.isDone()) {
       assertEquals(++count, all.count("z"));

@@ -139,11 +139,10 @@ class HeldSourceTest {
   /** Returns the result of each completed task, and the code of each failure. */
   private static List<Object> resultsOf(CompletionStage<List<TaskOutcome<Integer>>> outcomes) {
     return join(outcomes).stream()
-        .<Object>map(
-            it ->
-                it instanceof TaskOutcome.Failed<Integer> failed
-                    ? ((TasksException) failed.cause()).code()
-                    : ((TaskOutcome.Completed<Integer>) it).result())
+        .<Object>map(it ->
+            it instanceof TaskOutcome.Failed<Integer> failed
+                ? ((TasksException) failed.cause()).code()
+                : ((TaskOutcome.Completed<Integer>) it).result())
         .toList();
   }
 
@@ -182,18 +181,14 @@ class HeldSourceTest {
   @Test
   void runsATaskOnceAfterUnknownOutcomes() {
     Set<String> ended = ConcurrentHashMap.newKeySet();
-    startAlone(
-        (number, task, submit) -> {
-          boolean hasEnded = ended.contains(task.id());
-          submit.accept(task);
-          if (!hasEnded) {
-            mesh.workflows()
-                .task(BOOK, task.id())
-                .resultAsync()
-                .thenRun(() -> ended.add(task.id()));
-            throw new TasksException(Code.UNAVAILABLE, "the answer is lost", false);
-          }
-        });
+    startAlone((number, task, submit) -> {
+      boolean hasEnded = ended.contains(task.id());
+      submit.accept(task);
+      if (!hasEnded) {
+        mesh.workflows().task(BOOK, task.id()).resultAsync().thenRun(() -> ended.add(task.id()));
+        throw new TasksException(Code.UNAVAILABLE, "the answer is lost", false);
+      }
+    });
     var tasks = List.of(BOOK.task(1), BOOK.task(2).id("two"), BOOK.task(3).id("three").again());
     assertEquals(List.of(1, 2, 3), resultsOf(run(Source.from(tasks))));
     assertEquals(List.of(1, 2, 3), booked.stream().sorted().toList());
@@ -201,15 +196,14 @@ class HeldSourceTest {
 
   @Test
   void keepsTheOrderOfKeysAndPredecessorsInAFullMesh() {
-    startAlone(
-        (number, task, submit) -> {
-          if (task.id().endsWith("first") && number < 3) {
-            throw number == 1
-                ? new TasksException(Code.TOO_MUCH, "full")
-                : new TasksException.NoRoom("full");
-          }
-          submit.accept(task);
-        });
+    startAlone((number, task, submit) -> {
+      if (task.id().endsWith("first") && number < 3) {
+        throw number == 1
+            ? new TasksException(Code.TOO_MUCH, "full")
+            : new TasksException.NoRoom("full");
+      }
+      submit.accept(task);
+    });
     var tasks =
         List.of(
             BOOK.task(1).id("first").key("ada"),

@@ -215,9 +215,8 @@ interface MemoryDoor {
               .watch("")
               .viaMat(KillSwitches.single(), Keep.right())
               .to(
-                  Sink.foreach(
-                      it ->
-                          to.changed(it.kind().name(), it.key(), it.entry().map(KeyValue::value))))
+                  Sink.foreach(it ->
+                      to.changed(it.kind().name(), it.key(), it.entry().map(KeyValue::value))))
               .run(system)
           ::shutdown;
     }

@@ -206,7 +206,8 @@ abstract class ReleasedCases extends RemoteFixture {
     try (RemoteSession session = RemoteSession.open(mesh.client(), "old", Optional.of(LONG))) {
       String claim =
           """
-          {"session":"%s","worker":"old","kinds":["for-0.3"],"max":8,"wait":"PT10S"}"""
+          {"session":"%s","worker":"old","kinds":["for-0.3"],"max":8,"wait":"PT10S"}\
+          """
               .formatted(session.id());
       HttpRequest request =
           HttpRequest.newBuilder(URI.create(url() + "/v1/work"))

@@ -40,11 +40,10 @@ abstract class ReusedIdCases extends RemoteFixture {
   private void atEachDoor(String name, BiConsumer<Workflows, Kind<String, String>> check) {
     try (Workflows remote = RemoteWorkflows.at(url())) {
       Map.of("peer", node.mesh().workflows(), "remote", remote)
-          .forEach(
-              (door, workflows) -> {
-                keys.clear();
-                check.accept(workflows, Kind.of(name + "-" + door, String.class, String.class));
-              });
+          .forEach((door, workflows) -> {
+            keys.clear();
+            check.accept(workflows, Kind.of(name + "-" + door, String.class, String.class));
+          });
     }
   }
 
@@ -127,11 +126,10 @@ abstract class ReusedIdCases extends RemoteFixture {
                   }
                   return order + keys;
                 } catch (Cancelled e) {
-                  steps.uncancellable(
-                      () -> {
-                        steps.sleep(Duration.ofMillis(200));
-                        steps.step("undo", Boolean.class, () -> keys.add("undone"));
-                      });
+                  steps.uncancellable(() -> {
+                    steps.sleep(Duration.ofMillis(200));
+                    steps.step("undo", Boolean.class, () -> keys.add("undone"));
+                  });
                   throw e;
                 }
               });
@@ -152,10 +150,9 @@ abstract class ReusedIdCases extends RemoteFixture {
               (order, steps) -> {
                 steps.step(
                     Step.of("pay", String.class, () -> "paid")
-                        .undo(
-                            paid -> {
-                              throw new PermanentFailure("no refund");
-                            }));
+                        .undo(paid -> {
+                          throw new PermanentFailure("no refund");
+                        }));
                 return sync(order, steps);
               });
           TaskHandle<String> handle = workflows.start(task(kind, "fail"));

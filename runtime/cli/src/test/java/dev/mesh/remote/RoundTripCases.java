@@ -138,14 +138,13 @@ abstract class RoundTripCases extends RemoteFixture {
             "http", task -> mesh.client().post("/v1/tasks", NewTask.write(task)),
             "mcp", task -> agent().call("task_submit", NewTask.write(task).toString()),
             "file", task -> runFile(task, folder));
-    doors.forEach(
-        (name, door) -> {
-          for (Set<String> empty : List.of(VERIFIED, PLAIN)) {
-            Task task = full(name + empty.size(), empty);
-            door.accept(task);
-            assertStored(task);
-          }
-        });
+    doors.forEach((name, door) -> {
+      for (Set<String> empty : List.of(VERIFIED, PLAIN)) {
+        Task task = full(name + empty.size(), empty);
+        door.accept(task);
+        assertStored(task);
+      }
+    });
   }
 
   /** The task cannot complete, so this cancels it to end the command. */
@@ -232,19 +231,18 @@ abstract class RoundTripCases extends RemoteFixture {
   void aChildKeepsEveryField() {
     try (RemoteWorker worker = RemoteWorker.of(mesh, WorkerOptions.DEFAULT)) {
       Map.<String, HandlerRegistry>of("peer-parent", tasks(), "remote-parent", worker)
-          .forEach(
-              (kind, handlers) -> {
-                handlers.handle(
-                    kind,
-                    parent -> {
-                      parent.startDetached("child", full("any", VERIFIED));
-                      parent.startDetached("keyed", keyedChild(kind));
-                      return completedStage(new byte[0]);
-                    });
-                mesh.run(Task.of(kind).id(kind), LONG);
-                assertStored(full(kind + ":child", VERIFIED));
-                assertStartedWithItsKey(keyedChild(kind));
-              });
+          .forEach((kind, handlers) -> {
+            handlers.handle(
+                kind,
+                parent -> {
+                  parent.startDetached("child", full("any", VERIFIED));
+                  parent.startDetached("keyed", keyedChild(kind));
+                  return completedStage(new byte[0]);
+                });
+            mesh.run(Task.of(kind).id(kind), LONG);
+            assertStored(full(kind + ":child", VERIFIED));
+            assertStartedWithItsKey(keyedChild(kind));
+          });
     }
   }
 
@@ -319,13 +317,11 @@ abstract class RoundTripCases extends RemoteFixture {
   void everyHandlerGetsTheMetadata() {
     try (RemoteWorker worker = RemoteWorker.of(mesh, WorkerOptions.DEFAULT)) {
       Map.<String, HandlerRegistry>of("at-peer", tasks(), "at-worker", worker)
-          .forEach(
-              (kind, handlers) -> {
-                handlers.handle(
-                    kind, it -> completedStage(it.metadata().toString().getBytes(UTF_8)));
-                Task task = carrying(kind);
-                assertEquals(task.metadata().toString(), mesh.run(task, LONG).value().asUtf8());
-              });
+          .forEach((kind, handlers) -> {
+            handlers.handle(kind, it -> completedStage(it.metadata().toString().getBytes(UTF_8)));
+            Task task = carrying(kind);
+            assertEquals(task.metadata().toString(), mesh.run(task, LONG).value().asUtf8());
+          });
     }
   }
 
@@ -369,10 +365,8 @@ abstract class RoundTripCases extends RemoteFixture {
                             "/v1/tasks/any/steps",
                             TestNode.json(
                                 "token: 1, steps: [{name: \"child:a\", check: echo, task {kind: echo, delay: 1h}}]")));
-    doors.forEach(
-        (name, door) ->
-            assertEquals(
-                remedy, assertThrows(ClientException.class, door::run, name).getMessage()));
+    doors.forEach((name, door) ->
+        assertEquals(remedy, assertThrows(ClientException.class, door::run, name).getMessage()));
     assertHas(remedy, mesh.client().postLines("/v1/tasks", List.of(task)));
     assertHas(remedy, agent().refusal("task_submit", task.toString()));
     assertHas(

@@ -52,11 +52,9 @@ abstract class WaitCases extends RemoteFixture {
         CompletableFuture.supplyAsync(
             () -> submit("watched-cancel", "watched-by-nobody", "20s"),
             work -> new Thread(work).start());
-    until(
-        () ->
-            ClientException.unless(
-                    "not-found", () -> mesh.client().delete("/v1/tasks/watched-cancel"))
-                .isPresent());
+    until(() ->
+        ClientException.unless("not-found", () -> mesh.client().delete("/v1/tasks/watched-cancel"))
+            .isPresent());
 
     assertEquals("cancelled", answer.join().path("status").asText());
   }

@@ -212,12 +212,11 @@ class WorkflowsTest {
         });
     CompletableFuture<String> logged = new CompletableFuture<>();
     WorkerLog log =
-        new WorkerLog(
-            text -> {
-              if (text.contains("another thread waits")) {
-                logged.complete(text);
-              }
-            });
+        new WorkerLog(text -> {
+          if (text.contains("another thread waits")) {
+            logged.complete(text);
+          }
+        });
     TaskHandle<String> outer = workflows.start(nest.task(true));
     try {
       String text = logged.get(SOON.toSeconds(), TimeUnit.SECONDS);
@@ -288,12 +287,11 @@ class WorkflowsTest {
           return together;
         });
     List<CompletableFuture<Integer>> results =
-        Stream.generate(
-                () ->
-                    workflows
-                        .startAsync(wide.task(null))
-                        .thenCompose(TaskHandle::resultAsync)
-                        .toCompletableFuture())
+        Stream.generate(() ->
+                workflows
+                    .startAsync(wide.task(null))
+                    .thenCompose(TaskHandle::resultAsync)
+                    .toCompletableFuture())
             .limit(100)
             .toList();
     try {

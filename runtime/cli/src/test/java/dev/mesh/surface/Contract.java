@@ -99,12 +99,11 @@ final class Contract {
       Map<String, List<String>> query = Target.parse(target).query();
       query.forEach(
           (name, values) -> values.forEach(it -> faults.addAll(parameter("query", name, it))));
-      headers.forEach(
-          (name, value) -> {
-            if (!name.equals("Mesh-Types")) { // for all routes, so the description names it
-              faults.addAll(parameter("header", name, value));
-            }
-          });
+      headers.forEach((name, value) -> {
+        if (!name.equals("Mesh-Types")) { // for all routes, so the description names it
+          faults.addAll(parameter("header", name, value));
+        }
+      });
       for (JsonNode it : described.path("parameters")) {
         boolean isNeeded = it.path("required").asBoolean() && it.get("in").asText().equals("query");
         if (isNeeded && !takesAnyName(it) && !query.containsKey(it.get("name").asText())) {

@@ -116,7 +116,8 @@ final class ConversationRoutes {
     store(
         """
         {'name':'taken:signal:ask'},{'name':'reply:signal:ask','value':'yes'},
-        {'name':'note:tag:stage','value':'late'},{'name':'state:','value':7}""");
+        {'name':'note:tag:stage','value':'late'},{'name':'state:','value':7}\
+        """);
     assertEquals(
         "yes",
         peer.call(ASK + "?id=one&wait=60s")
@@ -137,7 +138,8 @@ final class ConversationRoutes {
     store(
         """
         {'name':'note:chunk:1:think','value':'wrong'},{'name':'think','value':'[1, 2]'},
-        {'name':'bytes','valueBase64':'/w=='}""");
+        {'name':'bytes','valueBase64':'/w=='}\
+        """);
     JsonNode history = peer.ok("GET " + TASK + "/history?from=0");
     assertTrue(history.findValuesAsText("text").contains("[1, 2]"), history::toString);
     assertEquals("admin", peer.ok("GET /v1/caller").path("role").asText());

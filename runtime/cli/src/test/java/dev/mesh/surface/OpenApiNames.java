@@ -18,11 +18,9 @@ final class OpenApiNames {
     OpenApiNames names = new OpenApiNames();
     document
         .path("paths")
-        .forEachEntry(
-            (path, methods) ->
-                methods.forEachEntry(
-                    (method, it) ->
-                        names.addOperation(method.toUpperCase(Locale.ROOT) + " " + path, it)));
+        .forEachEntry((path, methods) ->
+            methods.forEachEntry((method, it) ->
+                names.addOperation(method.toUpperCase(Locale.ROOT) + " " + path, it)));
     document.at("/components/schemas").forEachEntry((name, it) -> names.addSchema(name, "", it));
     return names.lines;
   }

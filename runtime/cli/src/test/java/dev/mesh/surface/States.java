@@ -109,7 +109,8 @@ final class States {
     submit(
         """
         'id':'s-fair','kind':'s-fair','fairTenant':'s','fairWeight':2,'tags':{'order':'s'},
-        'limits':[{'key':'s-one','max':1},{'key':'s-rate','max':9,'per':'1s'}]""");
+        'limits':[{'key':'s-one','max':1},{'key':'s-rate','max':9,'per':'1s'}]\
+        """);
     noteTask("waiting task of a tenant", "s-fair");
     note("tenants", peer.ok("GET /v1/tenants"));
     JsonNode run = claim("s-fair");
@@ -198,7 +199,8 @@ final class States {
         """
         {'name':'taken:signal:ask'},{'name':'reply:signal:ask','value':'yes'},
         {'name':'taken:signal:ask:2'},{'name':'reply:signal:ask:2','valueBase64':'/w=='},
-        {'name':'taken:signal:ask:3'}""");
+        {'name':'taken:signal:ask:3'}\
+        """);
     note("reply with a text", ask("text", "60s", 200));
     note("reply with bytes", ask("bytes", "60s", 200));
     end(run, "'continueAsNew':{'payload':'p','taken':['signal:ask:3']}");

@@ -183,11 +183,10 @@ class SurfaceTest {
         .resolve()
         .withOnlyPath("mesh")
         .entrySet()
-        .forEach(
-            it -> {
-              boolean isList = it.getValue().valueType() == ConfigValueType.LIST;
-              lines.add(it.getKey() + (isList ? " | list" : ""));
-            });
+        .forEach(it -> {
+          boolean isList = it.getValue().valueType() == ConfigValueType.LIST;
+          lines.add(it.getKey() + (isList ? " | list" : ""));
+        });
     SurfaceList list = SurfaceList.named("settings");
     list.items().stream().filter(SurfaceTest::isOldSetting).forEach(lines::add);
     list.verify(lines);

@@ -96,10 +96,9 @@ final class Description {
   boolean takes(Table.Row row) {
     return !row.method().equals("TOOL")
         || row.json().properties().stream()
-            .allMatch(
-                it ->
-                    operations.get(operationOf(row)).stream()
-                        .anyMatch(field -> field.place.equals("." + it.getKey())));
+            .allMatch(it ->
+                operations.get(operationOf(row)).stream()
+                    .anyMatch(field -> field.place.equals("." + it.getKey())));
   }
 
   /** Returns the operations and fields into which no row puts the name of another team. */
@@ -107,21 +106,20 @@ final class Description {
     Set<String> covered = new HashSet<>(Set.of("POST /mcp", "GET /v1/live"));
     table.rows.forEach(row -> cover(row, covered));
     Set<String> missing = new TreeSet<>();
-    operations.forEach(
-        (operation, fields) -> {
-          if (table.open.contains(operation) || table.refused.contains(operation)) {
-            return;
-          } else if (!covered.contains(operation)) {
-            missing.add(operation);
-          }
-          for (Field it : fields) {
-            if (!covered.contains(operation + " " + it.place)
-                && !table.nameless.getOrDefault(it.owner, List.of()).contains(it.name)
-                && !table.nameless.getOrDefault(operation, List.of()).contains(it.name)) {
-              missing.add("%s %s (%s)".formatted(operation, it.place, it.owner));
-            }
-          }
-        });
+    operations.forEach((operation, fields) -> {
+      if (table.open.contains(operation) || table.refused.contains(operation)) {
+        return;
+      } else if (!covered.contains(operation)) {
+        missing.add(operation);
+      }
+      for (Field it : fields) {
+        if (!covered.contains(operation + " " + it.place)
+            && !table.nameless.getOrDefault(it.owner, List.of()).contains(it.name)
+            && !table.nameless.getOrDefault(operation, List.of()).contains(it.name)) {
+          missing.add("%s %s (%s)".formatted(operation, it.place, it.owner));
+        }
+      }
+    });
     return missing;
   }
 

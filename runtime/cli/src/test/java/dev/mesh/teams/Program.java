@@ -247,7 +247,8 @@ final class Program {
     String child =
         """
         steps: [{ name: "child:v", check: v, task { kind: mesh.vote, payload {
-          question: %s, voters: [%s], needed: 1, withinMillis: 600000 } } }]""";
+          question: %s, voters: [%s], needed: 1, withinMillis: 600000 } } }]\
+        """;
     User worker = worker();
     JsonNode parent = next(worker);
     worker.report(parent, "steps", child.formatted(small(), limited.name())).ok();

@@ -291,17 +291,16 @@ class ScopeTableTest {
     private String fill(String template, UnaryOperator<String> escape) {
       return PLACEHOLDER
           .matcher(template)
-          .replaceAll(
-              it -> {
-                String sort = it.group(1) == null ? it.group(2) : it.group(1);
-                Things things = it.group(1) == null ? mine : varied;
-                String value = things.get(sort);
-                String named = sort.startsWith("large") ? things.get("hash") : value;
-                if (!sort.equals("token") && !sort.equals("team")) {
-                  sorts.put(named.replace("\"", ""), sort);
-                }
-                return Matcher.quoteReplacement(escape.apply(value));
-              });
+          .replaceAll(it -> {
+            String sort = it.group(1) == null ? it.group(2) : it.group(1);
+            Things things = it.group(1) == null ? mine : varied;
+            String value = things.get(sort);
+            String named = sort.startsWith("large") ? things.get("hash") : value;
+            if (!sort.equals("token") && !sort.equals("team")) {
+              sorts.put(named.replace("\"", ""), sort);
+            }
+            return Matcher.quoteReplacement(escape.apply(value));
+          });
     }
 
     /** Takes the request's own names and all numbers out of an answer. */
@@ -355,9 +354,8 @@ class ScopeTableTest {
         assertEquals(user.name(), line.field("token"));
         assertFalse(line.text().contains(Things.VALUE), line::text);
         assertFalse(line.text().contains(user.token()), line::text);
-        sorts.forEach(
-            (name, sort) ->
-                assertFalse(sort.equals("session") && line.text().contains(name), line::text));
+        sorts.forEach((name, sort) ->
+            assertFalse(sort.equals("session") && line.text().contains(name), line::text));
       }
       return answer;
     }

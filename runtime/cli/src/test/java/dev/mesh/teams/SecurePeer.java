@@ -50,7 +50,8 @@ final class SecurePeer implements AutoCloseable {
             mesh.security.keys = %s
             mesh.replication.ledgers = 3
             mesh.tasks.notify { hosts = [localhost, "127.0.0.1"], secret = known-to-all-receivers }
-            %s"""
+            %s\
+            """
                 .formatted(User.quote(key.toString()), settings));
     node.mesh();
     admin = user(key);
@@ -84,12 +85,11 @@ final class SecurePeer implements AutoCloseable {
     logger.setLevel(level);
     logger.setAdditive(false);
     logger.addAppender(appender);
-    undo.add(
-        () -> {
-          logger.detachAppender(appender);
-          logger.setLevel(oldLevel);
-          logger.setAdditive(wasAdditive);
-        });
+    undo.add(() -> {
+      logger.detachAppender(appender);
+      logger.setLevel(oldLevel);
+      logger.setAdditive(wasAdditive);
+    });
   }
 
   /** Makes a token with these further fields. */

@@ -102,10 +102,8 @@ class TeamSightTest {
       assertFalse(held.isEmpty());
       List<String> results =
           held.valueStream()
-              .map(
-                  it ->
-                      "{ id: %s, token: %s, error: broken }"
-                          .formatted(it.path("id"), it.path("token")))
+              .map(it ->
+                  "{ id: %s, token: %s, error: broken }".formatted(it.path("id"), it.path("token")))
               .toList();
       admin.post("/v1/work/reports", "results: " + results).ok();
       left -= held.size();

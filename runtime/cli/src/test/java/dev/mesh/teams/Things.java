@@ -188,7 +188,8 @@ final class Things {
     String child =
         """
         steps: [{ name: "child:v", check: v, task { kind: mesh.vote, payload {
-          question: %s, voters: [%s], needed: 1, withinMillis: 3600000 } } }]""";
+          question: %s, voters: [%s], needed: 1, withinMillis: 3600000 } } }]\
+        """;
     worker.report(hold(parent), "steps", child.formatted(mark + VALUE, worker.name())).ok();
     return await()
         .pollInterval(Duration.ofMillis(10))

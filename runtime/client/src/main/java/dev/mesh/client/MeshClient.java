@@ -213,10 +213,9 @@ public final class MeshClient {
    */
   public JsonNode post(String path, Supplier<JsonNode> body, Duration wait) {
     BodyPublisher content =
-        BodyPublishers.ofInputStream(
-            () ->
-                new ByteArrayInputStream(
-                    types.write(path, body.get()).getBytes(StandardCharsets.UTF_8)));
+        BodyPublishers.ofInputStream(() ->
+            new ByteArrayInputStream(
+                types.write(path, body.get()).getBytes(StandardCharsets.UTF_8)));
     return fetch(new Call("POST", path, wait, JSON, content));
   }
 

@@ -292,14 +292,13 @@ public final class RemoteMemory {
 
   private Optional<Entry> get(String key, boolean mayBeOld) {
     return fetch(key, mayBeOld)
-        .map(
-            it ->
-                new Entry(
-                    key,
-                    version(it.headers()),
-                    it.headers().firstValue("Mesh-Expires").map(Instant::parse),
-                    Optional.empty(),
-                    Bytes.wrap(it.body())));
+        .map(it ->
+            new Entry(
+                key,
+                version(it.headers()),
+                it.headers().firstValue("Mesh-Expires").map(Instant::parse),
+                Optional.empty(),
+                Bytes.wrap(it.body())));
   }
 
   Optional<HttpResponse<byte[]>> fetch(String key, boolean mayBeOld) {
@@ -313,11 +312,10 @@ public final class RemoteMemory {
         .firstValue("ETag")
         .filter(tag -> tag.matches("(W/)?\"?[0-9]{1,18}\"?"))
         .map(tag -> Long.valueOf(tag.replaceAll("\\D", "")))
-        .orElseThrow(
-            () ->
-                new ClientException(
-                    Reason.FAILED,
-                    "the answer has no version in its ETag; let the proxy pass this header on"));
+        .orElseThrow(() ->
+            new ClientException(
+                Reason.FAILED,
+                "the answer has no version in its ETag; let the proxy pass this header on"));
   }
 
   /**

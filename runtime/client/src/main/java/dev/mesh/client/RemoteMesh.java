@@ -167,10 +167,8 @@ public record RemoteMesh(MeshClient client) {
     for (Task task : tasks) {
       refusals.add(
           keys.refusal(task)
-              .map(
-                  it ->
-                      new ClientException(
-                          Reason.FAILED, it.getMessage(), true, true, "too-much", ""))
+              .map(it ->
+                  new ClientException(Reason.FAILED, it.getMessage(), true, true, "too-much", ""))
               .or(() -> answers.next().refusal().map(Failure::ofItem)));
     }
     return refusals;
@@ -373,10 +371,9 @@ public record RemoteMesh(MeshClient client) {
 
   private static TaskDetails details(JsonNode task) {
     return TaskCalls.details(task)
-        .orElseThrow(
-            () ->
-                new ClientException(
-                    Reason.FAILED, "the peer sends no times of tasks; upgrade the mesh"));
+        .orElseThrow(() ->
+            new ClientException(
+                Reason.FAILED, "the peer sends no times of tasks; upgrade the mesh"));
   }
 
   /** Returns a page of the tasks that match, and a cursor if there are more. */

@@ -104,13 +104,12 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
     answers.stream()
         .filter(it -> it.hasNonNull("warning"))
         .findFirst()
-        .ifPresent(
-            it ->
-                LOG.log(
-                    Level.WARNING,
-                    "task ''{0}'': {1}",
-                    it.path("id").asText(),
-                    it.get("warning").asText()));
+        .ifPresent(it ->
+            LOG.log(
+                Level.WARNING,
+                "task ''{0}'': {1}",
+                it.path("id").asText(),
+                it.get("warning").asText()));
   }
 
   /** Returns the query of a request that submits these tasks. */
@@ -182,10 +181,8 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   public static Optional<TaskDetails> details(JsonNode task) {
     return Optional.of(task)
         .filter(it -> it.has("submitted"))
-        .map(
-            it ->
-                StepFields.withUnread(
-                    Reply.of(StepFields.toSteps(it), TaskDetails.class).value(), it));
+        .map(it ->
+            StepFields.withUnread(Reply.of(StepFields.toSteps(it), TaskDetails.class).value(), it));
   }
 
   public Answers.Handler handler(String id) {

@@ -89,11 +89,8 @@ public final class Elements {
         Trees.fieldsOf(seen).stream().filter(it -> seen.get(it).isValueNode()).toList();
     if (!byShape.containsKey(shape) && byShape.size() < MAX_SHAPES) {
       Map<Long, Deque<Integer>> byHash = new HashMap<>();
-      free.forEach(
-          it ->
-              byHash
-                  .computeIfAbsent(hashOf(stored.get(it), shape), any -> new ArrayDeque<>())
-                  .add(it));
+      free.forEach(it ->
+          byHash.computeIfAbsent(hashOf(stored.get(it), shape), any -> new ArrayDeque<>()).add(it));
       byShape.put(shape, byHash);
     }
     Deque<Integer> found =
@@ -108,11 +105,10 @@ public final class Elements {
   private static boolean agrees(JsonNode stored, JsonNode seen) {
     return seen.propertyStream()
         .filter(it -> !it.getValue().isArray() && stored.has(it.getKey()))
-        .allMatch(
-            it ->
-                it.getValue().isObject()
-                    ? agrees(stored.get(it.getKey()), it.getValue())
-                    : hashOf(it.getValue()) == hashOf(stored.get(it.getKey())));
+        .allMatch(it ->
+            it.getValue().isObject()
+                ? agrees(stored.get(it.getKey()), it.getValue())
+                : hashOf(it.getValue()) == hashOf(stored.get(it.getKey())));
   }
 
   private static long hashOf(JsonNode node, List<String> fields) {

@@ -184,10 +184,9 @@ final class Fingerprint {
     }
     return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
         .flatMap(it -> Stream.of(it.getDeclaredFields()))
-        .filter(
-            it ->
-                EntityKeys.isKey(it)
-                    || (Modifier.isFinal(it.getModifiers()) && hasEquals(it.getDeclaringClass())));
+        .filter(it ->
+            EntityKeys.isKey(it)
+                || (Modifier.isFinal(it.getModifiers()) && hasEquals(it.getDeclaringClass())));
   }
 
   private static boolean hasEquals(Class<?> type) {

@@ -62,11 +62,10 @@ final class Moves {
         .filter(it -> it.json.isObject() && !staying.contains(it) && byClass.containsKey(it.kind()))
         .map(it -> new Stored(it, present.viewsOf(it)))
         .collect(Collectors.groupingBy(it -> it.part().kind()))
-        .forEach(
-            (kind, vanished) -> {
-              checkSuccessors(byClass.get(kind), vanished);
-              checkStrangers(byClass.get(kind), vanished);
-            });
+        .forEach((kind, vanished) -> {
+          checkSuccessors(byClass.get(kind), vanished);
+          checkStrangers(byClass.get(kind), vanished);
+        });
   }
 
   /** Returns the paths of the doubted objects. */
@@ -119,11 +118,10 @@ final class Moves {
         strangers
             .find(old.part().json, needed, open::contains)
             .toList()
-            .forEach(
-                path -> {
-                  open.remove(path);
-                  doubts.add(path);
-                });
+            .forEach(path -> {
+              open.remove(path);
+              doubts.add(path);
+            });
       }
     }
   }

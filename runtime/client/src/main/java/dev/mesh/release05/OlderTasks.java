@@ -76,11 +76,10 @@ public final class OlderTasks extends Cleanups {
   private void runUndos(boolean isReturn) {
     parts
         .gate()
-        .quietRun(
-            () -> {
-              stopSteps();
-              parts.settling().close();
-            });
+        .quietRun(() -> {
+          stopSteps();
+          parts.settling().close();
+        });
     for (Undos.Registered undo : parts.undos().take(isReturn)) {
       if (mayHaveBegun(undo.call()) && !hasMissedTurn(undo.call())) {
         parts.undos().run(undo, () -> {});

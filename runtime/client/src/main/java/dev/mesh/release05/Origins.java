@@ -119,9 +119,8 @@ public final class Origins {
   private void take(Origin origin, Optional<Reading> present) {
     if (taken.add(origin.part()) && !present.equals(Optional.of(origin.reading()))) {
       byContent.getOrDefault(new Content(origin.part()), new ArrayDeque<>()).stream()
-          .filter(
-              it ->
-                  !taken.contains(it.part()) && it.views().stored().equals(origin.views().stored()))
+          .filter(it ->
+              !taken.contains(it.part()) && it.views().stored().equals(origin.views().stored()))
           .findFirst()
           .ifPresent(it -> taken.add(it.part()));
     }
@@ -219,10 +218,9 @@ public final class Origins {
     if (next.json.isObject() && old.seen().isObject()) {
       old.unknown().stream()
           .filter(it -> !next.json.has(it))
-          .forEach(
-              it ->
-                  fields.add(
-                      new Field(next, it, old.stored().get(it), Loss.entry(path, it), isCertain)));
+          .forEach(it ->
+              fields.add(
+                  new Field(next, it, old.stored().get(it), Loss.entry(path, it), isCertain)));
     }
   }
 }

@@ -143,18 +143,16 @@ final class TaskChecks {
     if (tags == null || tags.isEmpty()) {
       return Map.of();
     }
-    tags.forEach(
-        (name, value) -> {
-          if (name == null || value == null) {
-            throw new InvalidTaskException(
-                "the tag %s=%s has a null; give it a name and a value".formatted(name, value));
-          }
-        });
+    tags.forEach((name, value) -> {
+      if (name == null || value == null) {
+        throw new InvalidTaskException(
+            "the tag %s=%s has a null; give it a name and a value".formatted(name, value));
+      }
+    });
     Tags.refusal(tags)
-        .ifPresent(
-            why -> {
-              throw new InvalidTaskException(why);
-            });
+        .ifPresent(why -> {
+          throw new InvalidTaskException(why);
+        });
     return Tags.of(tags).all();
   }
 
@@ -165,21 +163,19 @@ final class TaskChecks {
     if (given == null || given.isEmpty()) {
       return Map.of();
     }
-    given.forEach(
-        (name, value) -> {
-          if (name == null || value == null) {
-            throw new InvalidTaskException(
-                "the header '%s' has a null; give it a name and a value, or leave it out"
-                    .formatted(name));
-          }
-        });
+    given.forEach((name, value) -> {
+      if (name == null || value == null) {
+        throw new InvalidTaskException(
+            "the header '%s' has a null; give it a name and a value, or leave it out"
+                .formatted(name));
+      }
+    });
     Headers headers = new Headers(given);
     headers
         .refusal()
-        .ifPresent(
-            why -> {
-              throw new InvalidTaskException(why);
-            });
+        .ifPresent(why -> {
+          throw new InvalidTaskException(why);
+        });
     return headers.all();
   }
 

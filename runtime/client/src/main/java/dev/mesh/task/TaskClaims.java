@@ -53,13 +53,12 @@ public interface TaskClaims {
   default CompletionStage<Claimable> claimable(
       Set<String> kinds, Set<String> capabilities, Optional<String> session) {
     return ready(kinds, session)
-        .thenApply(
-            it ->
-                new Claimable(
-                    it.ready(),
-                    it.ready().size() == MAX_READY,
-                    it.held(),
-                    it.held().size() == MAX_READY));
+        .thenApply(it ->
+            new Claimable(
+                it.ready(),
+                it.ready().size() == MAX_READY,
+                it.held(),
+                it.held().size() == MAX_READY));
   }
 
   /**

@@ -241,11 +241,8 @@ public final class JsonFields {
       }
       return base64.map(text -> decode(name, text));
     }
-    return value.map(
-        it ->
-            it.isTextual()
-                ? Bytes.utf8(wellFormed(name, it.textValue()))
-                : Bytes.wrap(compact(it)));
+    return value.map(it ->
+        it.isTextual() ? Bytes.utf8(wellFormed(name, it.textValue())) : Bytes.wrap(compact(it)));
   }
 
   /** Writes a tree without white space. */

@@ -72,11 +72,10 @@ public record TypeNotes(Bytes value, String text) {
   Bytes join(String field) {
     String blanks =
         blanksOf(text)
-            .orElseThrow(
-                () ->
-                    new WireException(
-                        "'%sTypes' is \"%.60s\", which no library writes; pass the notes on unchanged, or leave them out"
-                            .formatted(field, text)));
+            .orElseThrow(() ->
+                new WireException(
+                    "'%sTypes' is \"%.60s\", which no library writes; pass the notes on unchanged, or leave them out"
+                        .formatted(field, text)));
     if (value.isEmpty() || isBlank(value.at(value.length() - 1))) {
       throw new WireException(
           "'%sTypes' describes a '%s' that is missing or ends in white space; send the JSON alone in that field"

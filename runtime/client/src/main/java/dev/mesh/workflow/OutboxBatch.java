@@ -167,16 +167,14 @@ final class OutboxBatch {
         table.beginSubmission(
             wave.stream().map(it -> it.row().seq()).filter(it -> !late.has(it)).toList());
     return wave.stream()
-        .map(
-            it ->
-                late.take(it.row().seq())
-                    .orElseGet(
-                        () ->
-                            new Call(
-                                it.task().kind(),
-                                door.offer(it.task()).toCompletableFuture(),
-                                mark,
-                                Instant.now())))
+        .map(it ->
+            late.take(it.row().seq())
+                .orElseGet(() ->
+                    new Call(
+                        it.task().kind(),
+                        door.offer(it.task()).toCompletableFuture(),
+                        mark,
+                        Instant.now())))
         .toList();
   }
 

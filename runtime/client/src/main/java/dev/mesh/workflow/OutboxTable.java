@@ -158,37 +158,35 @@ final class OutboxTable {
    * @param done rows to leave out, because the mesh has their tasks
    */
   List<Row> next(long now, Collection<Long> done) throws SQLException {
-    return withConnection(
-        connection -> {
-          String sql =
-              NEXT
-                  + (done.isEmpty() ? "" : "AND NOT " + among(done))
-                  + " ORDER BY retry_at, seq "
-                  + OutboxDialect.of(connection).limit(BATCH);
-          try (PreparedStatement query = connection.prepareStatement(sql)) {
-            List<Row> rows = new ArrayList<>();
-            try (ResultSet found =
-                set(query, now, writer.pattern(), now - OWN_MILLIS, now + OWN_MILLIS)
-                    .executeQuery()) {
-              while (!isFull(rows) && found.next()) {
-                long seq = found.getLong(1);
-                String small = found.getString(3);
-                Optional<String> task =
-                    small == null ? textOf(connection, "task", seq) : Optional.of(small);
-                if (task.isPresent()) {
-                  rows.add(
-                      new Row(
-                          seq,
-                          Optional.ofNullable(found.getString(2)),
-                          task.get(),
-                          found.getLong(4),
-                          small == null));
-                }
-              }
+    return withConnection(connection -> {
+      String sql =
+          NEXT
+              + (done.isEmpty() ? "" : "AND NOT " + among(done))
+              + " ORDER BY retry_at, seq "
+              + OutboxDialect.of(connection).limit(BATCH);
+      try (PreparedStatement query = connection.prepareStatement(sql)) {
+        List<Row> rows = new ArrayList<>();
+        try (ResultSet found =
+            set(query, now, writer.pattern(), now - OWN_MILLIS, now + OWN_MILLIS).executeQuery()) {
+          while (!isFull(rows) && found.next()) {
+            long seq = found.getLong(1);
+            String small = found.getString(3);
+            Optional<String> task =
+                small == null ? textOf(connection, "task", seq) : Optional.of(small);
+            if (task.isPresent()) {
+              rows.add(
+                  new Row(
+                      seq,
+                      Optional.ofNullable(found.getString(2)),
+                      task.get(),
+                      found.getLong(4),
+                      small == null));
             }
-            return rows;
           }
-        });
+        }
+        return rows;
+      }
+    });
   }
 
   /** Returns whether further rows may be due behind a batch. */
@@ -288,18 +286,17 @@ final class OutboxTable {
   }
 
   private int execute(Function<OutboxDialect, String> sql, Object[] values) throws SQLException {
-    return withConnection(
-        connection -> {
-          try (PreparedStatement statement =
-              connection.prepareStatement(sql.apply(OutboxDialect.of(connection)))) {
-            int usual = statement.getQueryTimeout();
-            statement.setQueryTimeout(CHANGE_SECONDS);
-            Reset reset = () -> statement.setQueryTimeout(usual); // H2 keeps it for the connection
-            try (reset) {
-              return set(statement, values).executeUpdate();
-            }
-          }
-        });
+    return withConnection(connection -> {
+      try (PreparedStatement statement =
+          connection.prepareStatement(sql.apply(OutboxDialect.of(connection)))) {
+        int usual = statement.getQueryTimeout();
+        statement.setQueryTimeout(CHANGE_SECONDS);
+        Reset reset = () -> statement.setQueryTimeout(usual); // H2 keeps it for the connection
+        try (reset) {
+          return set(statement, values).executeUpdate();
+        }
+      }
+    });
   }
 
   /** Returns where the table is for the calling thread, see {@link OutboxDialect#placeOf}. */
@@ -308,22 +305,19 @@ final class OutboxTable {
   }
 
   TaskOutbox.Backlog backlog() throws SQLException {
-    return withConnection(
-        connection -> {
-          try (PreparedStatement query =
-                  connection.prepareStatement(
-                      "SELECT COUNT(*), COUNT(error), MIN(created_at) FROM mesh_outbox");
-              ResultSet found = query.executeQuery()) {
-            found.next();
-            long waiting = found.getLong(1);
-            return new TaskOutbox.Backlog(
-                waiting,
-                found.getLong(2),
-                waiting == 0
-                    ? Optional.empty()
-                    : Optional.of(Instant.ofEpochMilli(found.getLong(3))));
-          }
-        });
+    return withConnection(connection -> {
+      try (PreparedStatement query =
+              connection.prepareStatement(
+                  "SELECT COUNT(*), COUNT(error), MIN(created_at) FROM mesh_outbox");
+          ResultSet found = query.executeQuery()) {
+        found.next();
+        long waiting = found.getLong(1);
+        return new TaskOutbox.Backlog(
+            waiting,
+            found.getLong(2),
+            waiting == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(found.getLong(3))));
+      }
+    });
   }
 
   @FunctionalInterface

@@ -23,11 +23,10 @@ final class RepeatedSubmission {
     Task task = typed.untyped();
     Type type = typed.kind.payloadType.getType();
     return submit(door, task)
-        .exceptionallyCompose(
-            failure ->
-                isConflict(failure) && Values.isJson(type)
-                    ? repeat(door, task, type, failure)
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            isConflict(failure) && Values.isJson(type)
+                ? repeat(door, task, type, failure)
+                : CompletableFuture.failedStage(failure));
   }
 
   private static CompletionStage<Void> submit(Door door, Task task) {
@@ -42,12 +41,11 @@ final class RepeatedSubmission {
   private static CompletionStage<Void> repeat(Door door, Task task, Type type, Throwable conflict) {
     return door.payloadOf(task.id())
         .exceptionally(unknown -> Optional.empty()) // the conflict is the better answer
-        .thenCompose(
-            stored ->
-                earlierForm(task.payload().toArray(), stored, type)
-                    .filter(it -> !it.equals(task.payload()))
-                    .map(it -> submit(door, task.payload(it)))
-                    .orElseGet(() -> CompletableFuture.failedStage(conflict)));
+        .thenCompose(stored ->
+            earlierForm(task.payload().toArray(), stored, type)
+                .filter(it -> !it.equals(task.payload()))
+                .map(it -> submit(door, task.payload(it)))
+                .orElseGet(() -> CompletableFuture.failedStage(conflict)));
   }
 
   /** An ended task may have dropped its payload. The form of 0.4 is then all that can be tried. */

@@ -114,25 +114,24 @@ class OtherLanguagesTest {
   void writesItsFormAndReadsAll() throws IOException {
     TypeFactory types = TypeFactory.defaultInstance();
     MeshJson.read(Files.readAllBytes(Path.of("../conformance/values.json")), JsonNode.class)
-        .forEachEntry(
-            (name, forms) -> {
-              Sample sample = sample(name);
-              Type type =
-                  types.constructParametricType(Holder.class, types.constructType(sample.type()));
-              WrittenValue written =
-                  WrittenValue.of(
-                      new Holder<>(sample.value()), Optional.of(type), WrittenValue.Classes.KEPT);
-              assertEquals(Optional.empty(), written.loss(), name);
-              // Any other byte, also of a note, would make a repeated signal of 0.6 a conflict.
-              assertEquals(held(forms.get("java")), written.bytes().asUtf8(), name);
-              for (JsonNode form : forms) {
-                Holder<?> read = MeshJson.read(held(form).getBytes(UTF_8), type);
-                assertArrayEquals(
-                    new Object[] {withoutZone(sample.value())},
-                    new Object[] {withoutZone(read.it())},
-                    name + form);
-              }
-            });
+        .forEachEntry((name, forms) -> {
+          Sample sample = sample(name);
+          Type type =
+              types.constructParametricType(Holder.class, types.constructType(sample.type()));
+          WrittenValue written =
+              WrittenValue.of(
+                  new Holder<>(sample.value()), Optional.of(type), WrittenValue.Classes.KEPT);
+          assertEquals(Optional.empty(), written.loss(), name);
+          // Any other byte, also of a note, would make a repeated signal of 0.6 a conflict.
+          assertEquals(held(forms.get("java")), written.bytes().asUtf8(), name);
+          for (JsonNode form : forms) {
+            Holder<?> read = MeshJson.read(held(form).getBytes(UTF_8), type);
+            assertArrayEquals(
+                new Object[] {withoutZone(sample.value())},
+                new Object[] {withoutZone(read.it())},
+                name + form);
+          }
+        });
   }
 
   private static String held(JsonNode form) {

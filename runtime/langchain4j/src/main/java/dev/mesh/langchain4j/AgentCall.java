@@ -71,11 +71,10 @@ final class AgentCall {
   static AgentCall current(Steps steps) {
     return AgentRun.of(steps)
         .call
-        .orElseThrow(
-            () ->
-                ExactBuilder.unsupported(
-                    "work that begins after its method has returned",
-                    "return a TokenStream or the value itself"));
+        .orElseThrow(() ->
+            ExactBuilder.unsupported(
+                "work that begins after its method has returned",
+                "return a TokenStream or the value itself"));
   }
 
   /** Runs the method, or the start of its stream. */

@@ -97,16 +97,15 @@ record AgentProxy(
     }
 
     private void onError(Consumer<Throwable> handler) {
-      stream.onError(
-          error -> {
-            try {
-              Escapes.passOn(error, steps);
-              handler.accept(error);
-            } catch (RuntimeException e) {
-              swallowed = Optional.of(e); // the framework only logs it
-              throw e;
-            }
-          });
+      stream.onError(error -> {
+        try {
+          Escapes.passOn(error, steps);
+          handler.accept(error);
+        } catch (RuntimeException e) {
+          swallowed = Optional.of(e); // the framework only logs it
+          throw e;
+        }
+      });
     }
 
     private Object start() {

@@ -60,11 +60,10 @@ public final class DurableAgents {
     requireExact(steps, "withOptions");
     Objects.requireNonNull(options, "options");
     return AgentTool.findIn(tools).stream()
-        .map(
-            it ->
-                it.toBuilder()
-                    .toolExecutor(new AgentTool.WithOptions(it.toolExecutor(), options))
-                    .build())
+        .map(it ->
+            it.toBuilder()
+                .toolExecutor(new AgentTool.WithOptions(it.toolExecutor(), options))
+                .build())
         .toList();
   }
 
@@ -86,10 +85,9 @@ public final class DurableAgents {
         .call
         .filter(it -> it.tools.position > 0 && !it.tools.isInSteps)
         .map(it -> it.idOfTool(it.tools.position))
-        .orElseThrow(
-            () ->
-                Refusals.of(
-                    "toolCallId works only in a tool with @HandlerCode or in a hook around a tool; in a tool that is a step, call steps.idempotencyKey()"));
+        .orElseThrow(() ->
+            Refusals.of(
+                "toolCallId works only in a tool with @HandlerCode or in a hook around a tool; in a tool that is a step, call steps.idempotencyKey()"));
   }
 
   /**

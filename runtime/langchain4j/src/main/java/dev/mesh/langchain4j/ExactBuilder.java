@@ -109,11 +109,10 @@ final class ExactBuilder<T> extends PlainSettings<T> {
   @Override
   public AiServices<T> retrievalAugmentor(RetrievalAugmentor augmentor) {
     Objects.requireNonNull(augmentor, "augmentor");
-    plain.retrievalAugmentor(
-        request ->
-            Forms.readRetrieval(
-                AgentCall.current(steps)
-                    .step("retrieve", () -> Forms.writeRetrieval(augmentor.augment(request)))));
+    plain.retrievalAugmentor(request ->
+        Forms.readRetrieval(
+            AgentCall.current(steps)
+                .step("retrieve", () -> Forms.writeRetrieval(augmentor.augment(request)))));
     return this;
   }
 
@@ -191,11 +190,10 @@ final class ExactBuilder<T> extends PlainSettings<T> {
   public AiServices<T> toolExecutionErrorHandler(ToolExecutionErrorHandler handler) {
     ToolExecutionErrorHandler own =
         handler == null ? ToolExecutionErrorHandler.sendExceptionMessageToLlm() : handler;
-    plain.toolExecutionErrorHandler(
-        (cause, details) -> {
-          Escapes.passOn(details.rawError(), steps);
-          return own.handle(cause, details);
-        });
+    plain.toolExecutionErrorHandler((cause, details) -> {
+      Escapes.passOn(details.rawError(), steps);
+      return own.handle(cause, details);
+    });
     return this;
   }
 

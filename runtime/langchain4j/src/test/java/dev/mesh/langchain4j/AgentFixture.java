@@ -50,14 +50,13 @@ abstract class AgentFixture {
 
   /** Serves a model that makes these calls, and then repeats their results. */
   void serveCalls(ScriptedProvider.Call... calls) throws IOException {
-    serve(
-        request -> {
-          if (request.turn() == 0) {
-            request.say("", calls);
-          } else {
-            request.say(request.results());
-          }
-        });
+    serve(request -> {
+      if (request.turn() == 0) {
+        request.say("", calls);
+      } else {
+        request.say(request.results());
+      }
+    });
   }
 
   Kind<String, String> handle(Handler<String, String> handler) {

@@ -39,14 +39,13 @@ class CallOrderTest extends AgentFixture {
   /** The model pays the customer whom the first message names. */
   @BeforeEach
   void servePayments() throws IOException {
-    serve(
-        request -> {
-          if (request.turn() == 0) {
-            request.say("", new Call("pay", request.body().at("/messages/0/content").asText()));
-          } else {
-            request.say(request.results());
-          }
-        });
+    serve(request -> {
+      if (request.turn() == 0) {
+        request.say("", new Call("pay", request.body().at("/messages/0/content").asText()));
+      } else {
+        request.say(request.results());
+      }
+    });
   }
 
   @ParameterizedTest
@@ -55,19 +54,17 @@ class CallOrderTest extends AgentFixture {
     Random random = new Random(Long.getLong("mesh.sim.seed", 1));
     List<String> all = List.of("ada", "bob", "eve", "joe", "kim");
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              List<String> customers = new ArrayList<>(all);
-              Collections.shuffle(customers, random);
-              LongConversation.Assistant agent = agent(steps).tools(new Bank()).build();
-              Map<String, String> answers = new TreeMap<>();
-              for (String who : customers) {
-                answers.put(
-                    who, streams ? LongConversation.join(agent.stream(who)) : agent.chat(who));
-              }
-              replay(steps);
-              return answers.values().toString();
-            });
+        start((it, steps) -> {
+          List<String> customers = new ArrayList<>(all);
+          Collections.shuffle(customers, random);
+          LongConversation.Assistant agent = agent(steps).tools(new Bank()).build();
+          Map<String, String> answers = new TreeMap<>();
+          for (String who : customers) {
+            answers.put(who, streams ? LongConversation.join(agent.stream(who)) : agent.chat(who));
+          }
+          replay(steps);
+          return answers.values().toString();
+        });
 
     assertEquals(all.toString(), resultOf(task));
     assertEquals(all, paid.stream().sorted().toList());
@@ -77,19 +74,18 @@ class CallOrderTest extends AgentFixture {
   @ValueSource(booleans = {false, true})
   void anUnfinishedLoopInAnotherOrderStops(boolean differsInPrompt) {
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              boolean isFirst = runs.incrementAndGet() == 1;
-              for (String who : isFirst ? List.of("ada", "bob") : List.of("bob", "ada")) {
-                if (differsInPrompt) {
-                  agent(steps).tools(new Bank()).systemMessage(who).build().chat(it);
-                } else {
-                  agent(steps).tools(new Bank()).build().chat(who);
-                }
-                replay(steps);
-              }
-              return it;
-            });
+        start((it, steps) -> {
+          boolean isFirst = runs.incrementAndGet() == 1;
+          for (String who : isFirst ? List.of("ada", "bob") : List.of("bob", "ada")) {
+            if (differsInPrompt) {
+              agent(steps).tools(new Bank()).systemMessage(who).build().chat(it);
+            } else {
+              agent(steps).tools(new Bank()).build().chat(who);
+            }
+            replay(steps);
+          }
+          return it;
+        });
 
     await().atMost(Processes.TIMEOUT).until(() -> paid.size() > 1 || isStopped(task.view()));
     assertEquals(List.of("ada"), paid);
@@ -103,13 +99,12 @@ class CallOrderTest extends AgentFixture {
   @Test
   void aDeployMayChangeThePrompt() throws Exception {
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              String prompt = "prompt " + runs.incrementAndGet();
-              String first = ask(agent(steps).tools(new Bank()).systemMessage(prompt), false);
-              replay(steps);
-              return first + ask(agent(steps).tools(new Bank()).systemMessage(prompt), false);
-            });
+        start((it, steps) -> {
+          String prompt = "prompt " + runs.incrementAndGet();
+          String first = ask(agent(steps).tools(new Bank()).systemMessage(prompt), false);
+          replay(steps);
+          return first + ask(agent(steps).tools(new Bank()).systemMessage(prompt), false);
+        });
 
     assertEquals("prompt 1prompt 2", resultOf(task));
   }

@@ -116,11 +116,10 @@ class DurabilityTest extends StageFixture {
             (any, steps) -> {
               ToolOptions undo =
                   (call, step) ->
-                      step.undo(
-                          was ->
-                              steps
-                                  .withId(was.key())
-                                  .step("back", () -> seen.add(was.result().orElseThrow())));
+                      step.undo(was ->
+                          steps
+                              .withId(was.key())
+                              .step("back", () -> seen.add(was.result().orElseThrow())));
               return ask(
                   withOptions(steps, undo)
                       .toolProvider(
@@ -146,12 +145,11 @@ class DurabilityTest extends StageFixture {
         start(
             crashing.kit,
             (any, steps) ->
-                outcomeOf(
-                    () ->
-                        ask(
-                            withOptions(steps, (call, step) -> step.atMostOnce()).build(),
-                            streams,
-                            "pay:1")));
+                outcomeOf(() ->
+                    ask(
+                        withOptions(steps, (call, step) -> step.atMostOnce()).build(),
+                        streams,
+                        "pay:1")));
     AtomicInteger effects = new AtomicInteger();
     stage.afterEffect =
         () -> {
@@ -259,10 +257,9 @@ class DurabilityTest extends StageFixture {
                   .stream("say a draft")
                   .ignoreErrors()
                   .start();
-              return outcomeOf(
-                  () ->
-                      Situations.moderated(stage.in(steps), Moderation.flagged("rude"))
-                          .chat("say rude"));
+              return outcomeOf(() ->
+                  Situations.moderated(stage.in(steps), Moderation.flagged("rude"))
+                      .chat("say rude"));
             });
 
     assertHas("ModerationException", task.result());
@@ -336,13 +333,11 @@ class DurabilityTest extends StageFixture {
                         .tools(new Mistakes(List.of(), steps))
                         .build()
                         .chat("nap:1"));
-    mistakes.forEach(
-        (remedy, handler) -> {
-          TaskHandle<String> task = start(kit, handler);
-          assertHas(
-              remedy,
-              List.of(assertThrows(MeshException.class, task::result), task.view().warnings()));
-        });
+    mistakes.forEach((remedy, handler) -> {
+      TaskHandle<String> task = start(kit, handler);
+      assertHas(
+          remedy, List.of(assertThrows(MeshException.class, task::result), task.view().warnings()));
+    });
   }
 
   @Test

@@ -60,23 +60,21 @@ class HooksAndGuardrailsTest extends AgentFixture {
   void theHookOfAStreamHoldsBackAParallelTool(boolean approves) throws Exception {
     serveCalls(new Call("pay", "small"), new Call("pay", "large"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              agent(steps).tools(new Tools(steps)).executeToolsConcurrently().build().stream(it)
-                  .beforeToolExecution(
-                      tool -> {
-                        if (tool.request().arguments().contains("large")) {
-                          replay(steps);
-                          if (!approves) {
-                            throw new PermanentFailure("forbidden");
-                          }
-                          log.add("approved");
-                        }
-                      })
-                  .onError(error -> log.add(error.getMessage()))
-                  .start();
-              return it;
-            });
+        start((it, steps) -> {
+          agent(steps).tools(new Tools(steps)).executeToolsConcurrently().build().stream(it)
+              .beforeToolExecution(tool -> {
+                if (tool.request().arguments().contains("large")) {
+                  replay(steps);
+                  if (!approves) {
+                    throw new PermanentFailure("forbidden");
+                  }
+                  log.add("approved");
+                }
+              })
+              .onError(error -> log.add(error.getMessage()))
+              .start();
+          return it;
+        });
     resultOf(task);
 
     assertEquals(approves ? "approved" : "forbidden", log.get(0));
@@ -88,12 +86,11 @@ class HooksAndGuardrailsTest extends AgentFixture {
   void readersGetOnlyTheRedactedText(boolean streams) throws Exception {
     serve(request -> request.say("a secret"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              String answer = ask(agent(steps).outputGuardrails(new Censor(steps, false)), streams);
-              replay(steps);
-              return answer;
-            });
+        start((it, steps) -> {
+          String answer = ask(agent(steps).outputGuardrails(new Censor(steps, false)), streams);
+          replay(steps);
+          return answer;
+        });
 
     assertEquals("redacted", resultOf(task));
     assertEquals("redacted", task.stream().readToEnd());
@@ -101,28 +98,26 @@ class HooksAndGuardrailsTest extends AgentFixture {
 
   @Test
   void aRepromptShowsNeitherItsWaitsNorItsDrafts() throws Exception {
-    serve(
-        request -> {
-          switch (request.number()) {
-            case 1, 3 -> request.say("a secret");
-            case 2 -> request.say("another secret", new Call("delegate", "inner"));
-            default -> request.say("good");
-          }
-        });
+    serve(request -> {
+      switch (request.number()) {
+        case 1, 3 -> request.say("a secret");
+        case 2 -> request.say("another secret", new Call("delegate", "inner"));
+        default -> request.say("good");
+      }
+    });
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              agent(steps)
-                  .tools(new Tools(steps))
-                  .chatMemory(MessageWindowChatMemory.withMaxMessages(20))
-                  .outputGuardrails(new Censor(steps, true))
-                  .registerListener((AiServiceErrorListener) event -> log.add(event.toString()))
-                  .build()
-                  .stream(it)
-                  .onError(error -> log.add(error.toString()))
-                  .start();
-              return it;
-            });
+        start((it, steps) -> {
+          agent(steps)
+              .tools(new Tools(steps))
+              .chatMemory(MessageWindowChatMemory.withMaxMessages(20))
+              .outputGuardrails(new Censor(steps, true))
+              .registerListener((AiServiceErrorListener) event -> log.add(event.toString()))
+              .build()
+              .stream(it)
+              .onError(error -> log.add(error.toString()))
+              .start();
+          return it;
+        });
     resultOf(task);
 
     assertEquals("good", task.stream().readToEnd());

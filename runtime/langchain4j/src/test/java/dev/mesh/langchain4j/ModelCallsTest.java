@@ -44,15 +44,14 @@ class ModelCallsTest extends AgentFixture {
   @ValueSource(booleans = {false, true})
   void waitsAsRetryAfterAsks(boolean streams) throws Exception {
     List<Long> nanos = new CopyOnWriteArrayList<>();
-    serve(
-        request -> {
-          nanos.add(System.nanoTime());
-          if (request.number() == 1) {
-            request.status(429, "slow down", Map.of("Retry-After", "2"));
-          } else {
-            request.say("done");
-          }
-        });
+    serve(request -> {
+      nanos.add(System.nanoTime());
+      if (request.number() == 1) {
+        request.status(429, "slow down", Map.of("Retry-After", "2"));
+      } else {
+        request.say("done");
+      }
+    });
 
     assertEquals("done", resultOf(start((it, steps) -> ask(agent(steps), streams))));
     assertEquals(2, nanos.size());
@@ -72,24 +71,22 @@ class ModelCallsTest extends AgentFixture {
   void aHandlerCatchesTheFrameworksOwnException() throws Exception {
     serve(request -> request.status(400, "bad", Map.of()));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              try {
-                return ask(agent(steps), false);
-              } catch (InvalidRequestException e) {
-                replay(steps);
-                return "fallback";
-              }
-            });
+        start((it, steps) -> {
+          try {
+            return ask(agent(steps), false);
+          } catch (InvalidRequestException e) {
+            replay(steps);
+            return "fallback";
+          }
+        });
 
     assertEquals("fallback", resultOf(task));
   }
 
   @Test
   void onlyTheStepRetriesAndOnlyTenTimes() throws Exception {
-    serve(
-        request ->
-            request.status(503, "down", Map.of("Retry-After", "Thu, 1 Jan 2015 00:00:00 GMT")));
+    serve(request ->
+        request.status(503, "down", Map.of("Retry-After", "Thu, 1 Jan 2015 00:00:00 GMT")));
 
     assertFailsWith("answers 503", start((it, steps) -> ask(agent(steps), false)));
     assertEquals(11, provider.requests.size());
@@ -97,21 +94,19 @@ class ModelCallsTest extends AgentFixture {
 
   @Test
   void retriesAStreamThatEndsEarlyAndWithdrawsItsText() throws Exception {
-    serve(
-        request -> {
-          if (request.number() == 1) {
-            request.begin("half");
-          } else {
-            request.say("whole");
-          }
-        });
+    serve(request -> {
+      if (request.number() == 1) {
+        request.begin("half");
+      } else {
+        request.say("whole");
+      }
+    });
     TaskHandle<String> task =
-        start(
-            (it, steps) ->
-                DurableAgents.builder(LongConversation.Assistant.class, steps)
-                    .streamingChatModel(streaming)
-                    .build()
-                    .chat(it));
+        start((it, steps) ->
+            DurableAgents.builder(LongConversation.Assistant.class, steps)
+                .streamingChatModel(streaming)
+                .build()
+                .chat(it));
 
     assertEquals("whole", resultOf(task));
     assertEquals("whole", task.stream().readToEnd());
@@ -121,12 +116,11 @@ class ModelCallsTest extends AgentFixture {
   @ValueSource(booleans = {false, true})
   void aCancelAbortsTheRequest(boolean streams) throws Exception {
     CompletableFuture<ScriptedProvider.Request> open = new CompletableFuture<>();
-    serve(
-        request -> {
-          request.begin("live");
-          open.complete(request);
-          new CountDownLatch(1).await();
-        });
+    serve(request -> {
+      request.begin("live");
+      open.complete(request);
+      new CountDownLatch(1).await();
+    });
     TaskHandle<String> task = start((it, steps) -> ask(agent(steps), streams));
     ScriptedProvider.Request request = open.get();
     if (streams) {
@@ -151,17 +145,13 @@ class ModelCallsTest extends AgentFixture {
     serve(request -> request.say("{\"name\":\"Ada\",\"age\":36}"));
     List<ChatResponse> seen = new CopyOnWriteArrayList<>();
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              Result<Person> result =
-                  DurableAgents.builder(Extractor.class, steps)
-                      .chatModel(model)
-                      .build()
-                      .extract(it);
-              seen.add(result.finalResponse());
-              replay(steps);
-              return result.content() + " " + result.tokenUsage().totalTokenCount();
-            });
+        start((it, steps) -> {
+          Result<Person> result =
+              DurableAgents.builder(Extractor.class, steps).chatModel(model).build().extract(it);
+          seen.add(result.finalResponse());
+          replay(steps);
+          return result.content() + " " + result.tokenUsage().totalTokenCount();
+        });
 
     assertEquals("Person[name=Ada, age=36] 7", resultOf(task));
     assertEquals(List.of(seen.get(0), seen.get(0)), seen);
@@ -200,12 +190,11 @@ class ModelCallsTest extends AgentFixture {
     serve(request -> request.say("done"));
     ChatMemory shared = MessageWindowChatMemory.withMaxMessages(10);
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              String answer = ask(agent(steps).chatMemoryProvider(id -> shared), false);
-              replay(steps);
-              return answer;
-            });
+        start((it, steps) -> {
+          String answer = ask(agent(steps).chatMemoryProvider(id -> shared), false);
+          replay(steps);
+          return answer;
+        });
 
     assertFailsWith("create it inside the handler", task);
   }
@@ -219,13 +208,12 @@ class ModelCallsTest extends AgentFixture {
         start((it, steps) -> ask(agent(steps).contentRetriever(query -> List.of()), false)));
     assertFailsWith(
         "returns a future",
-        start(
-            (it, steps) ->
-                DurableAgents.builder(Extractor.class, steps)
-                    .chatModel(model)
-                    .build()
-                    .later(it)
-                    .join()));
+        start((it, steps) ->
+            DurableAgents.builder(Extractor.class, steps)
+                .chatModel(model)
+                .build()
+                .later(it)
+                .join()));
     assertEquals(List.of(), provider.requests);
   }
 

@@ -57,21 +57,20 @@ class ParityTest extends StageFixture {
     assertEquals(
         THROWING.contains(name.replace(", streamed", "")), expected.startsWith("throws"), expected);
 
-    WorkflowKit.bothWays(
-        kit -> {
-          TaskHandle<String> task =
-              start(
-                  kit,
-                  (any, steps) -> {
-                    String outcome = outcomeOf(() -> agent.apply(stage.in(steps)));
-                    steps.sleep(Duration.ofDays(1));
-                    return outcome;
-                  });
-          assertEquals(expected, task.result());
-          assertEquals(0, stage.repeats);
-          assertEquals(effects, stage.takeEffects());
-          assertEquals(List.of(), task.view().warnings());
-        });
+    WorkflowKit.bothWays(kit -> {
+      TaskHandle<String> task =
+          start(
+              kit,
+              (any, steps) -> {
+                String outcome = outcomeOf(() -> agent.apply(stage.in(steps)));
+                steps.sleep(Duration.ofDays(1));
+                return outcome;
+              });
+      assertEquals(expected, task.result());
+      assertEquals(0, stage.repeats);
+      assertEquals(effects, stage.takeEffects());
+      assertEquals(List.of(), task.view().warnings());
+    });
   }
 
   @ParameterizedTest

@@ -31,13 +31,12 @@ class PublicInterfacesTest {
           .filter(it -> isForbidden(it.getTargetClass()))
           .forEach(it -> uses.add(it.getDescription()));
       type.getAccessesFromSelf().stream()
-          .filter(
-              it ->
-                  it.getName().equals("getStackTrace")
-                      || it.getTarget()
-                          .resolveMember()
-                          .filter(PublicInterfacesTest::isMarked)
-                          .isPresent())
+          .filter(it ->
+              it.getName().equals("getStackTrace")
+                  || it.getTarget()
+                      .resolveMember()
+                      .filter(PublicInterfacesTest::isMarked)
+                      .isPresent())
           .forEach(it -> uses.add(it.getDescription()));
     }
 
@@ -62,10 +61,8 @@ class PublicInterfacesTest {
     assertEquals(
         List.of("maxSequentialToolsInvocations", "systemMessage", "tools", "userMessage"),
         Stream.of(ExactBuilder.class.getMethods())
-            .filter(
-                it ->
-                    it.getDeclaringClass() == AiServices.class
-                        && !Modifier.isStatic(it.getModifiers()))
+            .filter(it ->
+                it.getDeclaringClass() == AiServices.class && !Modifier.isStatic(it.getModifiers()))
             .map(Method::getName)
             .sorted()
             .toList());

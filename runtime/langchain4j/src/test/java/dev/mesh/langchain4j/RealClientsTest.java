@@ -76,13 +76,12 @@ class RealClientsTest {
 
   private static void assertResult(String expected, Handler<String, String> handler)
       throws Exception {
-    WorkflowKit.bothWays(
-        kit -> {
-          kit.workflows().handle(KIND, handler);
-          TaskHandle<String> task = kit.workflows().start(KIND.task(""));
-          assertEquals(expected, task.result());
-          assertEquals(List.of(), task.view().warnings());
-        });
+    WorkflowKit.bothWays(kit -> {
+      kit.workflows().handle(KIND, handler);
+      TaskHandle<String> task = kit.workflows().start(KIND.task(""));
+      assertEquals(expected, task.result());
+      assertEquals(List.of(), task.view().warnings());
+    });
   }
 
   private static <T> void assertArrives(

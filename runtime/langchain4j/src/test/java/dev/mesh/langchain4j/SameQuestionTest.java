@@ -72,13 +72,12 @@ class SameQuestionTest extends AgentFixture {
       case "field" -> agent.tools(customer);
       case "entity" -> agent.tools(new Account(customer, System.nanoTime()));
       case "provider" ->
-          agent.toolProvider(
-              it ->
-                  ToolProviderResult.builder()
-                      .add(
-                          ToolSpecification.builder().name("pay").build(),
-                          (request, id) -> customer.pay(""))
-                      .build());
+          agent.toolProvider(it ->
+              ToolProviderResult.builder()
+                  .add(
+                      ToolSpecification.builder().name("pay").build(),
+                      (request, id) -> customer.pay(""))
+                  .build());
       default -> {
         agent.tools(new Teller());
         parameters.put("customer", customer);
@@ -88,14 +87,13 @@ class SameQuestionTest extends AgentFixture {
   }
 
   private TaskHandle<String> startLoop(String place, List<String> orderOfReplays) {
-    return start(
-        (it, steps) -> {
-          for (String name : runs.incrementAndGet() == 1 ? List.of("ada", "bob") : orderOfReplays) {
-            pay(name, place, steps);
-            replay(steps);
-          }
-          return it;
-        });
+    return start((it, steps) -> {
+      for (String name : runs.incrementAndGet() == 1 ? List.of("ada", "bob") : orderOfReplays) {
+        pay(name, place, steps);
+        replay(steps);
+      }
+      return it;
+    });
   }
 
   @ParameterizedTest
@@ -124,14 +122,13 @@ class SameQuestionTest extends AgentFixture {
   @Test
   void anEqualReplayHasNoWarning() throws Exception {
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              for (String name : List.of("ada", "bob", "ada")) {
-                ask(agent(steps).tools(new Account(new Customer(name, false), 0)), false);
-              }
-              replay(steps);
-              return it;
-            });
+        start((it, steps) -> {
+          for (String name : List.of("ada", "bob", "ada")) {
+            ask(agent(steps).tools(new Account(new Customer(name, false), 0)), false);
+          }
+          replay(steps);
+          return it;
+        });
     resultOf(task);
 
     assertEquals(List.of(), task.view().warnings());

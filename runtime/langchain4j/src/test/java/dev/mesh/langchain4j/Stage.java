@@ -150,13 +150,11 @@ final class Stage implements AutoCloseable {
     ToolProvider mcp() {
       return McpToolProvider.builder()
           .mcpClients(mcp)
-          .toolWrapper(
-              own ->
-                  AgentTool.executorOf(
-                      (request, context) -> {
-                        effect("mcp " + request.arguments());
-                        return own.executeWithContext(request, context);
-                      }))
+          .toolWrapper(own ->
+              AgentTool.executorOf((request, context) -> {
+                effect("mcp " + request.arguments());
+                return own.executeWithContext(request, context);
+              }))
           .build();
     }
   }

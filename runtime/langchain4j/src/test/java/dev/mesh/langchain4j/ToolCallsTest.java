@@ -112,10 +112,9 @@ class ToolCallsTest extends AgentFixture {
   private static void awaitSignalWait(TaskHandle<String> task) {
     await()
         .atMost(Processes.TIMEOUT)
-        .until(
-            () ->
-                task.view().status() != TaskStatus.RUNNING
-                    && task.view().why().orElse("").contains("signal"));
+        .until(() ->
+            task.view().status() != TaskStatus.RUNNING
+                && task.view().why().orElse("").contains("signal"));
   }
 
   @ParameterizedTest
@@ -127,9 +126,8 @@ class ToolCallsTest extends AgentFixture {
         new Call("meet", "a"),
         new Call("echo", ""));
     TaskHandle<String> task =
-        start(
-            (it, steps) ->
-                ask(agent(steps).tools(new Tools(steps)).executeToolsConcurrently(), streams));
+        start((it, steps) ->
+            ask(agent(steps).tools(new Tools(steps)).executeToolsConcurrently(), streams));
     awaitSignalWait(task);
     assertEquals(3, log.size());
     task.signal(GO, "yes");
@@ -143,15 +141,14 @@ class ToolCallsTest extends AgentFixture {
   void onErrorNeverSeesAWait() throws Exception {
     serveCalls(new Call("confirm", "x"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              StringBuilder text = new StringBuilder();
-              agent(steps).tools(new Tools(steps)).build().stream(it)
-                  .onPartialResponse(text::append)
-                  .onError(error -> log.add(error.toString()))
-                  .start();
-              return text.toString();
-            });
+        start((it, steps) -> {
+          StringBuilder text = new StringBuilder();
+          agent(steps).tools(new Tools(steps)).build().stream(it)
+              .onPartialResponse(text::append)
+              .onError(error -> log.add(error.toString()))
+              .start();
+          return text.toString();
+        });
     awaitSignalWait(task);
     task.signal(GO, "yes");
 
@@ -164,16 +161,15 @@ class ToolCallsTest extends AgentFixture {
     serveCalls(new Call("fail", "broken"));
     Set<String> seen = ConcurrentHashMap.newKeySet();
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              ask(
-                  agent(steps)
-                      .tools(new Tools(steps))
-                      .afterToolExecution(tool -> seen.add(tool.hasFailed() + tool.result())),
-                  false);
-              replay(steps);
-              return it;
-            });
+        start((it, steps) -> {
+          ask(
+              agent(steps)
+                  .tools(new Tools(steps))
+                  .afterToolExecution(tool -> seen.add(tool.hasFailed() + tool.result())),
+              false);
+          replay(steps);
+          return it;
+        });
     resultOf(task);
 
     assertEquals(1, seen.size(), seen.toString());
@@ -193,16 +189,14 @@ class ToolCallsTest extends AgentFixture {
           return ToolErrorHandlerResult.text("failed");
         };
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              try {
-                return ask(
-                    agent(steps).tools(new Tools(steps)).toolExecutionErrorHandler(tell), true);
-              } catch (Cancelled e) {
-                caught.complete(e);
-                throw e;
-              }
-            });
+        start((it, steps) -> {
+          try {
+            return ask(agent(steps).tools(new Tools(steps)).toolExecutionErrorHandler(tell), true);
+          } catch (Cancelled e) {
+            caught.complete(e);
+            throw e;
+          }
+        });
     if (tool.equals("confirm")) {
       awaitSignalWait(task);
     } else {
@@ -257,21 +251,18 @@ class ToolCallsTest extends AgentFixture {
   @Test
   void anAgentInAToolWaitsAndRunsAChild() throws Exception {
     String child = handle((it, steps) -> "from the " + it).name();
-    serve(
-        request -> {
-          if (request.turn() > 0) {
-            request.say(request.results());
-          } else if (request.body().get("messages").toString().contains("inner")) {
-            request.say(
-                "", new Call("echo", "in"), new Call("confirm", "x"), new Call("child", child));
-          } else {
-            request.say("", new Call("delegate", "inner"), new Call("echo", "out"));
-          }
-        });
+    serve(request -> {
+      if (request.turn() > 0) {
+        request.say(request.results());
+      } else if (request.body().get("messages").toString().contains("inner")) {
+        request.say("", new Call("echo", "in"), new Call("confirm", "x"), new Call("child", child));
+      } else {
+        request.say("", new Call("delegate", "inner"), new Call("echo", "out"));
+      }
+    });
     TaskHandle<String> task =
-        start(
-            (it, steps) ->
-                ask(agent(steps).tools(new Tools(steps)).executeToolsConcurrently(), true));
+        start((it, steps) ->
+            ask(agent(steps).tools(new Tools(steps)).executeToolsConcurrently(), true));
     awaitSignalWait(task);
     task.signal(GO, "yes");
 
@@ -282,28 +273,26 @@ class ToolCallsTest extends AgentFixture {
 
   @Test
   void manyTasksShareAModelAndAProviderOfTools() throws Exception {
-    serve(
-        request -> {
-          String question = request.body().at("/messages/0/content").asText();
-          if (request.turn() == 0) {
-            request.say("", new Call("echo", question), new Call("echo", "!"));
-          } else {
-            request.say(request.results());
-          }
-        });
+    serve(request -> {
+      String question = request.body().at("/messages/0/content").asText();
+      if (request.turn() == 0) {
+        request.say("", new Call("echo", question), new Call("echo", "!"));
+      } else {
+        request.say(request.results());
+      }
+    });
     ToolProviderResult tools = new ToolProviderResult(ToolService.findTools(new Tools(null)));
     Kind<String, String> kind =
-        handle(
-            (it, steps) -> {
-              String answer =
-                  agent(steps)
-                      .toolProvider(request -> tools)
-                      .executeToolsConcurrently()
-                      .build()
-                      .chat(it);
-              replay(steps);
-              return answer;
-            });
+        handle((it, steps) -> {
+          String answer =
+              agent(steps)
+                  .toolProvider(request -> tools)
+                  .executeToolsConcurrently()
+                  .build()
+                  .chat(it);
+          replay(steps);
+          return answer;
+        });
     List<TaskHandle<String>> tasks =
         IntStream.range(0, 8).mapToObj(i -> workflows.start(kind.task("q" + i))).toList();
 
@@ -325,14 +314,13 @@ class ToolCallsTest extends AgentFixture {
 
     assertFailsWith(
         "not allowed",
-        start(
-            (it, steps) ->
-                ask(
-                    agent(steps)
-                        .tools(new Tools(steps))
-                        .executeToolsConcurrently()
-                        .beforeToolExecution(hook),
-                    false)));
+        start((it, steps) ->
+            ask(
+                agent(steps)
+                    .tools(new Tools(steps))
+                    .executeToolsConcurrently()
+                    .beforeToolExecution(hook),
+                false)));
     assertEquals(List.of(), log);
   }
 
@@ -340,17 +328,16 @@ class ToolCallsTest extends AgentFixture {
   void anImmediateToolReturnsItsObjectInAReplay() throws Exception {
     serveCalls(new Call("sell", "tea"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              Receipt receipt =
-                  DurableAgents.builder(Shop.class, steps)
-                      .chatModel(model)
-                      .tools(new Tools(steps))
-                      .build()
-                      .buy(it);
-              replay(steps);
-              return receipt.item();
-            });
+        start((it, steps) -> {
+          Receipt receipt =
+              DurableAgents.builder(Shop.class, steps)
+                  .chatModel(model)
+                  .tools(new Tools(steps))
+                  .build()
+                  .buy(it);
+          replay(steps);
+          return receipt.item();
+        });
 
     assertEquals("tea", resultOf(task));
     assertEquals(List.of("tea"), log);

@@ -130,16 +130,11 @@ class ToolReplayTest extends AgentFixture {
 
   private TaskHandle<String> startOffice(String tool) throws IOException {
     serveCalls(new Call(tool, "10.10"));
-    return start(
-        (it, steps) -> {
-          Office office = new Office(steps, agent(steps).build());
-          DurableAgents.builder(Quotes.class, steps)
-              .chatModel(model)
-              .tools(office)
-              .build()
-              .chat(it);
-          return it;
-        });
+    return start((it, steps) -> {
+      Office office = new Office(steps, agent(steps).build());
+      DurableAgents.builder(Quotes.class, steps).chatModel(model).tools(office).build().chat(it);
+      return it;
+    });
   }
 
   @Test
@@ -183,16 +178,15 @@ class ToolReplayTest extends AgentFixture {
     Cart shared = new Cart();
     AtomicInteger calls = new AtomicInteger();
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              String answer =
-                  ask(
-                      agent(steps)
-                          .tools(shared, new Bank(steps, calls), new Mall(steps, List.of(shared))),
-                      false);
-              replay(steps);
-              return answer;
-            });
+        start((it, steps) -> {
+          String answer =
+              ask(
+                  agent(steps)
+                      .tools(shared, new Bank(steps, calls), new Mall(steps, List.of(shared))),
+                  false);
+          replay(steps);
+          return answer;
+        });
 
     assertEquals("tea|call 1|jam", resultOf(task));
     assertEquals(List.of("tea", "jam"), shared.items);
@@ -202,17 +196,16 @@ class ToolReplayTest extends AgentFixture {
   void aReplayRestoresInvocationParameters() throws Exception {
     serveCalls(new Call("logIn", "ada"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              InvocationParameters parameters = new InvocationParameters();
-              DurableAgents.builder(Session.class, steps)
-                  .chatModel(model)
-                  .tools(new Cart())
-                  .build()
-                  .chat(it, parameters);
-              replay(steps);
-              return parameters.<String>get("user");
-            });
+        start((it, steps) -> {
+          InvocationParameters parameters = new InvocationParameters();
+          DurableAgents.builder(Session.class, steps)
+              .chatModel(model)
+              .tools(new Cart())
+              .build()
+              .chat(it, parameters);
+          replay(steps);
+          return parameters.<String>get("user");
+        });
 
     assertEquals("ada", resultOf(task));
   }
@@ -222,17 +215,16 @@ class ToolReplayTest extends AgentFixture {
     serveCalls(new Call("logIn", "ada"));
     InvocationParameters shared = new InvocationParameters();
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              DurableAgents.builder(Session.class, steps)
-                  .chatModel(model)
-                  .tools(new Cart())
-                  .build()
-                  .chat(it, shared);
-              steps.step("switch", String.class, () -> (String) shared.asMap().put("user", "bob"));
-              replay(steps);
-              return it;
-            });
+        start((it, steps) -> {
+          DurableAgents.builder(Session.class, steps)
+              .chatModel(model)
+              .tools(new Cart())
+              .build()
+              .chat(it, shared);
+          steps.step("switch", String.class, () -> (String) shared.asMap().put("user", "bob"));
+          replay(steps);
+          return it;
+        });
 
     resultOf(task);
     assertEquals("bob", shared.<String>get("user"));
@@ -252,11 +244,10 @@ class ToolReplayTest extends AgentFixture {
 
     assertFailsWith(
         "calls tools outside steps",
-        start(
-            (it, steps) -> {
-              FrozenParts.installTools(steps, context);
-              return it;
-            }));
+        start((it, steps) -> {
+          FrozenParts.installTools(steps, context);
+          return it;
+        }));
   }
 
   @ParameterizedTest
@@ -278,14 +269,13 @@ class ToolReplayTest extends AgentFixture {
   void anUnknownOutcomeReachesTheHandler(boolean streams) throws Exception {
     serveCalls(new Call("wire", "x"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              try {
-                return ask(agent(steps).tools(new Bank(steps, new AtomicInteger())), streams);
-              } catch (OutcomeUnknown e) {
-                return "unknown";
-              }
-            });
+        start((it, steps) -> {
+          try {
+            return ask(agent(steps).tools(new Bank(steps, new AtomicInteger())), streams);
+          } catch (OutcomeUnknown e) {
+            return "unknown";
+          }
+        });
 
     assertEquals("unknown", resultOf(task));
     assertEquals(1, provider.requests.size());
@@ -293,34 +283,32 @@ class ToolReplayTest extends AgentFixture {
 
   @Test
   void aCallNeverGetsTheResultOfAnother() throws Exception {
-    serve(
-        request -> {
-          if (request.turn() == 0) {
-            request.say("", new Call("add", "item " + request.number()));
-          } else {
-            request.say(request.results());
-          }
-        });
+    serve(request -> {
+      if (request.turn() == 0) {
+        request.say("", new Call("add", "item " + request.number()));
+      } else {
+        request.say(request.results());
+      }
+    });
     Cart shared = new Cart();
     CompletableFuture<WrongVersion> caught = new CompletableFuture<>();
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              // The first run's first agent lacks the tool, as it might before a deploy.
-              List<Object> tools = steps.attempt() == 1 ? List.of() : List.of(shared);
-              try {
-                ask(
-                    agent(steps)
-                        .tools(tools)
-                        .hallucinatedToolNameStrategy(
-                            call -> ToolExecutionResultMessage.from(call, "unknown")),
-                    false);
-              } catch (WrongVersion e) {
-                caught.complete(e);
-                throw e;
-              }
-              return askAndReplay(steps, shared, false);
-            });
+        start((it, steps) -> {
+          // The first run's first agent lacks the tool, as it might before a deploy.
+          List<Object> tools = steps.attempt() == 1 ? List.of() : List.of(shared);
+          try {
+            ask(
+                agent(steps)
+                    .tools(tools)
+                    .hallucinatedToolNameStrategy(
+                        call -> ToolExecutionResultMessage.from(call, "unknown")),
+                false);
+          } catch (WrongVersion e) {
+            caught.complete(e);
+            throw e;
+          }
+          return askAndReplay(steps, shared, false);
+        });
 
     String message = caught.get(SOON.toSeconds(), TimeUnit.SECONDS).getMessage();
     assertTrue(message.contains("would get the result"), message);

@@ -67,23 +67,22 @@ class ToolStateTest extends AgentFixture {
 
     assertFailsWith(
         path,
-        start(
-            (it, steps) -> {
-              steps.carry(ACCOUNT);
-              String answer;
-              try {
-                answer =
-                    ask(
-                        agent(steps)
-                            .tools(new Desk())
-                            .toolExecutionErrorHandler(ToolExecutionErrorHandler.failInvocation()),
-                        false);
-              } catch (IllegalStateException e) {
-                answer = "caught";
-              }
-              replay(steps);
-              return answer;
-            }));
+        start((it, steps) -> {
+          steps.carry(ACCOUNT);
+          String answer;
+          try {
+            answer =
+                ask(
+                    agent(steps)
+                        .tools(new Desk())
+                        .toolExecutionErrorHandler(ToolExecutionErrorHandler.failInvocation()),
+                    false);
+          } catch (IllegalStateException e) {
+            answer = "caught";
+          }
+          replay(steps);
+          return answer;
+        }));
   }
 
   @ParameterizedTest
@@ -91,17 +90,16 @@ class ToolStateTest extends AgentFixture {
   void aReplayRestoresANoteAndWarnsOfALibrarysObject(boolean isParallel) throws Exception {
     serveCalls(new Call("act", "note"), new Call("act", "indent"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              Desk desk = new Desk();
-              var agent = agent(steps).tools(desk).chatMemory(desk.memory);
-              ask(isParallel ? agent.executeToolsConcurrently() : agent, false);
-              replay(steps);
-              List<?> messages = desk.memory.messages();
-              return Collections.frequency(messages, SystemMessage.from("vegan"))
-                  + " of "
-                  + messages.size();
-            });
+        start((it, steps) -> {
+          Desk desk = new Desk();
+          var agent = agent(steps).tools(desk).chatMemory(desk.memory);
+          ask(isParallel ? agent.executeToolsConcurrently() : agent, false);
+          replay(steps);
+          List<?> messages = desk.memory.messages();
+          return Collections.frequency(messages, SystemMessage.from("vegan"))
+              + " of "
+              + messages.size();
+        });
 
     assertEquals("1 of 6", resultOf(task));
     assertWarnsOf("Desk.mapper", task);
@@ -133,17 +131,16 @@ class ToolStateTest extends AgentFixture {
 
     assertFailsWith(
         "the memory id",
-        start(
-            (it, steps) -> {
-              DurableAgents.builder(Chat.class, steps)
-                  .chatModel(model)
-                  .chatMemoryProvider(id -> MessageWindowChatMemory.withMaxMessages(9))
-                  .tools(new Till())
-                  .build()
-                  .chat(new Session(), it);
-              replay(steps);
-              return it;
-            }));
+        start((it, steps) -> {
+          DurableAgents.builder(Chat.class, steps)
+              .chatModel(model)
+              .chatMemoryProvider(id -> MessageWindowChatMemory.withMaxMessages(9))
+              .tools(new Till())
+              .build()
+              .chat(new Session(), it);
+          replay(steps);
+          return it;
+        }));
   }
 
   record Meter(AtomicInteger responses) implements ChatModelListener {
@@ -154,13 +151,12 @@ class ToolStateTest extends AgentFixture {
   }
 
   private TaskHandle<String> startWithMeter(Supplier<AtomicInteger> counter) {
-    return start(
-        (it, steps) -> {
-          Meter meter = new Meter(counter.get());
-          ask(agent(steps).chatModel(ScriptedProvider.blocking(provider.url(), meter)), false);
-          replay(steps);
-          return meter.responses().toString();
-        });
+    return start((it, steps) -> {
+      Meter meter = new Meter(counter.get());
+      ask(agent(steps).chatModel(ScriptedProvider.blocking(provider.url(), meter)), false);
+      replay(steps);
+      return meter.responses().toString();
+    });
   }
 
   @Test
@@ -176,14 +172,13 @@ class ToolStateTest extends AgentFixture {
   void aListenerOfTheServiceCountsInEachRun() throws Exception {
     serveCalls(new Call("act", "indent"));
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              AtomicInteger responses = new AtomicInteger();
-              AiServiceResponseReceivedListener meter = event -> responses.incrementAndGet();
-              ask(agent(steps).tools(new Desk()).registerListener(meter), false);
-              replay(steps);
-              return responses.toString();
-            });
+        start((it, steps) -> {
+          AtomicInteger responses = new AtomicInteger();
+          AiServiceResponseReceivedListener meter = event -> responses.incrementAndGet();
+          ask(agent(steps).tools(new Desk()).registerListener(meter), false);
+          replay(steps);
+          return responses.toString();
+        });
 
     assertEquals("2", resultOf(task));
   }
@@ -191,13 +186,12 @@ class ToolStateTest extends AgentFixture {
   @Test
   void aHandlersWarningStandsOnceAfterTheEnd() throws Exception {
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              steps.warn("outside");
-              steps.step("warn", () -> steps.warn("inside"));
-              replay(steps);
-              return it;
-            });
+        start((it, steps) -> {
+          steps.warn("outside");
+          steps.step("warn", () -> steps.warn("inside"));
+          replay(steps);
+          return it;
+        });
     resultOf(task);
 
     assertEquals(List.of("outside", "inside"), task.view().warnings());
@@ -210,26 +204,24 @@ class ToolStateTest extends AgentFixture {
 
     assertFailsWith(
         "afterToolExecution",
-        start(
-            (it, steps) -> {
-              AtomicInteger count = new AtomicInteger();
-              ToolExecutionErrorHandler counting =
-                  (error, context) -> ToolErrorHandlerResult.text("" + count.incrementAndGet());
-              ask(agent(steps).tools(shared).toolExecutionErrorHandler(counting), false);
-              replay(steps);
-              return it;
-            }));
+        start((it, steps) -> {
+          AtomicInteger count = new AtomicInteger();
+          ToolExecutionErrorHandler counting =
+              (error, context) -> ToolErrorHandlerResult.text("" + count.incrementAndGet());
+          ask(agent(steps).tools(shared).toolExecutionErrorHandler(counting), false);
+          replay(steps);
+          return it;
+        }));
   }
 
   @Test
   void theTaskWarnsOfACarriedVariableThatNoFieldLeadsTo() throws Exception {
     TaskHandle<String> task =
-        start(
-            (it, steps) -> {
-              steps.carry(ACCOUNT);
-              steps.step("use", () -> ACCOUNT.set(it));
-              return it;
-            });
+        start((it, steps) -> {
+          steps.carry(ACCOUNT);
+          steps.step("use", () -> ACCOUNT.set(it));
+          return it;
+        });
     resultOf(task);
 
     assertWarnsOf("carried ThreadLocal", task);

@@ -235,17 +235,14 @@ public record BackupFolder(Path root) {
     }
     Map<String, List<Manifest.Group>> byPeer =
         manifest.groups().stream().collect(Collectors.groupingBy(Manifest.Group::peer));
-    byPeer.forEach(
-        (peer, groups) -> {
-          try (ReadOnlyStore store =
-              ReadOnlyStore.openCheckpoint(
-                  backup.resolve(peer), storeSettings(), scratch, migrator)) {
-            for (Manifest.Group group : groups) {
-              reader.accept(
-                  group, new GroupCopy(store, new GroupId(group.number()), group.index()));
-            }
-          }
-        });
+    byPeer.forEach((peer, groups) -> {
+      try (ReadOnlyStore store =
+          ReadOnlyStore.openCheckpoint(backup.resolve(peer), storeSettings(), scratch, migrator)) {
+        for (Manifest.Group group : groups) {
+          reader.accept(group, new GroupCopy(store, new GroupId(group.number()), group.index()));
+        }
+      }
+    });
   }
 
   static StoreSettings storeSettings() {

@@ -78,13 +78,12 @@ public record Backups(
 
   private CompletionStage<Directory> readDirectory() {
     return DirectoryClient.latest(log.get())
-        .thenApply(
-            directory -> {
-              if (!directory.isFounded()) {
-                throw refusal("the mesh is still being founded");
-              }
-              return directory;
-            });
+        .thenApply(directory -> {
+          if (!directory.isFounded()) {
+            throw refusal("the mesh is still being founded");
+          }
+          return directory;
+        });
   }
 
   /** Makes the checkpoints. Returns empty if they lack a group. */
@@ -101,17 +100,14 @@ public record Backups(
     return checkpoints.endOnFailure(
         new ConsistentCut(checkpoints)
             .make()
-            .thenCompose(
-                cut -> {
-                  if (cut.isPresent()) {
-                    return manifest(checkpoints.id, cut.get(), checkpoints::listFiles);
-                  }
-                  end(checkpoints.id);
-                  return copyApart(
-                      groups,
-                      "the groups have not all stood still",
-                      "look for a slow peer or disk");
-                }));
+            .thenCompose(cut -> {
+              if (cut.isPresent()) {
+                return manifest(checkpoints.id, cut.get(), checkpoints::listFiles);
+              }
+              end(checkpoints.id);
+              return copyApart(
+                  groups, "the groups have not all stood still", "look for a slow peer or disk");
+            }));
   }
 
   /** Makes a backup that is no {@link ConsistentCut}, which is better than none. */
@@ -135,21 +131,19 @@ public record Backups(
       Function<List<Manifest.Group>, CompletionStage<List<Manifest.StoreFile>>> files) {
     return files
         .apply(plan)
-        .thenCompose(
-            found ->
-                readDirectory()
-                    .thenApply(
-                        now ->
-                            now.groups().size() > plan.size() + 1
-                                ? Optional.empty()
-                                : Optional.of(
-                                    new Manifest(
-                                        id,
-                                        now.slicedGroups(),
-                                        now.levels().current(),
-                                        plan,
-                                        Map.of(),
-                                        found))));
+        .thenCompose(found ->
+            readDirectory()
+                .thenApply(now ->
+                    now.groups().size() > plan.size() + 1
+                        ? Optional.empty()
+                        : Optional.of(
+                            new Manifest(
+                                id,
+                                now.slicedGroups(),
+                                now.levels().current(),
+                                plan,
+                                Map.of(),
+                                found))));
   }
 
   /** The checkpoints of one backup, at the peers that its groups are copied from. */
@@ -176,13 +170,9 @@ public record Backups(
           it ->
               log.get()
                   .readIndex(it.group())
-                  .thenApply(
-                      index ->
-                          new Manifest.Group(
-                              it.group().value(),
-                              it.name(),
-                              index,
-                              sources.get(it.group()).value())));
+                  .thenApply(index ->
+                      new Manifest.Group(
+                          it.group().value(), it.name(), index, sources.get(it.group()).value())));
     }
 
     @Override
@@ -196,12 +186,11 @@ public record Backups(
     }
 
     <T> CompletionStage<T> endOnFailure(CompletionStage<T> work) {
-      return work.whenComplete(
-          (result, failure) -> {
-            if (failure != null) {
-              end(id);
-            }
-          });
+      return work.whenComplete((result, failure) -> {
+        if (failure != null) {
+          end(id);
+        }
+      });
     }
 
     CompletionStage<List<Manifest.StoreFile>> listFiles(List<Manifest.Group> plan) {
@@ -269,15 +258,14 @@ public record Backups(
    */
   public CompletionStage<Bytes> read(String id, PeerId peer, String file, long offset) {
     return ask(peer, replyTo -> new CheckpointActor.Read(id, file, offset, replyTo))
-        .thenApply(
-            answer -> {
-              if (!answer.files().isEmpty()) {
-                throw new IllegalArgumentException(
-                    "the offset %d is past the end of '%s'; give 0 to %d"
-                        .formatted(offset, file, answer.files().get(0).bytes()));
-              }
-              return answer.chunk();
-            });
+        .thenApply(answer -> {
+          if (!answer.files().isEmpty()) {
+            throw new IllegalArgumentException(
+                "the offset %d is past the end of '%s'; give 0 to %d"
+                    .formatted(offset, file, answer.files().get(0).bytes()));
+          }
+          return answer.chunk();
+        });
   }
 
   /** Tells the peers to delete their checkpoints. */
@@ -298,15 +286,14 @@ public record Backups(
     return actorAt(peer)
         .map(actor -> calls.ask(actor, message, TIMEOUT))
         .orElseGet(() -> CompletableFuture.failedStage(new TimeoutException()))
-        .handle(
-            (answer, silence) -> {
-              Optional<String> why =
-                  silence == null ? answer.refusal() : Optional.of("it does not answer");
-              if (why.isPresent()) {
-                throw refusal("peer %s cannot serve the backup: %s".formatted(peer, why.get()));
-              }
-              return answer;
-            });
+        .handle((answer, silence) -> {
+          Optional<String> why =
+              silence == null ? answer.refusal() : Optional.of("it does not answer");
+          if (why.isPresent()) {
+            throw refusal("peer %s cannot serve the backup: %s".formatted(peer, why.get()));
+          }
+          return answer;
+        });
   }
 
   private static ReplicatedLogException refusal(String why) {

@@ -97,9 +97,8 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
   private final Map<String, StoreFile> files = new TreeMap<>();
 
   public static Behavior<Command> create(PeerState state, Store store) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new CheckpointActor(context, timers, state, store)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new CheckpointActor(context, timers, state, store)));
   }
 
   private CheckpointActor(

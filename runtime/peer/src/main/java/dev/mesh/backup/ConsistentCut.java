@@ -50,25 +50,23 @@ record ConsistentCut(Steps mesh) {
     return mesh.readIndexes()
         .thenCompose(groups -> round(groups, MAX_ROUNDS, deadlineNanos))
         .whenComplete((cut, failure) -> mesh.hold(Duration.ZERO))
-        .thenCompose(
-            cut ->
-                cut.isPresent() || number + 1 == HOLDS.size()
-                    ? CompletableFuture.completedStage(cut)
-                    : attempt(number + 1));
+        .thenCompose(cut ->
+            cut.isPresent() || number + 1 == HOLDS.size()
+                ? CompletableFuture.completedStage(cut)
+                : attempt(number + 1));
   }
 
   private CompletionStage<Optional<List<Manifest.Group>>> round(
       List<Manifest.Group> before, int left, long deadlineNanos) {
     return mesh.checkpoint(before)
         .thenCompose(done -> mesh.readIndexes())
-        .thenCompose(
-            after -> {
-              if (after.equals(before)) {
-                return CompletableFuture.completedStage(Optional.of(after));
-              }
-              return left > 1 && System.nanoTime() - deadlineNanos < 0
-                  ? round(after, left - 1, deadlineNanos)
-                  : CompletableFuture.completedStage(Optional.empty());
-            });
+        .thenCompose(after -> {
+          if (after.equals(before)) {
+            return CompletableFuture.completedStage(Optional.of(after));
+          }
+          return left > 1 && System.nanoTime() - deadlineNanos < 0
+              ? round(after, left - 1, deadlineNanos)
+              : CompletableFuture.completedStage(Optional.empty());
+        });
   }
 }

@@ -62,24 +62,21 @@ public record Sealing(
   /** Stops all writes, and waits until those under way are committed or lost. */
   public CompletionStage<MeshSeal> seal() {
     return close(Stage.SEALED)
-        .thenCompose(
-            closed ->
-                directory()
-                    .thenCompose(now -> Stages.each(groupsOf(now), this::settle))
-                    .thenApply(settled -> closed.seal()));
+        .thenCompose(closed ->
+            directory()
+                .thenCompose(now -> Stages.each(groupsOf(now), this::settle))
+                .thenApply(settled -> closed.seal()));
   }
 
   /** Lets the mesh work again. Peers that are away learn of that when they return. */
   public CompletionStage<MeshSeal> unseal() {
     return directory()
-        .thenCompose(
-            before ->
-                before.seal().stage() == Stage.OPEN
-                    ? CompletableFuture.completedStage(before)
-                    : propose(Stage.OPEN)
-                        .thenCompose(
-                            now ->
-                                lacking(now, now.version(), PROBE_TIMEOUT).thenApply(any -> now)))
+        .thenCompose(before ->
+            before.seal().stage() == Stage.OPEN
+                ? CompletableFuture.completedStage(before)
+                : propose(Stage.OPEN)
+                    .thenCompose(
+                        now -> lacking(now, now.version(), PROBE_TIMEOUT).thenApply(any -> now)))
         .thenApply(Directory::seal);
   }
 
@@ -89,13 +86,12 @@ public record Sealing(
         .thenApply(Sealing::checkLevel)
         .thenCompose(before -> confirm(before, 0, PROBE_TIMEOUT))
         .thenCompose(before -> propose(stage))
-        .thenCompose(
-            now -> {
-              if (now.seal().stage() != stage && now.seal().stage() != Stage.SEALED) {
-                throw conflict("the mesh has just been unsealed; begin the final backup again");
-              }
-              return confirm(now, now.seal().since(), CONFIRM_TIMEOUT);
-            });
+        .thenCompose(now -> {
+          if (now.seal().stage() != stage && now.seal().stage() != Stage.SEALED) {
+            throw conflict("the mesh has just been unsealed; begin the final backup again");
+          }
+          return confirm(now, now.seal().since(), CONFIRM_TIMEOUT);
+        });
   }
 
   /** The replicas of an older build would stop at the command. */
@@ -111,27 +107,25 @@ public record Sealing(
   private CompletionStage<Directory> propose(Stage stage) {
     return new DirectoryClient(logs)
         .propose(new DirectoryCommand.SealMesh(stage))
-        .thenCompose(
-            answer -> {
-              if (!answer.isDone()) {
-                throw conflict(answer.refusal().orElseThrow());
-              }
-              return directory();
-            });
+        .thenCompose(answer -> {
+          if (!answer.isDone()) {
+            throw conflict(answer.refusal().orElseThrow());
+          }
+          return directory();
+        });
   }
 
   private CompletionStage<Directory> confirm(Directory directory, long version, Duration timeout) {
     return lacking(directory, version, timeout)
-        .thenApply(
-            silent -> {
-              if (!silent.isEmpty()) {
-                throw unavailable(
-                    "a final backup needs all peers, and %s did not answer; start them, or take them out with 'mesh leave'"
-                        .formatted(silent),
-                    directory.seal().stage());
-              }
-              return directory;
-            });
+        .thenApply(silent -> {
+          if (!silent.isEmpty()) {
+            throw unavailable(
+                "a final backup needs all peers, and %s did not answer; start them, or take them out with 'mesh leave'"
+                    .formatted(silent),
+                directory.seal().stage());
+          }
+          return directory;
+        });
   }
 
   /** Returns the peers that do not confirm that they have this version of the directory. */
@@ -146,14 +140,11 @@ public record Sealing(
 
   private CompletionStage<Boolean> confirms(PeerId peer, long version, Duration timeout) {
     return refs.<CheckpointActor.Command>at(peer, PeerActor.CHECKPOINTS)
-        .map(
-            actor ->
-                calls
-                    .<CheckpointActor.Command, Answer>ask(
-                        actor,
-                        replyTo -> new CheckpointActor.AwaitDirectory(version, replyTo),
-                        timeout)
-                    .handle((answer, silence) -> silence == null))
+        .map(actor ->
+            calls
+                .<CheckpointActor.Command, Answer>ask(
+                    actor, replyTo -> new CheckpointActor.AwaitDirectory(version, replyTo), timeout)
+                .handle((answer, silence) -> silence == null))
         .orElseGet(() -> CompletableFuture.completedStage(false));
   }
 
@@ -166,15 +157,14 @@ public record Sealing(
         .repeat(SETTLE_INTERVAL)
         .within(SETTLE_TIMEOUT)
         .until(it -> it, () -> isSettled(group).exceptionally(noLeader -> false))
-        .thenAccept(
-            isSettled -> {
-              if (!isSettled) {
-                throw unavailable(
-                    "%s does not finish its last writes; check 'mesh status'"
-                        .formatted(group.describe()),
-                    Stage.SEALED);
-              }
-            });
+        .thenAccept(isSettled -> {
+          if (!isSettled) {
+            throw unavailable(
+                "%s does not finish its last writes; check 'mesh status'"
+                    .formatted(group.describe()),
+                Stage.SEALED);
+          }
+        });
   }
 
   /** The read shows that the status is not that of a deposed leader, whose log is shorter. */
@@ -182,11 +172,10 @@ public record Sealing(
     return admin
         .status(group)
         .thenApply(GroupStatus::log)
-        .thenCompose(
-            log ->
-                log.commitIndex() < log.lastIndex()
-                    ? CompletableFuture.completedStage(false)
-                    : logs.log().readIndex(group).thenApply(index -> index == log.lastIndex()));
+        .thenCompose(log ->
+            log.commitIndex() < log.lastIndex()
+                ? CompletableFuture.completedStage(false)
+                : logs.log().readIndex(group).thenApply(index -> index == log.lastIndex()));
   }
 
   private CompletionStage<Directory> directory() {

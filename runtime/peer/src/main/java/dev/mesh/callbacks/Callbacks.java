@@ -74,15 +74,14 @@ public final class Callbacks {
     CompletableFuture<T> future = call.toCompletableFuture();
     CallbackFuture<T> answer = new CallbackFuture<>(lane, spareThreads, future, discard);
     boolean isDone = future.isDone();
-    call.handle(
-        (value, failure) -> {
-          if (isDone) {
-            answer.completeNow(convert.apply(value), failure); // no callback is attached yet
-          } else {
-            answer.completeLater(convert.apply(value), failure);
-          }
-          return null;
-        });
+    call.handle((value, failure) -> {
+      if (isDone) {
+        answer.completeNow(convert.apply(value), failure); // no callback is attached yet
+      } else {
+        answer.completeLater(convert.apply(value), failure);
+      }
+      return null;
+    });
     return answer;
   }
 

@@ -74,14 +74,13 @@ public final class Lane implements Executor {
    */
   boolean tryRunFirst(Runnable producer) {
     return reserveThread()
-        && start(
-            () -> {
-              try {
-                producer.run();
-              } finally {
-                drain();
-              }
-            });
+        && start(() -> {
+          try {
+            producer.run();
+          } finally {
+            drain();
+          }
+        });
   }
 
   private void wakeThread() {

@@ -56,12 +56,11 @@ public interface Decisions {
   default CompletionStage<List<Decision>> awaitingVoteOf(String voter) {
     Proposal.checkName("voter", voter);
     return list()
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(it -> it.awaitsVoteOf(voter))
-                    .sorted(Comparator.comparingLong(it -> it.motion().deadlineMillis()))
-                    .toList());
+        .thenApply(all ->
+            all.stream()
+                .filter(it -> it.awaitsVoteOf(voter))
+                .sorted(Comparator.comparingLong(it -> it.motion().deadlineMillis()))
+                .toList());
   }
 
   /**

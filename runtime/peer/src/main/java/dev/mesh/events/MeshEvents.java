@@ -154,12 +154,11 @@ public final class MeshEvents {
    * @throws IllegalStateException if there are already {@value #MAX_LISTENERS} listeners
    */
   public synchronized Subscription subscribe(Consumer<MeshEvent> listener) {
-    return subscribeToAll(
-        event -> {
-          if (event instanceof MeshEvent it) {
-            listener.accept(it);
-          }
-        });
+    return subscribeToAll(event -> {
+      if (event instanceof MeshEvent it) {
+        listener.accept(it);
+      }
+    });
   }
 
   /** Works like {@link #subscribe} for the events of all types. */

@@ -67,11 +67,10 @@ final class GroupRouters {
     return environment
         .refs()
         .<GroupCall>at(peer, PeerActor.REPLICAS)
-        .map(
-            replicas ->
-                peer.equals(environment.self())
-                    ? replicas::tell
-                    : call -> links.tell(new LinkedCalls.Send(peer, replicas, call)));
+        .map(replicas ->
+            peer.equals(environment.self())
+                ? replicas::tell
+                : call -> links.tell(new LinkedCalls.Send(peer, replicas, call)));
   }
 
   /**
@@ -83,10 +82,9 @@ final class GroupRouters {
     status
         .leader()
         .filter(leader -> !leader.equals(leaders.get(group)))
-        .ifPresent(
-            leader -> {
-              leaders.put(group, leader);
-              routers.get(group).tell(new GroupRouter.LeaderChanged(leader));
-            });
+        .ifPresent(leader -> {
+          leaders.put(group, leader);
+          routers.get(group).tell(new GroupRouter.LeaderChanged(leader));
+        });
   }
 }

@@ -68,11 +68,10 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
   private final Set<PeerId> heardSinceSweep = new HashSet<>();
 
   static Behavior<Command> create(Streams streams, ReplicaProxy replicas) {
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startTimerWithFixedDelay(new Sweep(), SWEEP_INTERVAL);
-          return Behaviors.setup(context -> new LinkedCalls(context, streams, replicas));
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay(new Sweep(), SWEEP_INTERVAL);
+      return Behaviors.setup(context -> new LinkedCalls(context, streams, replicas));
+    });
   }
 
   private LinkedCalls(ActorContext<Command> context, Streams streams, ReplicaProxy replicas) {
@@ -151,12 +150,11 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
   }
 
   private Behavior<GroupCall.Reply> replies(PeerId peer, GroupId group, long caller) {
-    return Behaviors.receiveMessage(
-        reply -> {
-          streams
-              .send()
-              .accept(peer, new CallFrame(group, caller, new CallFrame.Replied(reply)).toBytes());
-          return Behaviors.same();
-        });
+    return Behaviors.receiveMessage(reply -> {
+      streams
+          .send()
+          .accept(peer, new CallFrame(group, caller, new CallFrame.Replied(reply)).toBytes());
+      return Behaviors.same();
+    });
   }
 }

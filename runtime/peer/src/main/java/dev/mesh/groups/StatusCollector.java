@@ -47,10 +47,9 @@ public final class StatusCollector {
   }
 
   static Behavior<Collect> create(ReplicaProxy replicas) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.receiveMessage(
-                new StatusCollector(replicas, OpenCalls.get(context.getSystem()))::onCollect));
+    return Behaviors.setup(context ->
+        Behaviors.receiveMessage(
+            new StatusCollector(replicas, OpenCalls.get(context.getSystem()))::onCollect));
   }
 
   private Behavior<Collect> onCollect(Collect request) {

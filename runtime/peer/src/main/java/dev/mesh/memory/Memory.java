@@ -132,11 +132,10 @@ public interface Memory {
       String prefix, Consistency consistency, List<Listing.Keyed> found) {
     String after = found.isEmpty() ? "" : found.get(found.size() - 1).key();
     return list(new Listing.Query(prefix, after, MAX_LIST, consistency))
-        .thenCompose(
-            page ->
-                found.addAll(page.entries()) && page.more()
-                    ? listRest(prefix, consistency, found)
-                    : CompletableFuture.completedStage(found));
+        .thenCompose(page ->
+            found.addAll(page.entries()) && page.more()
+                ? listRest(prefix, consistency, found)
+                : CompletableFuture.completedStage(found));
   }
 
   /** Returns how full the namespace's group is, according to the nearest replica. */

@@ -52,10 +52,9 @@ final class Replacement {
             value,
             new WriteOptions(OptionalLong.of(version), options.ttl(), options.session()))
         .thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof MismatchException mismatch
-                    ? attempt(mismatch.current(), number + 1)
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            Failures.unwrap(failure) instanceof MismatchException mismatch
+                ? attempt(mismatch.current(), number + 1)
+                : CompletableFuture.failedStage(failure));
   }
 }

@@ -111,18 +111,17 @@ public final class TypedMemory<T> {
         .get(key)
         .thenCompose(found -> Callbacks.SHARED.supply(() -> change(key, found, absent, change)))
         .thenCompose(written -> written)
-        .exceptionallyCompose(
-            failure -> {
-              if (!(Failures.unwrap(failure) instanceof MismatchException)) {
-                return CompletableFuture.failedStage(failure);
-              }
-              if (tries == MAX_TRIES) {
-                throw new MemoryException(
-                    MemoryException.Code.TOO_MUCH,
-                    "too many others change '%s' at the same time; try again".formatted(key));
-              }
-              return update(key, absent, change, tries + 1);
-            });
+        .exceptionallyCompose(failure -> {
+          if (!(Failures.unwrap(failure) instanceof MismatchException)) {
+            return CompletableFuture.failedStage(failure);
+          }
+          if (tries == MAX_TRIES) {
+            throw new MemoryException(
+                MemoryException.Code.TOO_MUCH,
+                "too many others change '%s' at the same time; try again".formatted(key));
+          }
+          return update(key, absent, change, tries + 1);
+        });
   }
 
   private CompletionStage<T> change(

@@ -162,27 +162,25 @@ public class Operator {
         .overview()
         .thenApply(groups -> DiscardCheck.discardOf(task, directory(), groups))
         .thenCompose(it -> it.map(CompletableFuture::completedStage).orElseGet(() -> refuse(task)))
-        .thenCompose(
-            it ->
-                propose(new DirectoryCommand.DiscardTask(it))
-                    .thenApply(done -> Outcomes.discarded(it)));
+        .thenCompose(it ->
+            propose(new DirectoryCommand.DiscardTask(it))
+                .thenApply(done -> Outcomes.discarded(it)));
   }
 
   /** Says why a task needs no discard. A stopped ledger may keep the look-up from an answer. */
   private CompletionStage<Discard> refuse(String task) {
     return ifQuick(
             peer().lifecycle().tasks().map(it -> it.get(task).handle((view, failure) -> failure)))
-        .thenApply(
-            failure -> {
-              if (failure.map(Failures::unwrap).orElse(null) instanceof TasksException it
-                  && it.code() == TasksException.Code.NOT_FOUND) {
-                throw it;
-              }
-              throw new GroupChangeException(
-                  CONFLICT,
-                  "task '%s' has stopped no ledger, so nothing was done; 'mesh status' names such tasks; to end any other task: mesh cancel %s"
-                      .formatted(task, ShellWords.operand(task)));
-            });
+        .thenApply(failure -> {
+          if (failure.map(Failures::unwrap).orElse(null) instanceof TasksException it
+              && it.code() == TasksException.Code.NOT_FOUND) {
+            throw it;
+          }
+          throw new GroupChangeException(
+              CONFLICT,
+              "task '%s' has stopped no ledger, so nothing was done; 'mesh status' names such tasks; to end any other task: mesh cancel %s"
+                  .formatted(task, ShellWords.operand(task)));
+        });
   }
 
   /**
@@ -235,11 +233,10 @@ public class Operator {
 
   private CompletionStage<Done.GroupChange> pin(GroupId group, PeerId to, Outcome moved) {
     return choose(new DirectoryCommand.PinLeader(group, Optional.of(to)))
-        .handle(
-            (done, failure) ->
-                failure == null
-                    ? "; to let the mesh choose again: mesh consensus unpin " + group.value()
-                    : "; the mesh may undo this: " + Failures.unwrap(failure).getMessage())
+        .handle((done, failure) ->
+            failure == null
+                ? "; to let the mesh choose again: mesh consensus unpin " + group.value()
+                : "; the mesh may undo this: " + Failures.unwrap(failure).getMessage())
         .thenApply(duration -> Outcomes.changed(group, to, moved, duration));
   }
 
@@ -298,13 +295,12 @@ public class Operator {
       return pbft.orElseThrow(() -> new IllegalStateException("this peer takes no part in pBFT"))
           .backUp(groups)
           .thenApply(PbftBackup::toBytes)
-          .exceptionally(
-              failure -> {
-                throw new ReplicatedLogException(
-                    ReplicatedLogException.Reason.UNAVAILABLE,
-                    "a pBFT group cannot be backed up (%s)%s"
-                        .formatted(Failures.describe(failure), PBFT_REMEDY));
-              });
+          .exceptionally(failure -> {
+            throw new ReplicatedLogException(
+                ReplicatedLogException.Reason.UNAVAILABLE,
+                "a pBFT group cannot be backed up (%s)%s"
+                    .formatted(Failures.describe(failure), PBFT_REMEDY));
+          });
     } catch (IllegalStateException e) {
       throw new GroupChangeException(CONFLICT, e.getMessage() + PBFT_REMEDY);
     }
@@ -353,12 +349,11 @@ public class Operator {
   private CompletionStage<Void> propose(DirectoryCommand command) {
     return client()
         .propose(command)
-        .thenAccept(
-            answer -> {
-              if (!answer.isDone()) {
-                throw new GroupChangeException(CONFLICT, answer.refusal().orElseThrow());
-              }
-            });
+        .thenAccept(answer -> {
+          if (!answer.isDone()) {
+            throw new GroupChangeException(CONFLICT, answer.refusal().orElseThrow());
+          }
+        });
   }
 
   private DirectoryClient client() {

@@ -75,13 +75,12 @@ record Rewiring(ActorSystem<?> system, GroupOperations groups) {
     return groups
         .changes()
         .transfer(group.group(), to)
-        .handle(
-            (done, failure) ->
-                failure == null
-                    ? "the leadership of %s moves from %s to %s"
-                        .formatted(group.group().describe(), group.leader().orElseThrow(), to)
-                    : "the leadership of %s could not move to %s: %s"
-                        .formatted(group.group().describe(), to, Failures.describe(failure)));
+        .handle((done, failure) ->
+            failure == null
+                ? "the leadership of %s moves from %s to %s"
+                    .formatted(group.group().describe(), group.leader().orElseThrow(), to)
+                : "the leadership of %s could not move to %s: %s"
+                    .formatted(group.group().describe(), to, Failures.describe(failure)));
   }
 
   private PeerState state() {

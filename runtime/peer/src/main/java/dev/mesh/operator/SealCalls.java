@@ -53,16 +53,14 @@ public final class SealCalls {
   /** Lists the awarded tasks first, so that it misses none that starts meanwhile. */
   private CompletionStage<List<String>> held() {
     return list(TaskStatus.AWARDED)
-        .thenCompose(
-            awarded ->
-                list(TaskStatus.RUNNING)
-                    .thenApply(
-                        running ->
-                            Stream.concat(running.stream(), awarded.stream())
-                                .map(TaskView::id)
-                                .distinct()
-                                .limit(SealState.MAX_UNFINISHED)
-                                .toList()));
+        .thenCompose(awarded ->
+            list(TaskStatus.RUNNING)
+                .thenApply(running ->
+                    Stream.concat(running.stream(), awarded.stream())
+                        .map(TaskView::id)
+                        .distinct()
+                        .limit(SealState.MAX_UNFINISHED)
+                        .toList()));
   }
 
   private CompletionStage<List<TaskView>> list(TaskStatus status) {

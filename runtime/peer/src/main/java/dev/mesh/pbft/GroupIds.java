@@ -20,9 +20,8 @@ record GroupIds(TrustList list, String meshName, Optional<Bytes> backupDigest) {
   ReplicaSet replicaSet(String groupName) {
     ReplicaSet group = list.group(meshName, groupName);
     return backupDigest
-        .map(
-            digest ->
-                Digests.of(new BinaryWriter(64).append(group.groupId()).append(digest).done()))
+        .map(digest ->
+            Digests.of(new BinaryWriter(64).append(group.groupId()).append(digest).done()))
         .map(id -> new ReplicaSet(id, group.replicas()))
         .orElse(group);
   }

@@ -141,13 +141,10 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
     Optional<PbftStatus> status = core.status();
     group.updateStatus(status);
     Optional<View> view =
-        status.flatMap(
-            it ->
-                it.primary()
-                    .map(
-                        primary ->
-                            new View(
-                                core.epoch().orElseThrow().number(), it.own().view(), primary)));
+        status.flatMap(it ->
+            it.primary()
+                .map(primary ->
+                    new View(core.epoch().orElseThrow().number(), it.own().view(), primary)));
     if (view.isPresent() && !view.equals(lastView)) {
       if (lastView.isPresent() && view.get().number() > 0) {
         announce(view.get());

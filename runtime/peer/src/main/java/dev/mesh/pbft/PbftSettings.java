@@ -79,16 +79,14 @@ public record PbftSettings(
   static Optional<PbftBackup> readBackup(TrustList list, Path listFile) {
     Optional<PbftBackup> named =
         list.backup().map(listFile::resolveSibling).map(PbftSettings::readBackup);
-    named.ifPresent(
-        backup -> {
-          list.signedBy()
-              .map(listFile::resolveSibling)
-              .map(PbftSettings::readOldList)
-              .ifPresent(backup::checkSignedBy);
-          Anchor.namedIn(list)
-              .ifPresentOrElse(
-                  it -> checkStartedFrom(it, backup), () -> backup.checkRestoreWith(list));
-        });
+    named.ifPresent(backup -> {
+      list.signedBy()
+          .map(listFile::resolveSibling)
+          .map(PbftSettings::readOldList)
+          .ifPresent(backup::checkSignedBy);
+      Anchor.namedIn(list)
+          .ifPresentOrElse(it -> checkStartedFrom(it, backup), () -> backup.checkRestoreWith(list));
+    });
     return named;
   }
 

@@ -56,11 +56,10 @@ final class TrustActor extends AbstractBehavior<TrustActor.Command> {
   private Optional<Bytes> erasing = Optional.empty();
 
   static Behavior<Command> create(PbftService service, Succession core) {
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startTimerWithFixedDelay(new Tick(), service.settings.tick());
-          return Behaviors.setup(context -> new TrustActor(context, service, core));
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay(new Tick(), service.settings.tick());
+      return Behaviors.setup(context -> new TrustActor(context, service, core));
+    });
   }
 
   private TrustActor(ActorContext<Command> context, PbftService service, Succession core) {

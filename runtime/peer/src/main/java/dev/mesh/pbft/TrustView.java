@@ -87,11 +87,10 @@ record TrustView(
       return decided;
     }
     return configured.entries().stream()
-        .filter(
-            it ->
-                it.name().equals(decided.name())
-                    && it.key().equals(decided.key())
-                    && it.address().isPresent())
+        .filter(it ->
+            it.name().equals(decided.name())
+                && it.key().equals(decided.key())
+                && it.address().isPresent())
         .findAny()
         .orElse(decided);
   }

@@ -56,9 +56,8 @@ final class BuildReportActor extends AbstractBehavior<BuildReportActor.Command> 
   private Optional<Report> underWay = Optional.empty();
 
   static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new BuildReportActor(context, timers, environment)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new BuildReportActor(context, timers, environment)));
   }
 
   private BuildReportActor(
@@ -93,12 +92,11 @@ final class BuildReportActor extends AbstractBehavior<BuildReportActor.Command> 
   private Behavior<Command> reportIfDue() {
     if (underWay.isEmpty()) {
       underWay = environment.reporter().report(directory);
-      underWay.ifPresent(
-          report ->
-              getContext()
-                  .pipeToSelf(
-                      environment.propose().apply(new DirectoryCommand.ReportBuild(report)),
-                      (answer, failure) -> Event.ANSWERED));
+      underWay.ifPresent(report ->
+          getContext()
+              .pipeToSelf(
+                  environment.propose().apply(new DirectoryCommand.ReportBuild(report)),
+                  (answer, failure) -> Event.ANSWERED));
     }
     return this;
   }

@@ -151,9 +151,8 @@ public final class EarlyCalls {
       }
     }
     CompletionStage<Object> call =
-        whenReady(
-            ready ->
-                (CompletionStage<Object>) Facade.invoke(service.apply(ready), method, arguments));
+        whenReady(ready ->
+            (CompletionStage<Object>) Facade.invoke(service.apply(ready), method, arguments));
     return method.getName().equals("enqueueAll")
         ? refusingEach(call, ((List<?>) arguments[0]).size())
         : call;
@@ -170,11 +169,10 @@ public final class EarlyCalls {
 
   /** Turns the refusal of a batch into one outcome for each task. */
   private static CompletionStage<Object> refusingEach(CompletionStage<Object> batch, int size) {
-    return batch.exceptionallyCompose(
-        failure ->
-            Failures.unwrap(failure) instanceof TasksException refusal
-                ? CompletableFuture.completedStage(
-                    Collections.nCopies(size, Tasks.Outcome.refused(refusal)))
-                : CompletableFuture.failedStage(failure));
+    return batch.exceptionallyCompose(failure ->
+        Failures.unwrap(failure) instanceof TasksException refusal
+            ? CompletableFuture.completedStage(
+                Collections.nCopies(size, Tasks.Outcome.refused(refusal)))
+            : CompletableFuture.failedStage(failure));
   }
 }

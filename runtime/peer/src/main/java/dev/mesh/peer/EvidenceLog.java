@@ -170,11 +170,10 @@ public final class EvidenceLog {
     if (kept.containsKey(key)) {
       gossip
           .publish(key, encode(kept.get(key)))
-          .exceptionally(
-              refused -> {
-                publishSoon(key);
-                return null;
-              });
+          .exceptionally(refused -> {
+            publishSoon(key);
+            return null;
+          });
     }
   }
 
@@ -184,9 +183,8 @@ public final class EvidenceLog {
     gossip
         .list(PREFIX)
         .values()
-        .forEach(
-            value ->
-                decode(Bytes.wrap(value), false).ifPresent(it -> all.putIfAbsent(key(it), it)));
+        .forEach(value ->
+            decode(Bytes.wrap(value), false).ifPresent(it -> all.putIfAbsent(key(it), it)));
     return all.values().stream().sorted(Comparator.comparing(Sighting::time).reversed()).toList();
   }
 

@@ -60,13 +60,11 @@ final class FolderStampActor extends AbstractBehavior<FolderStampActor.Command> 
   private final FolderStamp stamp;
 
   static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> {
-                  timers.startTimerWithFixedDelay(Check.INSTANCE, Duration.ZERO, CHECK_EVERY);
-                  return new FolderStampActor(context, environment);
-                }));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> {
+          timers.startTimerWithFixedDelay(Check.INSTANCE, Duration.ZERO, CHECK_EVERY);
+          return new FolderStampActor(context, environment);
+        }));
   }
 
   private FolderStampActor(ActorContext<Command> context, Environment environment) {

@@ -200,20 +200,19 @@ public final class GracefulStop {
     return peer.leave()
         .toCompletableFuture()
         .orTimeout(settings.leaveTimeout().toMillis(), TimeUnit.MILLISECONDS)
-        .handle(
-            (refusal, failure) -> {
-              if (failure != null) {
-                LOG.warn(
-                    "Stopping before this peer has left the mesh, after {} s"
-                        + " (mesh.node.leave-timeout)",
-                    settings.leaveTimeout().toSeconds());
-              } else if (refusal.isPresent()) {
-                LOG.info("Stopping without leaving the mesh: {}", refusal.get());
-              } else {
-                LOG.info("This peer has left the mesh");
-              }
-              return null;
-            });
+        .handle((refusal, failure) -> {
+          if (failure != null) {
+            LOG.warn(
+                "Stopping before this peer has left the mesh, after {} s"
+                    + " (mesh.node.leave-timeout)",
+                settings.leaveTimeout().toSeconds());
+          } else if (refusal.isPresent()) {
+            LOG.info("Stopping without leaving the mesh: {}", refusal.get());
+          } else {
+            LOG.info("This peer has left the mesh");
+          }
+          return null;
+        });
   }
 
   /** Hands tasks and leaderships over while the system leaves the cluster. */

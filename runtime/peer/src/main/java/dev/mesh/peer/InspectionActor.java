@@ -29,19 +29,18 @@ public final class InspectionActor {
       implements WireMessage.ToAnyMesh {}
 
   static Behavior<Probe> create(PeerContext peer) {
-    return Behaviors.receiveMessage(
-        probe -> {
-          var own = peer.settings().discovery();
-          probe
-              .replyTo()
-              .tell(
-                  new Probed(
-                      own.meshName(),
-                      own.expect(),
-                      peer.state().directory().isFounded(),
-                      System.currentTimeMillis(),
-                      Hello.PROTOCOL_VERSION));
-          return Behaviors.same();
-        });
+    return Behaviors.receiveMessage(probe -> {
+      var own = peer.settings().discovery();
+      probe
+          .replyTo()
+          .tell(
+              new Probed(
+                  own.meshName(),
+                  own.expect(),
+                  peer.state().directory().isFounded(),
+                  System.currentTimeMillis(),
+                  Hello.PROTOCOL_VERSION));
+      return Behaviors.same();
+    });
   }
 }

@@ -22,21 +22,19 @@ final class LedgerProbe {
   }
 
   static Behavior<Step> create(Tasks tasks, Runnable onAnswer) {
-    return Behaviors.setup(
-        context -> {
-          context.getSelf().tell(Step.ASK);
-          return Behaviors.receiveMessage(
-              step -> {
-                switch (step) {
-                  case ASK ->
-                      context.pipeToSelf(
-                          tasks.list(new Tasks.Query(Optional.empty(), 1, Optional.empty())),
-                          (listed, failure) -> failure == null ? Step.ANSWERED : Step.FAILED);
-                  case FAILED -> context.scheduleOnce(RETRY, context.getSelf(), Step.ASK);
-                  case ANSWERED -> onAnswer.run();
-                }
-                return step == Step.ANSWERED ? Behaviors.stopped() : Behaviors.same();
-              });
-        });
+    return Behaviors.setup(context -> {
+      context.getSelf().tell(Step.ASK);
+      return Behaviors.receiveMessage(step -> {
+        switch (step) {
+          case ASK ->
+              context.pipeToSelf(
+                  tasks.list(new Tasks.Query(Optional.empty(), 1, Optional.empty())),
+                  (listed, failure) -> failure == null ? Step.ANSWERED : Step.FAILED);
+          case FAILED -> context.scheduleOnce(RETRY, context.getSelf(), Step.ASK);
+          case ANSWERED -> onAnswer.run();
+        }
+        return step == Step.ANSWERED ? Behaviors.stopped() : Behaviors.same();
+      });
+    });
   }
 }

@@ -216,10 +216,9 @@ public final class Peer implements Extension {
     OperatorServices services =
         lifecycle
             .operatorServices()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "this peer belongs to no mesh yet; wait for Mesh.ready()"));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "this peer belongs to no mesh yet; wait for Mesh.ready()"));
     Optional<PbftService> replica = pbft.filter(PbftService::isReplica);
     Bytes snapshots =
         replica.isPresent() ? Stages.await(replica.get().backUp(Set.of())).toBytes() : Bytes.EMPTY;
@@ -232,10 +231,9 @@ public final class Peer implements Extension {
    */
   public CompletionStage<Optional<String>> leave() {
     CompletableFuture<Optional<String>> outcome =
-        calls.open(
-            (why, uncertain) ->
-                new IllegalStateException(
-                    why + "; it is unknown whether it has left the mesh: ask another peer"));
+        calls.open((why, uncertain) ->
+            new IllegalStateException(
+                why + "; it is unknown whether it has left the mesh: ask another peer"));
     guardian.tell(new PeerGuardian.Leave(outcome));
     return outcome;
   }

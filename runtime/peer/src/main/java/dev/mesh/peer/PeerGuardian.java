@@ -132,15 +132,14 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private boolean serving;
 
   static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context -> {
-          try {
-            return new PeerGuardian(context, environment);
-          } catch (RuntimeException e) {
-            environment.lifecycle().fail(e);
-            throw e;
-          }
-        });
+    return Behaviors.setup(context -> {
+      try {
+        return new PeerGuardian(context, environment);
+      } catch (RuntimeException e) {
+        environment.lifecycle().fail(e);
+        throw e;
+      }
+    });
   }
 
   private PeerGuardian(ActorContext<Command> context, Environment environment) {

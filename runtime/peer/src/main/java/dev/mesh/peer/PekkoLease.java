@@ -95,16 +95,15 @@ public final class PekkoLease extends org.apache.pekko.coordination.lease.javads
   private CompletableFuture<Optional<Lease>> newRequest(AtomicReference<Runnable> callback) {
     OpenCalls.Call<Optional<Lease>> answer = openCall();
     lock.thenCompose(it -> it.tryAcquire(Duration.ZERO))
-        .whenComplete(
-            (granted, failure) -> {
-              if (failure != null) {
-                answer.completeExceptionally(failure);
-              } else if (answer.complete(granted)) {
-                granted.ifPresent(lease -> lease.onLost(() -> callback.get().run()));
-              } else {
-                granted.ifPresent(Lease::close); // the grant came too late
-              }
-            });
+        .whenComplete((granted, failure) -> {
+          if (failure != null) {
+            answer.completeExceptionally(failure);
+          } else if (answer.complete(granted)) {
+            granted.ifPresent(lease -> lease.onLost(() -> callback.get().run()));
+          } else {
+            granted.ifPresent(Lease::close); // the grant came too late
+          }
+        });
     return answer;
   }
 

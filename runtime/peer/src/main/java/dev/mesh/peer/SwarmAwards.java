@@ -66,13 +66,12 @@ final class SwarmAwards implements AgentAwards {
   private CompletionStage<AssignedTasks> note(Agent agent, UnaryOperator<AssignedTasks> change) {
     return values(agent.swarm(), AssignedTasks.class)
         .update(SwarmKeys.assignedTasks(agent.name()), AssignedTasks.NONE, change)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(
-                    Failures.unwrap(failure) instanceof MemoryException it
-                            && it.code() == MemoryException.Code.FULL
-                        ? new TasksException(TasksException.Code.CONFLICT, it.getMessage())
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(
+                Failures.unwrap(failure) instanceof MemoryException it
+                        && it.code() == MemoryException.Code.FULL
+                    ? new TasksException(TasksException.Code.CONFLICT, it.getMessage())
+                    : failure));
   }
 
   private <T> TypedMemory<T> values(String swarm, Class<T> type) {

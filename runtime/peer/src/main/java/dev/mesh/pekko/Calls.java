@@ -17,11 +17,10 @@ final class Calls {
   }
 
   static <R> CompletionStage<TaskOutcome<R>> outcome(String id, CompletionStage<R> result) {
-    return result.handle(
-        (value, failure) ->
-            failure == null
-                ? new TaskOutcome.Completed<>(id, value)
-                : new TaskOutcome.Failed<>(id, Failures.unwrap(failure)));
+    return result.handle((value, failure) ->
+        failure == null
+            ? new TaskOutcome.Completed<>(id, value)
+            : new TaskOutcome.Failed<>(id, Failures.unwrap(failure)));
   }
 
   /** Returns an error as text, which Pekko can send to another actor system. */

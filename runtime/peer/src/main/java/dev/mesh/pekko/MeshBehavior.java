@@ -39,12 +39,11 @@ final class MeshBehavior {
   }
 
   static Behavior<Command> create(Mesh mesh, int maxOpen, int maxSubscribers) {
-    return Behaviors.setup(
-        context -> {
-          ActorRef<Command> subscriptions =
-              context.spawn(Subscriptions.create(mesh.events(), maxSubscribers), "subscriptions");
-          return new MeshBehavior(mesh, maxOpen, subscriptions).behavior();
-        });
+    return Behaviors.setup(context -> {
+      ActorRef<Command> subscriptions =
+          context.spawn(Subscriptions.create(mesh.events(), maxSubscribers), "subscriptions");
+      return new MeshBehavior(mesh, maxOpen, subscriptions).behavior();
+    });
   }
 
   private Behavior<Command> behavior() {
@@ -66,11 +65,10 @@ final class MeshBehavior {
             AwaitDecision.class,
             it -> answer(it.replyTo(), () -> mesh.decisions().await(it.id(), it.timeout())))
         .onMessage(Publish.class, it -> answer(it.replyTo(), () -> publish(it)))
-        .onAnyMessage(
-            it -> {
-              subscriptions.tell(it);
-              return Behaviors.same();
-            })
+        .onAnyMessage(it -> {
+          subscriptions.tell(it);
+          return Behaviors.same();
+        })
         .build();
   }
 
@@ -117,14 +115,13 @@ final class MeshBehavior {
                       .formatted(maxOpen))));
     } else {
       Calls.attempt(call)
-          .whenComplete(
-              (value, failure) -> {
-                room.release();
-                replyTo.tell(
-                    failure == null
-                        ? StatusReply.success(value)
-                        : StatusReply.error(Failures.unwrap(failure)));
-              });
+          .whenComplete((value, failure) -> {
+            room.release();
+            replyTo.tell(
+                failure == null
+                    ? StatusReply.success(value)
+                    : StatusReply.error(Failures.unwrap(failure)));
+          });
     }
     return Behaviors.same();
   }

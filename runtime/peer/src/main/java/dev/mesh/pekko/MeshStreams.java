@@ -57,11 +57,10 @@ public final class MeshStreams {
               return Flow.<TypedTask<R>>create()
                   .mapAsync(parallelism, run::outcomeOf)
                   .via(untilPeerEnds)
-                  .watchTermination(
-                      (notUsed, ended) -> {
-                        ended.whenComplete((done, failure) -> run.end());
-                        return notUsed;
-                      });
+                  .watchTermination((notUsed, ended) -> {
+                    ended.whenComplete((done, failure) -> run.end());
+                    return notUsed;
+                  });
             })
         .mapMaterializedValue(any -> NotUsed.notUsed());
   }
@@ -119,17 +118,16 @@ public final class MeshStreams {
     MeshEvents log = mesh.events();
     // The queue holds only a wake-up, so a full queue loses nothing.
     return Source.<Done>queue(1)
-        .watchTermination(
-            (queue, ended) -> {
-              try {
-                MeshEvents.Subscription listener = log.subscribe(event -> queue.offer(Done.done()));
-                ended.whenComplete((done, failure) -> listener.close());
-                queue.offer(Done.done());
-              } catch (IllegalStateException tooMany) {
-                queue.fail(tooMany);
-              }
-              return NotUsed.notUsed();
-            })
+        .watchTermination((queue, ended) -> {
+          try {
+            MeshEvents.Subscription listener = log.subscribe(event -> queue.offer(Done.done()));
+            ended.whenComplete((done, failure) -> listener.close());
+            queue.offer(Done.done());
+          } catch (IllegalStateException tooMany) {
+            queue.fail(tooMany);
+          }
+          return NotUsed.notUsed();
+        })
         .statefulMap(() -> after, (last, wakeUp) -> read(log, last), last -> Optional.empty())
         .filter(batch -> !batch.events().isEmpty());
   }
@@ -146,17 +144,16 @@ public final class MeshStreams {
   public static Source<GossipChange, NotUsed> gossip(Mesh mesh, String prefix) {
     Objects.requireNonNull(prefix, "prefix");
     return Source.<GossipChange>queue(1, OverflowStrategy.backpressure())
-        .watchTermination(
-            (queue, ended) -> {
-              try {
-                MeshGossip.Subscription listener =
-                    mesh.gossip().subscribe(prefix, feeding(queue, ended));
-                ended.whenComplete((done, failure) -> listener.close());
-              } catch (IllegalStateException tooMany) {
-                queue.fail(tooMany);
-              }
-              return NotUsed.notUsed();
-            });
+        .watchTermination((queue, ended) -> {
+          try {
+            MeshGossip.Subscription listener =
+                mesh.gossip().subscribe(prefix, feeding(queue, ended));
+            ended.whenComplete((done, failure) -> listener.close());
+          } catch (IllegalStateException tooMany) {
+            queue.fail(tooMany);
+          }
+          return NotUsed.notUsed();
+        });
   }
 
   /**

@@ -103,22 +103,20 @@ final class PatientRun {
       return;
     }
     Calls.attempt(call)
-        .whenComplete(
-            (value, failure) -> {
-              // The code, unlike the exception, also counts a full disk share as temporary.
-              if (Failures.unwrap(failure) instanceof TasksException it
-                  && it.code().isTemporary()) {
-                warn(id, it);
-                calls.runAfter(PAUSES.after(number), () -> attempt(id, call, number + 1, answer));
-              } else if (failure != null) {
-                answer.completeExceptionally(failure);
-              } else {
-                if (number > 1) {
-                  noteRecovery();
-                }
-                answer.complete(value);
-              }
-            });
+        .whenComplete((value, failure) -> {
+          // The code, unlike the exception, also counts a full disk share as temporary.
+          if (Failures.unwrap(failure) instanceof TasksException it && it.code().isTemporary()) {
+            warn(id, it);
+            calls.runAfter(PAUSES.after(number), () -> attempt(id, call, number + 1, answer));
+          } else if (failure != null) {
+            answer.completeExceptionally(failure);
+          } else {
+            if (number > 1) {
+              noteRecovery();
+            }
+            answer.complete(value);
+          }
+        });
   }
 
   private synchronized void warn(String id, TasksException refusal) {

@@ -31,10 +31,9 @@ public final class MutualTls implements SSLEngineProvider {
   public MutualTls(ActorSystem system) {
     keys =
         PeerKeys.of(system.settings().config())
-            .orElseThrow(
-                () ->
-                    new ConfigException.Generic(
-                        PeerKeys.SETTING + " is empty; name a file from 'mesh keys issue'"));
+            .orElseThrow(() ->
+                new ConfigException.Generic(
+                    PeerKeys.SETTING + " is empty; name a file from 'mesh keys issue'"));
   }
 
   /** Adds the settings that make Pekko use this class, if {@code config} names a key file. */
@@ -47,14 +46,13 @@ public final class MutualTls implements SSLEngineProvider {
    * only seem to be secure.
    */
   public static void check(Config config) {
-    PEKKO_SETTINGS.forEach(
-        (key, value) -> {
-          if (hasKeys(config) && !config.getString(key).equals(value)) {
-            throw new ConfigException.Generic(
-                "%s is set, but Pekko does not use the keys; set %s = %s"
-                    .formatted(PeerKeys.SETTING, key, value));
-          }
-        });
+    PEKKO_SETTINGS.forEach((key, value) -> {
+      if (hasKeys(config) && !config.getString(key).equals(value)) {
+        throw new ConfigException.Generic(
+            "%s is set, but Pekko does not use the keys; set %s = %s"
+                .formatted(PeerKeys.SETTING, key, value));
+      }
+    });
   }
 
   private static boolean hasKeys(Config config) {

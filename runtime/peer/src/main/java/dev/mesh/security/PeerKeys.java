@@ -119,12 +119,10 @@ public final class PeerKeys {
     }
     loadIfChanged();
     List<Finding> warnings = new ArrayList<>();
-    refusal.ifPresent(
-        why ->
-            warnings.add(
-                new Finding(
-                    "%s cannot load its key file and still uses its old keys".formatted(peer),
-                    why)));
+    refusal.ifPresent(why ->
+        warnings.add(
+            new Finding(
+                "%s cannot load its key file and still uses its old keys".formatted(peer), why)));
     if (now.plus(WARN_BEFORE).isAfter(loaded.expires())) {
       warnings.add(
           new Finding(

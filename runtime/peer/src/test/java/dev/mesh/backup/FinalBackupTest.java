@@ -73,11 +73,10 @@ class FinalBackupTest {
     private void next(Mesh mesh) {
       kind.write()
           .apply(mesh, acknowledged.get())
-          .thenRunAsync(
-              () -> {
-                acknowledged.incrementAndGet();
-                next(mesh);
-              });
+          .thenRunAsync(() -> {
+            acknowledged.incrementAndGet();
+            next(mesh);
+          });
     }
 
     List<Integer> missingIn(Mesh mesh) {

@@ -70,11 +70,10 @@ class RestoredInstantTest {
             (proxy, method, args) ->
                 args[0].equals(ledger) && isFirst.getAndSet(false)
                     ? log.readIndex(ledger)
-                        .thenApplyAsync(
-                            index -> {
-                              awaitTwoRuns(app);
-                              return index;
-                            })
+                        .thenApplyAsync(index -> {
+                          awaitTwoRuns(app);
+                          return index;
+                        })
                     : method.invoke(log, args));
   }
 
@@ -128,13 +127,12 @@ class RestoredInstantTest {
       }
       Stages.await(Stages.each(peers, it -> it.mesh().ready()));
       CompletableFuture<Void> client =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!isOver.get()) {
-                  write(peers.get(1).mesh(), acknowledged.get()).toCompletableFuture().join();
-                  acknowledged.incrementAndGet();
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!isOver.get()) {
+              write(peers.get(1).mesh(), acknowledged.get()).toCompletableFuture().join();
+              acknowledged.incrementAndGet();
+            }
+          });
       before = await().until(acknowledged::get, it -> it > 50);
       backup = peers.get(0).mesh().backUp(folder.resolve("backups"));
       isOver.set(true);

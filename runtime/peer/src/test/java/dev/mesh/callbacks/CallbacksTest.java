@@ -58,11 +58,10 @@ class CallbacksTest {
 
   private void block(int callbacksToAdd, int threads) {
     for (int i = 0; i < callbacksToAdd; i++) {
-      afterAnswer(
-          () -> {
-            blocked.incrementAndGet();
-            return gate.join();
-          });
+      afterAnswer(() -> {
+        blocked.incrementAndGet();
+        return gate.join();
+      });
     }
     await().until(() -> blocked.get() == threads);
   }
@@ -104,11 +103,10 @@ class CallbacksTest {
       CompletableFuture<Void> call = new CompletableFuture<>();
       callbacks
           .relay(call)
-          .thenRun(
-              () -> {
-                blocked.incrementAndGet();
-                gate.join();
-              });
+          .thenRun(() -> {
+            blocked.incrementAndGet();
+            gate.join();
+          });
       answers.execute(() -> call.complete(null));
       join(call);
     }
@@ -121,10 +119,9 @@ class CallbacksTest {
   void refusesCallsWhileTooManyAnswersWait() {
     block(THREADS + BACKLOG, THREADS);
     CompletionStage<String> refused =
-        callbacks.call(
-            () -> {
-              throw new AssertionError("the call was made");
-            });
+        callbacks.call(() -> {
+          throw new AssertionError("the call was made");
+        });
     assertInstanceOf(IllegalStateException.class, join(refused.handle((none, why) -> why)));
     gate.complete(null);
     await().until(callbacks::hasRoom);

@@ -80,11 +80,10 @@ class MeshEventsTest {
   @Test
   void callsAListenerAgainAfterItHasFailed() throws InterruptedException {
     BlockingQueue<MeshEvent> heard = new LinkedBlockingQueue<>();
-    events.subscribe(
-        event -> {
-          heard.add(event);
-          throw new IllegalStateException("meant to fail");
-        });
+    events.subscribe(event -> {
+      heard.add(event);
+      throw new IllegalStateException("meant to fail");
+    });
     happens(2);
     assertEquals(next(heard).id() + 1, next(heard).id());
   }
@@ -94,11 +93,10 @@ class MeshEventsTest {
     BlockingQueue<MeshEvent> heard = new LinkedBlockingQueue<>();
     BlockingQueue<MeshEvent> other = new LinkedBlockingQueue<>();
     CompletableFuture<Void> gate = new CompletableFuture<>();
-    events.subscribe(
-        event -> {
-          heard.add(event);
-          gate.join();
-        });
+    events.subscribe(event -> {
+      heard.add(event);
+      gate.join();
+    });
     happens(1);
     next(heard);
     events.subscribe(other::add);

@@ -57,13 +57,12 @@ class ApplierTest extends ThreeReplicas {
             .toList();
 
     EventLoop loop = EventLoop.of(kit.system()).join();
-    loop.execute(
-        () -> {
-          applier =
-              new Applier(
-                  machine, clients, FeatureGate.THIS_BUILD, 0, () -> turns.add(applier.resume()));
-          handOver.accept(entries);
-        });
+    loop.execute(() -> {
+      applier =
+          new Applier(
+              machine, clients, FeatureGate.THIS_BUILD, 0, () -> turns.add(applier.resume()));
+      handOver.accept(entries);
+    });
 
     await().until(() -> turns.contains((long) ENTRIES));
   }

@@ -60,28 +60,26 @@ class BatchPaceTest extends ThreeReplicas {
 
   @Test
   void releasesTheCommandsOfAFormerLeader() {
-    onLoop(
-        () -> {
-          deferACommand();
-          clients.onLeadershipLost(Optional.empty());
-          pace.flushIfDue();
+    onLoop(() -> {
+      deferACommand();
+      clients.onLeadershipLost(Optional.empty());
+      pace.flushIfDue();
 
-          assertEquals(1, flushes.get());
-          assertFalse(pace.defers());
-        });
+      assertEquals(1, flushes.get());
+      assertFalse(pace.defers());
+    });
   }
 
   @Test
   void asksAStoppedReplicaForNoFlush() {
-    onLoop(
-        () -> {
-          deferACommand();
-          pace.cancel();
-          clients.close();
-          pace.flushIfDue();
+    onLoop(() -> {
+      deferACommand();
+      pace.cancel();
+      clients.close();
+      pace.flushIfDue();
 
-          assertEquals(0, flushes.get());
-        });
+      assertEquals(0, flushes.get());
+    });
   }
 
   /** Gathers a command behind an uncommitted entry, without a replica or a state machine. */

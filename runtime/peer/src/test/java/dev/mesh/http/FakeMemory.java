@@ -62,14 +62,13 @@ public final class FakeMemory implements Memory {
 
   @Override
   public CompletionStage<Long> write(String key, byte[] value, WriteOptions how) {
-    return done(
-        () -> {
-          check(key, how.expected().orElse(current(key)));
-          revision++;
-          Optional<Instant> expires = how.ttl().map(Instant.EPOCH::plus);
-          entries.put(key, new KeyValue(Bytes.wrap(value), revision, expires, how.session()));
-          return revision;
-        });
+    return done(() -> {
+      check(key, how.expected().orElse(current(key)));
+      revision++;
+      Optional<Instant> expires = how.ttl().map(Instant.EPOCH::plus);
+      entries.put(key, new KeyValue(Bytes.wrap(value), revision, expires, how.session()));
+      return revision;
+    });
   }
 
   /** Makes reads of keys never complete. Returns a latch that opens when so many have started. */
@@ -94,11 +93,10 @@ public final class FakeMemory implements Memory {
 
   @Override
   public CompletionStage<Boolean> delete(String key, long expected) {
-    return done(
-        () -> {
-          check(key, expected);
-          return entries.remove(key) != null;
-        });
+    return done(() -> {
+      check(key, expected);
+      return entries.remove(key) != null;
+    });
   }
 
   @Override
@@ -123,17 +121,16 @@ public final class FakeMemory implements Memory {
 
   @Override
   public CompletionStage<Listing> list(Listing.Query query) {
-    return done(
-        () -> {
-          lists++;
-          List<Listing.Keyed> found =
-              entries.tailMap(query.after(), false).entrySet().stream()
-                  .filter(entry -> entry.getKey().startsWith(query.prefix()))
-                  .map(entry -> new Listing.Keyed(entry.getKey(), entry.getValue()))
-                  .toList();
-          int size = Math.min(found.size(), query.limit());
-          return new Listing(found.subList(0, size), size < found.size());
-        });
+    return done(() -> {
+      lists++;
+      List<Listing.Keyed> found =
+          entries.tailMap(query.after(), false).entrySet().stream()
+              .filter(entry -> entry.getKey().startsWith(query.prefix()))
+              .map(entry -> new Listing.Keyed(entry.getKey(), entry.getValue()))
+              .toList();
+      int size = Math.min(found.size(), query.limit());
+      return new Listing(found.subList(0, size), size < found.size());
+    });
   }
 
   @Override
@@ -144,24 +141,21 @@ public final class FakeMemory implements Memory {
   @Override
   public synchronized Source<Change, NotUsed> watch(String prefix, Optional<Long> since) {
     List<Change> changes = new ArrayList<>();
-    entries.forEach(
-        (key, entry) -> {
-          if (key.startsWith(prefix) && entry.version() > since.orElse(0L)) {
-            changes.add(
-                new Change(
-                    Change.Kind.PUT, key, since.map(x -> entry.version()), Optional.of(entry)));
-          }
-        });
+    entries.forEach((key, entry) -> {
+      if (key.startsWith(prefix) && entry.version() > since.orElse(0L)) {
+        changes.add(
+            new Change(Change.Kind.PUT, key, since.map(x -> entry.version()), Optional.of(entry)));
+      }
+    });
     changes.add(new Change(Change.Kind.READY, "", Optional.of(revision), Optional.empty()));
     return Source.from(changes).concat(Source.maybe());
   }
 
   private synchronized <T> CompletionStage<T> done(Supplier<T> call) {
     try {
-      refusal.ifPresent(
-          why -> {
-            throw why;
-          });
+      refusal.ifPresent(why -> {
+        throw why;
+      });
       return CompletableFuture.completedStage(call.get());
     } catch (MemoryException e) {
       return CompletableFuture.failedStage(e);

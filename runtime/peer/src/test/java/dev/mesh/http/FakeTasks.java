@@ -109,10 +109,8 @@ public final class FakeTasks implements Tasks {
   public CompletionStage<TaskResult> submit(Task task) {
     return enqueue(task)
         .thenApply(Submitted::view)
-        .thenApply(
-            view ->
-                new TaskResult(
-                    view.id(), view.result().orElseThrow(), view.peer(), view.attempt()));
+        .thenApply(view ->
+            new TaskResult(view.id(), view.result().orElseThrow(), view.peer(), view.attempt()));
   }
 
   @Override
@@ -207,22 +205,20 @@ public final class FakeTasks implements Tasks {
 
   @Override
   public CompletionStage<TaskView> retry(String id) {
-    return call(
-        () -> {
-          if (find(id).status() == TaskStatus.FAILED) {
-            views.put(id, run(tasks.get(id)));
-          }
-          return find(id);
-        });
+    return call(() -> {
+      if (find(id).status() == TaskStatus.FAILED) {
+        views.put(id, run(tasks.get(id)));
+      }
+      return find(id);
+    });
   }
 
   @Override
   public CompletionStage<TaskView> signal(String id, String name, byte[] value) {
-    return call(
-        () -> {
-          signals.put(id + "/" + name, value);
-          return find(id);
-        });
+    return call(() -> {
+      signals.put(id + "/" + name, value);
+      return find(id);
+    });
   }
 
   @Override
@@ -248,15 +244,14 @@ public final class FakeTasks implements Tasks {
 
   @Override
   public CompletionStage<TaskView> cancel(String id) {
-    return call(
-        () -> {
-          TaskView view = find(id);
-          if (!view.status().terminal()) {
-            views.put(
-                id, view(tasks.get(id), TaskStatus.CANCELLED, Optional.empty(), Optional.empty()));
-          }
-          return find(id);
-        });
+    return call(() -> {
+      TaskView view = find(id);
+      if (!view.status().terminal()) {
+        views.put(
+            id, view(tasks.get(id), TaskStatus.CANCELLED, Optional.empty(), Optional.empty()));
+      }
+      return find(id);
+    });
   }
 
   @Override
@@ -282,19 +277,18 @@ public final class FakeTasks implements Tasks {
   /** Lists in the order of the ids, whatever the search asks for. */
   @Override
   public CompletionStage<TaskPage> search(TaskSearch search) {
-    return call(
-        () -> {
-          List<TaskDetails> all =
-              matching(new Query(search.status(), search.limit(), search.after(), search.group()))
-                  .filter(view -> search.kind().map(view.kind()::equals).orElse(true))
-                  .filter(view -> view.id().startsWith(search.idPrefix().orElse("")))
-                  .map(view -> details(view, Optional.empty()))
-                  .toList();
-          int limit = search.limit();
-          return all.size() <= limit
-              ? new TaskPage(all, Optional.empty())
-              : new TaskPage(all.subList(0, limit), Optional.of(all.get(limit - 1).view().id()));
-        });
+    return call(() -> {
+      List<TaskDetails> all =
+          matching(new Query(search.status(), search.limit(), search.after(), search.group()))
+              .filter(view -> search.kind().map(view.kind()::equals).orElse(true))
+              .filter(view -> view.id().startsWith(search.idPrefix().orElse("")))
+              .map(view -> details(view, Optional.empty()))
+              .toList();
+      int limit = search.limit();
+      return all.size() <= limit
+          ? new TaskPage(all, Optional.empty())
+          : new TaskPage(all.subList(0, limit), Optional.of(all.get(limit - 1).view().id()));
+    });
   }
 
   private TaskDetails details(TaskView view, Optional<Bytes> payload) {
@@ -319,15 +313,14 @@ public final class FakeTasks implements Tasks {
 
   @Override
   public CompletionStage<TaskGroup> group(String name) {
-    return call(
-        () ->
-            new TaskGroup(
-                name,
-                count(name, TaskStatus.QUEUED),
-                count(name, TaskStatus.COMPLETED),
-                count(name, TaskStatus.FAILED),
-                count(name, TaskStatus.CANCELLED),
-                0));
+    return call(() ->
+        new TaskGroup(
+            name,
+            count(name, TaskStatus.QUEUED),
+            count(name, TaskStatus.COMPLETED),
+            count(name, TaskStatus.FAILED),
+            count(name, TaskStatus.CANCELLED),
+            0));
   }
 
   private int count(String group, TaskStatus status) {

@@ -209,14 +209,13 @@ class MemoryTest {
     one.cancel();
     two.cancel();
     Awaitility.await()
-        .until(
-            () ->
-                memory
-                    .watch("")
-                    .runWith(Sink.head(), application.system())
-                    .handle((change, failure) -> failure == null)
-                    .toCompletableFuture()
-                    .join());
+        .until(() ->
+            memory
+                .watch("")
+                .runWith(Sink.head(), application.system())
+                .handle((change, failure) -> failure == null)
+                .toCompletableFuture()
+                .join());
   }
 
   @Test
@@ -244,9 +243,8 @@ class MemoryTest {
     Memory memory =
         IntStream.range(0, 100)
             .mapToObj(i -> mesh.memory("full-" + i))
-            .filter(
-                it ->
-                    join(it.usage()).keys() == 0) // the other tests have left nothing in its group
+            .filter(it ->
+                join(it.usage()).keys() == 0) // the other tests have left nothing in its group
             .findFirst()
             .orElseThrow();
     byte[] large = new byte[200 * 1024];

@@ -64,7 +64,8 @@ class GroupViewsTest {
         """
         {'group':'7','name':'words','protocol':'raft','leader':'a','term':8,'commit':9,'applied':10,
          'lag':11,'members':[{'id':'b','role':'learner','voter':false,'reachable':true,'match':1,
-           'applied':2,'lag':3,'lagMs':4,'snapshot':{'sentBytes':5,'percent':6}}]}""",
+           'applied':2,'lag':3,'lagMs':4,'snapshot':{'sentBytes':5,'percent':6}}]}\
+        """,
         GroupViews.raft(group));
   }
 
@@ -83,7 +84,8 @@ class GroupViewsTest {
           {'id':'a','role':'backup','voter':true,'reachable':true,'faulty':false,'applied':8},
           {'id':'b','role':'primary','voter':true,'reachable':true,'faulty':false,'applied':8},
           {'id':'c','role':'backup','voter':true,'reachable':true,'faulty':true,'applied':8},
-          {'id':'d','role':'backup','voter':true,'reachable':false,'faulty':false}]}""",
+          {'id':'d','role':'backup','voter':true,'reachable':false,'faulty':false}]}\
+        """,
         GroupViews.pbft("books", status, Set.of(PEERS.get(2))));
   }
 
@@ -94,7 +96,8 @@ class GroupViewsTest {
     assertJson(
         """
         {'kind':'forgery','accused':'c','reporter':'a','time':'2030-01-01T00:00:01Z',
-         'verified':true,'detail':'why','proofBase64':'YWI='}""",
+         'verified':true,'detail':'why','proofBase64':'YWI='}\
+        """,
         GroupViews.evidence(new Offence.Sighting(offence, PEERS.get(0), time, true)));
   }
 }

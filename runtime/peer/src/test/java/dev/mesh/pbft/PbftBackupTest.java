@@ -126,10 +126,9 @@ class PbftBackupTest {
     Bytes groupId = ids.replicaSet("counter").groupId();
     List<SignedVote> votes =
         IntStream.range(0, signers)
-            .mapToObj(
-                i ->
-                    vote.sign(
-                        groupId, new Ed25519(list).signingAs(list.replicas().get(i), keys.get(i))))
+            .mapToObj(i ->
+                vote.sign(
+                    groupId, new Ed25519(list).signingAs(list.replicas().get(i), keys.get(i))))
             .toList();
     StableCheckpoint stable = new StableCheckpoint(Certificate.of(vote, votes), snapshot);
     BinaryWriter out = new BinaryWriter(1024).u8(2);

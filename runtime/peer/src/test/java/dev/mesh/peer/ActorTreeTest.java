@@ -59,11 +59,10 @@ class ActorTreeTest {
               .toCompletableFuture()
               .join();
       await()
-          .untilAsserted(
-              () -> {
-                assertEquals(Set.of(0), peer.shards().hosted().get("ledgers"));
-                assertEquals(HashPlacement.SHARDS, peer.shards().hosted().get("hash").size());
-              });
+          .untilAsserted(() -> {
+            assertEquals(Set.of(0), peer.shards().hosted().get("ledgers"));
+            assertEquals(HashPlacement.SHARDS, peer.shards().hosted().get("hash").size());
+          });
       await()
           .atMost(scaledSeconds(30))
           .untilAsserted(() -> assertEquals(drawn, descendants("", guardian)));
@@ -101,14 +100,13 @@ class ActorTreeTest {
         .dropWhile(line -> !line.startsWith("    PeerGuardian"))
         .skip(1)
         .takeWhile(line -> !line.isBlank())
-        .forEach(
-            line -> {
-              int depth = (line.length() - line.stripLeading().length()) / 2 - 3;
-              String[] words = line.strip().split(" +", 3);
-              parents.subList(depth, parents.size()).clear();
-              parents.add(words[0]);
-              drawn.add(String.join("/", parents) + " " + words[1]);
-            });
+        .forEach(line -> {
+          int depth = (line.length() - line.stripLeading().length()) / 2 - 3;
+          String[] words = line.strip().split(" +", 3);
+          parents.subList(depth, parents.size()).clear();
+          parents.add(words[0]);
+          drawn.add(String.join("/", parents) + " " + words[1]);
+        });
     return drawn;
   }
 

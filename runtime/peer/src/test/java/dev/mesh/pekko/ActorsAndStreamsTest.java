@@ -281,11 +281,8 @@ class ActorsAndStreamsTest {
           .atMost(TIMEOUT)
           .pollDelay(Duration.ZERO)
           .ignoreExceptions()
-          .until(
-              () ->
-                  !join(MeshStreams.events(mesh, 0).runWith(Sink.head(), system))
-                      .events()
-                      .isEmpty());
+          .until(() ->
+              !join(MeshStreams.events(mesh, 0).runWith(Sink.head(), system)).events().isEmpty());
     }
   }
 

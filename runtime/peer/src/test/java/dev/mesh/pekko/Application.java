@@ -72,21 +72,20 @@ final class Application implements AutoCloseable {
 
   /** Greets, but refuses the name "bad", and fails the first attempt for the name "flaky". */
   Behavior<Greet> worker() {
-    return Behaviors.receiveMessage(
-        it -> {
-          if (it.replyTo().path().address().hasGlobalScope()) {
-            remoteTasks.add(it.taskId());
-          }
-          boolean isFirst = seenTasks.add(it.taskId());
-          if (isFirst && it.name().equals("bad")) {
-            it.replyTo().tell(StatusReply.error("a bad name"));
-          } else if (isFirst && it.name().equals("flaky")) {
-            it.replyTo().tell(StatusReply.error(new IllegalStateException("not now")));
-          } else {
-            it.replyTo().tell(StatusReply.success("hello " + it.name()));
-          }
-          return Behaviors.same();
-        });
+    return Behaviors.receiveMessage(it -> {
+      if (it.replyTo().path().address().hasGlobalScope()) {
+        remoteTasks.add(it.taskId());
+      }
+      boolean isFirst = seenTasks.add(it.taskId());
+      if (isFirst && it.name().equals("bad")) {
+        it.replyTo().tell(StatusReply.error("a bad name"));
+      } else if (isFirst && it.name().equals("flaky")) {
+        it.replyTo().tell(StatusReply.error(new IllegalStateException("not now")));
+      } else {
+        it.replyTo().tell(StatusReply.success("hello " + it.name()));
+      }
+      return Behaviors.same();
+    });
   }
 
   <T> ActorRef<T> spawn(Behavior<T> behavior) {

@@ -30,11 +30,10 @@ final class ManualBlocks {
   record Greet(String name, String taskId, ActorRef<StatusReply<String>> replyTo) {}
 
   static Behavior<Greet> greeter() {
-    return Behaviors.receiveMessage(
-        it -> {
-          it.replyTo().tell(StatusReply.success("hello " + it.name()));
-          return Behaviors.same();
-        });
+    return Behaviors.receiveMessage(it -> {
+      it.replyTo().tell(StatusReply.success("hello " + it.name()));
+      return Behaviors.same();
+    });
   }
 
   static final String SETTINGS =
@@ -80,29 +79,26 @@ final class ManualBlocks {
             TIMEOUT,
             system.scheduler());
     CompletionStage<TaskOutcome<String>> outcome =
-        stored.thenCompose(
-            id ->
-                AskPattern.askWithStatus(
-                    peer,
-                    replyTo -> new MeshActor.Await<>(GREET, id, TIMEOUT, replyTo),
-                    TIMEOUT.multipliedBy(2),
-                    system.scheduler()));
+        stored.thenCompose(id ->
+            AskPattern.askWithStatus(
+                peer,
+                replyTo -> new MeshActor.Await<>(GREET, id, TIMEOUT, replyTo),
+                TIMEOUT.multipliedBy(2),
+                system.scheduler()));
     return outcome;
   }
 
   static Behavior<MeshEvents.Batch> subscriber(
       ActorRef<MeshEvent> audit, ActorRef<StatusReply<Done>> started) {
-    return Behaviors.setup(
-        context -> {
-          var peer = MeshActor.get(context.getSystem()).ref();
-          peer.tell(new MeshActor.Subscribe(context.getSelf(), started));
-          return Behaviors.receiveMessage(
-              batch -> {
-                batch.events().forEach(audit::tell);
-                peer.tell(new MeshActor.Acknowledge(context.getSelf()));
-                return Behaviors.same();
-              });
-        });
+    return Behaviors.setup(context -> {
+      var peer = MeshActor.get(context.getSystem()).ref();
+      peer.tell(new MeshActor.Subscribe(context.getSelf(), started));
+      return Behaviors.receiveMessage(batch -> {
+        batch.events().forEach(audit::tell);
+        peer.tell(new MeshActor.Acknowledge(context.getSelf()));
+        return Behaviors.same();
+      });
+    });
   }
 
   static CompletionStage<List<TaskOutcome<String>>> flow(Mesh mesh, ActorSystem<?> system) {

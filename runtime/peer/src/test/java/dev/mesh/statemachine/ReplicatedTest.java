@@ -76,46 +76,43 @@ class ReplicatedTest {
   void keepsTheStateOfAMachineAcrossARestart() {
     String line = "0123456789".repeat(1000);
     int lines = 300;
-    withMesh(
-        mesh -> {
-          Replicated text = result(mesh.replicate("text", Text::new));
-          assertEquals("5", result(text.propose(Bytes.utf8("hello"))).asUtf8());
-          assertEquals("llo", result(text.read(Bytes.utf8("3"))).asUtf8());
-          assertEquals("o", result(text.readStale(Bytes.utf8("1"))).asUtf8());
-          assertTrue(text.isLeader());
-          assertEquals(Optional.of(mesh.self()), text.leader());
-          for (int i = 0; i < lines; i++) {
-            result(text.propose(Bytes.utf8(line))); // enough for the log to be compacted
-          }
-          result(text.propose(Bytes.utf8("end")));
-        });
-    withMesh(
-        mesh -> {
-          Replicated text = result(mesh.replicate("text", Text::new));
-          assertEquals("9end", result(text.read(Bytes.utf8("4"))).asUtf8());
-          int length = "hello".length() + lines * line.length() + "end".length();
-          assertEquals("" + (length + 1), result(text.propose(Bytes.utf8("."))).asUtf8());
-        });
+    withMesh(mesh -> {
+      Replicated text = result(mesh.replicate("text", Text::new));
+      assertEquals("5", result(text.propose(Bytes.utf8("hello"))).asUtf8());
+      assertEquals("llo", result(text.read(Bytes.utf8("3"))).asUtf8());
+      assertEquals("o", result(text.readStale(Bytes.utf8("1"))).asUtf8());
+      assertTrue(text.isLeader());
+      assertEquals(Optional.of(mesh.self()), text.leader());
+      for (int i = 0; i < lines; i++) {
+        result(text.propose(Bytes.utf8(line))); // enough for the log to be compacted
+      }
+      result(text.propose(Bytes.utf8("end")));
+    });
+    withMesh(mesh -> {
+      Replicated text = result(mesh.replicate("text", Text::new));
+      assertEquals("9end", result(text.read(Bytes.utf8("4"))).asUtf8());
+      int length = "hello".length() + lines * line.length() + "end".length();
+      assertEquals("" + (length + 1), result(text.propose(Bytes.utf8("."))).asUtf8());
+    });
   }
 
   @Test
   void refusesInvalidNamesQueriesAndCommands() {
-    withMesh(
-        mesh -> {
-          Replicated text = result(mesh.replicate("text", Text::new));
-          assertThrows(IllegalArgumentException.class, () -> mesh.replicate("text", Text::new));
-          CompletionException badName =
-              assertThrows(
-                  CompletionException.class, () -> result(mesh.replicate("no name", Text::new)));
-          assertInstanceOf(IllegalArgumentException.class, badName.getCause());
-          assertTrue(badName.getMessage().contains("'no name'"), badName.getMessage());
-          CompletionException badQuery =
-              assertThrows(CompletionException.class, () -> result(text.read(Bytes.utf8("x"))));
-          assertTrue(badQuery.getMessage().contains("cannot answer"), badQuery.getMessage());
-          Bytes huge = Bytes.wrap(new byte[1 << 20]);
-          Throwable tooLarge =
-              assertThrows(CompletionException.class, () -> result(text.propose(huge))).getCause();
-          assertFalse(assertInstanceOf(MeshException.class, tooLarge).isTemporary());
-        });
+    withMesh(mesh -> {
+      Replicated text = result(mesh.replicate("text", Text::new));
+      assertThrows(IllegalArgumentException.class, () -> mesh.replicate("text", Text::new));
+      CompletionException badName =
+          assertThrows(
+              CompletionException.class, () -> result(mesh.replicate("no name", Text::new)));
+      assertInstanceOf(IllegalArgumentException.class, badName.getCause());
+      assertTrue(badName.getMessage().contains("'no name'"), badName.getMessage());
+      CompletionException badQuery =
+          assertThrows(CompletionException.class, () -> result(text.read(Bytes.utf8("x"))));
+      assertTrue(badQuery.getMessage().contains("cannot answer"), badQuery.getMessage());
+      Bytes huge = Bytes.wrap(new byte[1 << 20]);
+      Throwable tooLarge =
+          assertThrows(CompletionException.class, () -> result(text.propose(huge))).getCause();
+      assertFalse(assertInstanceOf(MeshException.class, tooLarge).isTemporary());
+    });
   }
 }

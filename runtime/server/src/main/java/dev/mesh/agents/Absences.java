@@ -87,11 +87,10 @@ public record Absences(AgentHost mesh) {
   private CompletionStage<Stream<WorkerName>> left() {
     return mesh.memory(SwarmKeys.DEPARTURES)
         .listAll("", Consistency.STALE)
-        .thenApply(
-            entries ->
-                entries.stream()
-                    .map(it -> JsonValues.read(it.entry().value(), Departure.class))
-                    .map(it -> new WorkerName(it.name(), it.instance(), true)));
+        .thenApply(entries ->
+            entries.stream()
+                .map(it -> JsonValues.read(it.entry().value(), Departure.class))
+                .map(it -> new WorkerName(it.name(), it.instance(), true)));
   }
 
   private CompletionStage<Stream<WorkerName>> gone(Set<String> programs) {
@@ -106,18 +105,16 @@ public record Absences(AgentHost mesh) {
         .get(SwarmKeys.ROSTER, Consistency.STALE)
         .thenApply(found -> found.map(it -> JsonValues.read(it.value(), Roster.class)))
         .thenApply(roster -> roster.orElse(Roster.EMPTY).sessions())
-        .thenCompose(
-            sessions ->
-                sessions.keySet().stream().noneMatch(programs::contains)
-                    ? CompletableFuture.completedStage(List.<WorkerName>of())
-                    : new Presence(mesh, mesh.memory(namespace))
-                        .read()
-                        .thenApply(
-                            seen ->
-                                sessions.keySet().stream()
-                                    .filter(name -> seen.isGone(sessions.get(name)))
-                                    .map(name -> idOf(name, namespace.substring(PREFIX.length())))
-                                    .toList()))
+        .thenCompose(sessions ->
+            sessions.keySet().stream().noneMatch(programs::contains)
+                ? CompletableFuture.completedStage(List.<WorkerName>of())
+                : new Presence(mesh, mesh.memory(namespace))
+                    .read()
+                    .thenApply(seen ->
+                        sessions.keySet().stream()
+                            .filter(name -> seen.isGone(sessions.get(name)))
+                            .map(name -> idOf(name, namespace.substring(PREFIX.length())))
+                            .toList()))
         .exceptionally(failure -> List.of()); // an admin can write anything to such a namespace
   }
 }

@@ -73,26 +73,22 @@ public final class Presence {
     }
     long now = mesh.now().toEpochMilli();
     return find(lease)
-        .thenCompose(
-            old -> {
-              long called =
-                  old.map(Sighting::calledMillis)
-                      .filter(it -> now - it < PRECISION_MILLIS)
-                      .orElse(now);
-              return sendsHeartbeats
-                  ? storeWithPulse(agent, lease, old, called)
-                  : store(lease, old, new Sighting(called, Optional.empty()));
-            });
+        .thenCompose(old -> {
+          long called =
+              old.map(Sighting::calledMillis).filter(it -> now - it < PRECISION_MILLIS).orElse(now);
+          return sendsHeartbeats
+              ? storeWithPulse(agent, lease, old, called)
+              : store(lease, old, new Sighting(called, Optional.empty()));
+        });
   }
 
   /** Renews the pulse, but not the lease. */
   public CompletionStage<Void> noteHeartbeat(String agent, String lease) {
     return find(lease)
-        .thenCompose(
-            old ->
-                old.isEmpty()
-                    ? CompletableFuture.completedStage(null)
-                    : storeWithPulse(agent, lease, old, old.get().calledMillis()));
+        .thenCompose(old ->
+            old.isEmpty()
+                ? CompletableFuture.completedStage(null)
+                : storeWithPulse(agent, lease, old, old.get().calledMillis()));
   }
 
   private CompletionStage<Void> storeWithPulse(
@@ -109,12 +105,11 @@ public final class Presence {
     return sessions
         .renew(session)
         .thenApply(renewed -> session)
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof LockException it
-                        && it.code() == LockException.Code.NO_SESSION
-                    ? replacement.get()
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            Failures.unwrap(failure) instanceof LockException it
+                    && it.code() == LockException.Code.NO_SESSION
+                ? replacement.get()
+                : CompletableFuture.failedStage(failure));
   }
 
   private CompletionStage<String> openPulse(String agent) {

@@ -56,10 +56,8 @@ public final class AlertRules {
   public static Alerts ofLedgers(Map<Integer, Finding> stalls) {
     List<Alert> all = new ArrayList<>();
     new TreeMap<>(stalls)
-        .forEach(
-            (ledger, it) ->
-                all.add(
-                    new Alert(Alert.STALLED_LEDGER, ledger.toString(), it.what(), it.remedy())));
+        .forEach((ledger, it) ->
+            all.add(new Alert(Alert.STALLED_LEDGER, ledger.toString(), it.what(), it.remedy())));
     return Alerts.first(all);
   }
 
@@ -203,10 +201,9 @@ public final class AlertRules {
         .filter(period -> kind.openBefore(0) > kind.openBefore(period))
         .filter(period -> kind.openBefore(period) > kind.openBefore(2 * period))
         .findFirst()
-        .map(
-            period ->
-                "the backlog of kind '%s' grows: from %d to %d open tasks in %d minutes"
-                    .formatted(name, kind.openBefore(2 * period), kind.openBefore(0), 2 * period))
+        .map(period ->
+            "the backlog of kind '%s' grows: from %d to %d open tasks in %d minutes"
+                .formatted(name, kind.openBefore(2 * period), kind.openBefore(0), 2 * period))
         .map(what -> new Alert(Alert.BACKLOG, name, what, remedy));
   }
 
@@ -233,10 +230,9 @@ public final class AlertRules {
     return worker.kinds().stream()
         .filter(it -> it.health() == WorkerView.Health.CRASHING)
         .findFirst()
-        .map(
-            it ->
-                "workers of kind '%s' start, take tasks and crash, again and again; the latest time, %s"
-                    .formatted(it.kind(), oneLine(it.lastError())))
+        .map(it ->
+            "workers of kind '%s' start, take tasks and crash, again and again; the latest time, %s"
+                .formatted(it.kind(), oneLine(it.lastError())))
         .map(what -> new Alert(Alert.FAILING_WORKER, worker.id().text(), what, remedy));
   }
 

@@ -39,11 +39,10 @@ public record FailureSample(List<FailedTask> tasks, Map<String, Long> failedByKi
         ? CompletableFuture.completedStage(none)
         : sight
             .search(tasks, NEWEST.limit(Tasks.MAX_LIST))
-            .thenCompose(
-                page ->
-                    page.next().isPresent()
-                        ? none.plus(page).withOtherKinds(tasks)
-                        : CompletableFuture.completedStage(none.plus(page)));
+            .thenCompose(page ->
+                page.next().isPresent()
+                    ? none.plus(page).withOtherKinds(tasks)
+                    : CompletableFuture.completedStage(none.plus(page)));
   }
 
   private CompletionStage<FailureSample> withOtherKinds(Tasks mesh) {

@@ -90,18 +90,17 @@ public final class GroupRetry {
   private CompletionStage<Optional<String>> find(TaskSearch search) {
     return sight
         .search(tasks, search)
-        .thenCompose(
-            page -> {
-              for (TaskDetails task : page.tasks()) {
-                if (FailedTask.of(task).group().equals(group)) {
-                  collect(task);
-                }
-              }
-              pages++;
-              return page.next().isPresent() && pages < MAX_EXAMINED / Tasks.MAX_LIST
-                  ? find(search.after(page.next().get()))
-                  : CompletableFuture.completedStage(page.next());
-            });
+        .thenCompose(page -> {
+          for (TaskDetails task : page.tasks()) {
+            if (FailedTask.of(task).group().equals(group)) {
+              collect(task);
+            }
+          }
+          pages++;
+          return page.next().isPresent() && pages < MAX_EXAMINED / Tasks.MAX_LIST
+              ? find(search.after(page.next().get()))
+              : CompletableFuture.completedStage(page.next());
+        });
   }
 
   private void collect(TaskDetails task) {
@@ -131,26 +130,24 @@ public final class GroupRetry {
 
   private CompletionStage<Boolean> retry(String id) {
     return Stages.each(HandledFailures.witnessesOf(id), this::isMarked)
-        .thenCompose(
-            marks ->
-                marks.contains(true)
-                    ? CompletableFuture.completedStage(leaveOut())
-                    : calls.retry(id).handle((task, failure) -> count(failure)));
+        .thenCompose(marks ->
+            marks.contains(true)
+                ? CompletableFuture.completedStage(leaveOut())
+                : calls.retry(id).handle((task, failure) -> count(failure)));
   }
 
   private CompletionStage<Boolean> isMarked(String id) {
     return tasks
         .get(id)
-        .handle(
-            (task, failure) -> {
-              if (failure != null) {
-                refusalIn(failure); // an ancestor may be gone
-                return false;
-              }
-              return task.status() == TaskStatus.FAILED
-                  && HandledFailures.isMarked(
-                      task.output().steps().stream().map(TaskView.Step::name).toList());
-            });
+        .handle((task, failure) -> {
+          if (failure != null) {
+            refusalIn(failure); // an ancestor may be gone
+            return false;
+          }
+          return task.status() == TaskStatus.FAILED
+              && HandledFailures.isMarked(
+                  task.output().steps().stream().map(TaskView.Step::name).toList());
+        });
   }
 
   private synchronized boolean leaveOut() {

@@ -43,14 +43,12 @@ public final class RiskRules {
     ledgers.stream()
         .flatMap(List::stream)
         .filter(it -> sight.has(it.kind()))
-        .forEach(
-            it ->
-                byKind.merge(
-                    it.kind(),
-                    it,
-                    (one, other) ->
-                        new Defect(
-                            one.kind(), one.tasks() + other.tasks(), one.task(), one.error())));
+        .forEach(it ->
+            byKind.merge(
+                it.kind(),
+                it,
+                (one, other) ->
+                    new Defect(one.kind(), one.tasks() + other.tasks(), one.task(), one.error())));
     return Alerts.first(
             byKind.values().stream()
                 .sorted(Comparator.comparingLong(Defect::tasks).reversed())

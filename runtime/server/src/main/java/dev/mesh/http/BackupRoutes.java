@@ -72,12 +72,11 @@ final class BackupRoutes {
     PeerId peer = new PeerId(query.get("peer"));
     long offset = Long.parseLong(query.get("offset"));
     return mesh.operate(it -> it.backups().read(id, peer, query.get("file"), offset))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(
-                    Failures.unwrap(failure) instanceof IllegalArgumentException invalid
-                        ? Problem.invalid(invalid.getMessage())
-                        : failure))
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(
+                Failures.unwrap(failure) instanceof IllegalArgumentException invalid
+                    ? Problem.invalid(invalid.getMessage())
+                    : failure))
         .thenApply(BackupRoutes::binary);
   }
 
@@ -90,11 +89,10 @@ final class BackupRoutes {
   }
 
   private CompletionStage<Response> end(String id) {
-    return mesh.operate(
-        it -> {
-          it.backups().end(id);
-          return CompletableFuture.completedStage(
-              JsonResponses.ok(JsonResponses.object().put("id", id)));
-        });
+    return mesh.operate(it -> {
+      it.backups().end(id);
+      return CompletableFuture.completedStage(
+          JsonResponses.ok(JsonResponses.object().put("id", id)));
+    });
   }
 }

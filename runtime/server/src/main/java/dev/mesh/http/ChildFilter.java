@@ -70,17 +70,16 @@ final class ChildFilter {
   private CompletionStage<Boolean> lookUp(String id) {
     return CompletableFuture.completedStage(id)
         .thenCompose(it -> BriefReads.glance(tasks, it))
-        .handle(
-            (task, failure) -> {
-              if (failure == null) {
-                return true;
-              }
-              Problem problem = Problem.of(failure);
-              if (problem.isAboutAbsence() || problem.status() == 400) {
-                return false; // the start of a long id may be too long for an id without a colon
-              }
-              throw problem;
-            });
+        .handle((task, failure) -> {
+          if (failure == null) {
+            return true;
+          }
+          Problem problem = Problem.of(failure);
+          if (problem.isAboutAbsence() || problem.status() == 400) {
+            return false; // the start of a long id may be too long for an id without a colon
+          }
+          throw problem;
+        });
   }
 
   private CompletionStage<TaskPage> add(TaskPage page) {

@@ -52,11 +52,10 @@ final class DecisionRoutes {
         201,
         mesh.decisions()
             .propose(DecisionForms.parse(call.json(), mesh.now()))
-            .thenApply(
-                it -> {
-                  call.audit().about(it.id());
-                  return it;
-                }));
+            .thenApply(it -> {
+              call.audit().about(it.id());
+              return it;
+            }));
   }
 
   /** A scoped token sees the votes of its team's workflows, and those that name it as a voter. */
@@ -64,27 +63,25 @@ final class DecisionRoutes {
     Motion motion = decision.motion();
     return caller
         .scope()
-        .map(
-            it ->
-                tokens.isVoter(caller, motion)
-                    || (!it.isLimitedToKinds() && motion.task().filter(it::owns).isPresent()))
+        .map(it ->
+            tokens.isVoter(caller, motion)
+                || (!it.isLimitedToKinds() && motion.task().filter(it::owns).isPresent()))
         .orElse(true);
   }
 
   private CompletionStage<Call> checkSees(Call call, Scope scope) {
     return mesh.decisions()
         .get(call.path("id"))
-        .handle(
-            (decision, failure) -> {
-              if (failure != null && !Problem.of(failure).isAboutAbsence()) {
-                throw Problem.of(failure);
-              } else if (failure != null || !sees(call.caller(), decision)) {
-                throw Problem.forbidden(
-                    "there is no decision '%.200s' for your token; GET /v1/decisions lists those that it sees"
-                        .formatted(call.path("id")));
-              }
-              return call;
-            });
+        .handle((decision, failure) -> {
+          if (failure != null && !Problem.of(failure).isAboutAbsence()) {
+            throw Problem.of(failure);
+          } else if (failure != null || !sees(call.caller(), decision)) {
+            throw Problem.forbidden(
+                "there is no decision '%.200s' for your token; GET /v1/decisions lists those that it sees"
+                    .formatted(call.path("id")));
+          }
+          return call;
+        });
   }
 
   private static CompletionStage<Response> answer(int status, CompletionStage<Decision> decision) {
@@ -111,12 +108,8 @@ final class DecisionRoutes {
     return call.parameter("voter")
         .map(mesh.decisions()::awaitingVoteOf)
         .orElseGet(mesh.decisions()::list)
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(it -> sees(call.caller(), it))
-                    .map(DecisionForms::write)
-                    .toList())
+        .thenApply(all ->
+            all.stream().filter(it -> sees(call.caller(), it)).map(DecisionForms::write).toList())
         .thenApply(all -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(all)));
   }
 }

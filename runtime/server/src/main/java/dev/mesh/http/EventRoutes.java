@@ -58,18 +58,17 @@ final class EventRoutes implements AutoCloseable {
             .map(text -> OptionalLong.of(id(text)))
             .orElse(OptionalLong.empty());
     boolean follows = call.flag("follow").orElse(true);
-    return ServerSentEvents.response(
-        out -> {
-          Reader reader = new Reader(after, out);
-          if (follows) {
-            followers.add(reader);
-            out.ended().thenRun(() -> followers.remove(reader));
-            reader.wake();
-          } else {
-            reader.readNew().forEach(out::write);
-            out.end();
-          }
-        });
+    return ServerSentEvents.response(out -> {
+      Reader reader = new Reader(after, out);
+      if (follows) {
+        followers.add(reader);
+        out.ended().thenRun(() -> followers.remove(reader));
+        reader.wake();
+      } else {
+        reader.readNew().forEach(out::write);
+        out.end();
+      }
+    });
   }
 
   private static long id(String text) {
@@ -96,11 +95,10 @@ final class EventRoutes implements AutoCloseable {
       if (isAwake.compareAndSet(false, true)) {
         ServerSentEvents.room(out)
             .thenRunAsync(this::sendNew, threads)
-            .exceptionally(
-                failure -> {
-                  out.fail(failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              out.fail(failure);
+              return null;
+            });
       }
     }
 

@@ -69,12 +69,11 @@ final class KindRoutes {
         .counts()
         .thenApply(sight::narrow)
         .thenApply(counts -> new ActivityJson(counts, prefix, mesh.peers()))
-        .thenCompose(
-            json ->
-                reads
-                    .activity(json.shownKinds())
-                    .thenCompose(this::withoutAbsentAgents)
-                    .thenCombine(paused, json::write))
+        .thenCompose(json ->
+            reads
+                .activity(json.shownKinds())
+                .thenCompose(this::withoutAbsentAgents)
+                .thenCombine(paused, json::write))
         .thenApply(JsonResponses::ok);
   }
 
@@ -82,9 +81,8 @@ final class KindRoutes {
     return kinds.stream().flatMap(it -> it.workers().stream()).noneMatch(KindWorker::isOutside)
         ? CompletableFuture.completedStage(kinds)
         : mesh.knownWorkersIfQuick()
-            .thenApply(
-                known ->
-                    kinds.stream().map(known.orElse(KnownWorkers.NONE)::withoutAbsent).toList());
+            .thenApply(known ->
+                kinds.stream().map(known.orElse(KnownWorkers.NONE)::withoutAbsent).toList());
   }
 
   private Tasks tasks() {

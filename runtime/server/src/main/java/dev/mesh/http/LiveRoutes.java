@@ -75,12 +75,11 @@ final class LiveRoutes {
           "too-much",
           "%d pages are open at this peer; close one, or use another peer".formatted(MAX_STREAMS));
     }
-    return ServerSentEvents.response(
-        out -> {
-          streams.incrementAndGet();
-          out.ended().thenRun(streams::decrementAndGet);
-          paths.forEach((name, path) -> new Follower(name, path, call, out).read());
-        });
+    return ServerSentEvents.response(out -> {
+      streams.incrementAndGet();
+      out.ended().thenRun(streams::decrementAndGet);
+      paths.forEach((name, path) -> new Follower(name, path, call, out).read());
+    });
   }
 
   private static boolean isValid(Map.Entry<String, String> path) {
@@ -115,11 +114,10 @@ final class LiveRoutes {
           .thenCompose(room -> reads.apply(path, call))
           .thenApply(this::requireJson)
           .exceptionally(this::refusal)
-          .thenAccept(
-              answer -> {
-                send(event(name, answer));
-                readAgain(System.nanoTime() - startNanos);
-              });
+          .thenAccept(answer -> {
+            send(event(name, answer));
+            readAgain(System.nanoTime() - startNanos);
+          });
     }
 
     private Response refusal(Throwable failure) {

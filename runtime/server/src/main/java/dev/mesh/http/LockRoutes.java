@@ -102,13 +102,9 @@ final class LockRoutes {
   private CompletionStage<Response> list(Call call) {
     return mesh.locks()
         .list()
-        .thenApply(
-            all ->
-                Wire.write(
-                    all.stream()
-                        .filter(it -> call.owns(it.name()))
-                        .map(LockJson.Lock::of)
-                        .toList()))
+        .thenApply(all ->
+            Wire.write(
+                all.stream().filter(it -> call.owns(it.name())).map(LockJson.Lock::of).toList()))
         .thenApply(json -> JsonResponses.ok(call.caller().hideSessions(json)));
   }
 

@@ -37,20 +37,19 @@ final class MemoryEvents {
       boolean mayBeStale,
       Caller caller,
       ClassicActorSystemProvider system) {
-    return ServerSentEvents.response(
-        out -> {
-          if (!mayBeStale) {
-            out.whileCutOff(() -> out.write(STALE));
-          }
-          var watch =
-              changes
-                  .viaMat(KillSwitches.single(), Keep.right())
-                  .mapAsync(1, change -> Errors.contain(() -> send(change, caller, out)))
-                  .toMat(Sink.ignore(), Keep.both())
-                  .run(system);
-          out.ended().thenRun(watch.first()::shutdown);
-          watch.second().whenComplete((done, failure) -> end(out, failure));
-        });
+    return ServerSentEvents.response(out -> {
+      if (!mayBeStale) {
+        out.whileCutOff(() -> out.write(STALE));
+      }
+      var watch =
+          changes
+              .viaMat(KillSwitches.single(), Keep.right())
+              .mapAsync(1, change -> Errors.contain(() -> send(change, caller, out)))
+              .toMat(Sink.ignore(), Keep.both())
+              .run(system);
+      out.ended().thenRun(watch.first()::shutdown);
+      watch.second().whenComplete((done, failure) -> end(out, failure));
+    });
   }
 
   private static CompletionStage<Boolean> send(Change change, Caller caller, Outlet out) {

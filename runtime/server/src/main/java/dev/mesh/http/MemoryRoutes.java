@@ -142,11 +142,10 @@ final class MemoryRoutes {
     if (call.flag("usage").orElse(false)) {
       return memory
           .usage()
-          .thenApply(
-              it ->
-                  ok(
-                      new RemoteMemory.Usage(
-                          it.group(), it.keys(), it.maxKeys(), it.bytes(), it.maxBytes())));
+          .thenApply(it ->
+              ok(
+                  new RemoteMemory.Usage(
+                      it.group(), it.keys(), it.maxKeys(), it.bytes(), it.maxBytes())));
     }
     return isWatch ? watch(memory, call, since) : list(memory, call, page);
   }
@@ -155,22 +154,21 @@ final class MemoryRoutes {
     Consistency consistency = consistency(call);
     return memory
         .get(call.path("key"), consistency)
-        .thenApply(
-            found -> {
-              KeyValue entry = found.orElseThrow(() -> notFound(call));
-              Response response =
-                  withEtag(
-                      isKnown(entry.version(), call)
-                          ? Response.empty(Response.NOT_MODIFIED)
-                          : Response.of(200, Response.BINARY, entry.value()),
-                      entry.version());
-              Response expiring =
-                  entry
-                      .expires()
-                      .map(at -> response.withHeader("Mesh-Expires", at.toString()))
-                      .orElse(response);
-              return JsonResponses.markStale(consistency == Consistency.STALE, expiring);
-            });
+        .thenApply(found -> {
+          KeyValue entry = found.orElseThrow(() -> notFound(call));
+          Response response =
+              withEtag(
+                  isKnown(entry.version(), call)
+                      ? Response.empty(Response.NOT_MODIFIED)
+                      : Response.of(200, Response.BINARY, entry.value()),
+                  entry.version());
+          Response expiring =
+              entry
+                  .expires()
+                  .map(at -> response.withHeader("Mesh-Expires", at.toString()))
+                  .orElse(response);
+          return JsonResponses.markStale(consistency == Consistency.STALE, expiring);
+        });
   }
 
   private static boolean isKnown(long version, Call call) {
@@ -191,12 +189,11 @@ final class MemoryRoutes {
   private static CompletionStage<Response> list(Memory memory, Call call, Listing.Query page) {
     return memory
         .list(page)
-        .thenApply(
-            listing ->
-                JsonResponses.markStale(
-                    page.consistency() == Consistency.STALE,
-                    JsonResponses.ok(
-                        call.caller().hideSessions(Wire.write(MemoryForms.listing(listing))))));
+        .thenApply(listing ->
+            JsonResponses.markStale(
+                page.consistency() == Consistency.STALE,
+                JsonResponses.ok(
+                    call.caller().hideSessions(Wire.write(MemoryForms.listing(listing))))));
   }
 
   private CompletionStage<Response> watch(Memory memory, Call call, Optional<Long> asked) {
@@ -224,10 +221,8 @@ final class MemoryRoutes {
       }
       return memory
           .add(key, delta.get())
-          .thenApply(
-              sum ->
-                  withEtag(
-                      ok(new RemoteMemory.Counter(sum.version(), sum.value())), sum.version()));
+          .thenApply(sum ->
+              withEtag(ok(new RemoteMemory.Counter(sum.version(), sum.value())), sum.version()));
     }
     byte[] value = call.body();
     CompletionStage<Long> written =
@@ -257,13 +252,12 @@ final class MemoryRoutes {
     }
     CompletionStage<Boolean> deleted =
         expected.isPresent() ? memory.delete(key, expected.getAsLong()) : memory.delete(key);
-    return deleted.thenApply(
-        found -> {
-          if (!found) {
-            throw mustExist(call) ? absent(key) : notFound(call);
-          }
-          return JsonResponses.ok(JsonResponses.object().put("deleted", true));
-        });
+    return deleted.thenApply(found -> {
+      if (!found) {
+        throw mustExist(call) ? absent(key) : notFound(call);
+      }
+      return JsonResponses.ok(JsonResponses.object().put("deleted", true));
+    });
   }
 
   private static boolean mustExist(Call call) {

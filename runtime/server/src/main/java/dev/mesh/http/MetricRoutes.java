@@ -96,14 +96,12 @@ final class MetricRoutes implements AutoCloseable {
     CompletionStage<Optional<KeySpace>> space = mesh.keySpaceIfQuick();
     return CompletableFuture.completedStage(mesh)
         .thenComposeAsync(ServedPeer::measure, threads)
-        .thenCompose(
-            measured ->
-                space.thenCompose(
-                    keys ->
-                        counts.thenCombineAsync(
-                            alerts,
-                            (it, raised) -> prometheus().scrape(measured, it, keys, raised),
-                            threads)))
+        .thenCompose(measured ->
+            space.thenCompose(keys ->
+                counts.thenCombineAsync(
+                    alerts,
+                    (it, raised) -> prometheus().scrape(measured, it, keys, raised),
+                    threads)))
         .thenApply(text -> Response.of(200, TEXT, Bytes.utf8(text)));
   }
 
@@ -112,13 +110,11 @@ final class MetricRoutes implements AutoCloseable {
         mesh.countsIfQuick().thenApply(all -> all.map(team::narrow));
     CompletionStage<Alerts> alerts = mesh.alerts(team);
     return mesh.workersIfQuick()
-        .thenApply(
-            known ->
-                known.map(all -> all.demands().stream().filter(it -> team.has(it.kind())).toList()))
-        .thenCompose(
-            demands ->
-                counts.thenCombineAsync(
-                    alerts, (it, raised) -> Prometheus.scrapeWork(it, demands, raised), threads))
+        .thenApply(known ->
+            known.map(all -> all.demands().stream().filter(it -> team.has(it.kind())).toList()))
+        .thenCompose(demands ->
+            counts.thenCombineAsync(
+                alerts, (it, raised) -> Prometheus.scrapeWork(it, demands, raised), threads))
         .thenApply(text -> Response.of(200, TEXT, Bytes.utf8(text)));
   }
 
@@ -147,11 +143,9 @@ final class MetricRoutes implements AutoCloseable {
     return CompletableFuture.completedFuture(exchange)
         .thenCompose(handler)
         .exceptionally(JsonResponses::problem)
-        .whenComplete(
-            (response, never) ->
-                prometheus
-                    .orElseThrow()
-                    .recordRequest(
-                        label, method, response.status(), System.nanoTime() - startNanos));
+        .whenComplete((response, never) ->
+            prometheus
+                .orElseThrow()
+                .recordRequest(label, method, response.status(), System.nanoTime() - startNanos));
   }
 }

@@ -102,14 +102,13 @@ final class OpenApiRoutes {
     }
     ObjectNode json = JsonResponses.object();
     new TreeMap<>(object)
-        .forEach(
-            (key, value) -> {
-              if (key.matches("\\d{3}") && !(value instanceof ConfigObject)) {
-                json.putObject(key).put("$ref", "#/components/responses/" + value.unwrapped());
-              } else {
-                json.set(key, json(value));
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.matches("\\d{3}") && !(value instanceof ConfigObject)) {
+            json.putObject(key).put("$ref", "#/components/responses/" + value.unwrapped());
+          } else {
+            json.set(key, json(value));
+          }
+        });
     return json;
   }
 }

@@ -81,14 +81,13 @@ final class ScheduleRoutes {
     String prefix = scope.get().prefix();
     return mesh.schedules()
         .page(Optional.of(after.filter(it -> it.compareTo(prefix) > 0).orElse(prefix)), limit)
-        .thenApply(
-            page -> {
-              List<ScheduleStatus> own =
-                  page.schedules().stream()
-                      .filter(it -> scope.get().owns(it.schedule().name()))
-                      .toList();
-              return new Schedules.Page(own, page.more() && own.size() == page.schedules().size());
-            });
+        .thenApply(page -> {
+          List<ScheduleStatus> own =
+              page.schedules().stream()
+                  .filter(it -> scope.get().owns(it.schedule().name()))
+                  .toList();
+          return new Schedules.Page(own, page.more() && own.size() == page.schedules().size());
+        });
   }
 
   private CompletionStage<Response> get(String name) {
@@ -109,10 +108,9 @@ final class ScheduleRoutes {
     // Earlier releases accept an id, so it is not refused.
     Optional<String> warning =
         JsonFields.text(asked.task(), "id")
-            .map(
-                id ->
-                    "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
-                        .formatted(id, name));
+            .map(id ->
+                "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
+                    .formatted(id, name));
     return admit(call, name, task)
         .thenApply(admitted -> read(name, asked, admitted))
         .thenCompose(
@@ -140,9 +138,8 @@ final class ScheduleRoutes {
         .status(name)
         .thenCompose(
             found -> admit(call, name, found.orElseThrow(() -> none(name)).schedule().task()))
-        .thenCompose(
-            admitted ->
-                mesh.schedules().backfill(name, asked.from(), asked.to(), asked.allowOverlap()))
+        .thenCompose(admitted ->
+            mesh.schedules().backfill(name, asked.from(), asked.to(), asked.allowOverlap()))
         .thenApply(ids -> JsonResponses.ok(Wire.write(new RemoteSchedules.Backfilled(name, ids))));
   }
 

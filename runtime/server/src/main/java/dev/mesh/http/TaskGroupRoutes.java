@@ -78,13 +78,12 @@ final class TaskGroupRoutes {
     return tasks
         .group(name)
         .thenApply(group -> Wire.write(group))
-        .exceptionally(
-            failure -> {
-              if (Problem.of(failure).status() != 404) {
-                throw Problem.of(failure);
-              }
-              return JsonResponses.object();
-            })
+        .exceptionally(failure -> {
+          if (Problem.of(failure).status() != 404) {
+            throw Problem.of(failure);
+          }
+          return JsonResponses.object();
+        })
         .thenCompose(counts -> mesh.endJob(name, counts));
   }
 

@@ -270,11 +270,10 @@ final class TaskLines implements Exchange.BodyReader {
     if (isStepDue.compareAndSet(false, true)) {
       exchange
           .eventLoop()
-          .execute(
-              () -> {
-                isStepDue.set(false);
-                step();
-              });
+          .execute(() -> {
+            isStepDue.set(false);
+            step();
+          });
     }
   }
 
@@ -395,26 +394,24 @@ final class TaskLines implements Exchange.BodyReader {
     }
     line.sent()
         .repeatInOldForm(tasks, outcome.refusal().get())
-        .whenComplete(
-            (submitted, failure) -> {
-              if (failure == null) {
-                accept(line, submitted);
-              } else {
-                refuse(line, failure);
-                stepSoon();
-              }
-            });
+        .whenComplete((submitted, failure) -> {
+          if (failure == null) {
+            accept(line, submitted);
+          } else {
+            refuse(line, failure);
+            stepSoon();
+          }
+        });
   }
 
   private void accept(Line line, Submission.Accepted accepted) {
     call.audit().part(ACTION, Audit.Kind.CHANGE, line.sent().task().id(), null);
     CompletableFuture<Answer> answer = line.answer(); // the line's payload is not kept
     describe(accepted.submitted().view())
-        .thenAccept(
-            json -> {
-              settle(answer, accepted.warnIn(json));
-              stepSoon();
-            });
+        .thenAccept(json -> {
+          settle(answer, accepted.warnIn(json));
+          stepSoon();
+        });
   }
 
   /** Returns the answer for an accepted task. A wait that fails is no error: the mesh has it. */

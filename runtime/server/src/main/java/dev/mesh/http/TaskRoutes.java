@@ -84,10 +84,9 @@ final class TaskRoutes {
         Route.get("/v1/tasks/{id}", this::readOne).taking("wait").scoped(reach.reads()),
         Route.get("/v1/tasks", call -> isByIds(call) ? readSeveral(call) : list(call))
             .taking(TaskListRoute.parametersWith("wait"))
-            .scoped(
-                (call, scope) ->
-                    (isByIds(call) ? ScopeRule.IN_HANDLER : TaskListRoute.ruleOf(call))
-                        .apply(call, scope)),
+            .scoped((call, scope) ->
+                (isByIds(call) ? ScopeRule.IN_HANDLER : TaskListRoute.ruleOf(call))
+                    .apply(call, scope)),
         Route.delete("/v1/tasks/{id}", this::cancel).taking("ifOpen").scoped(reach.changes()),
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))).scoped(reach.reads()),
         Route.post("/v1/tasks/{id}/retry", this::retry).scoped(reach.changes()),
@@ -117,17 +116,16 @@ final class TaskRoutes {
     }
     return tasks()
         .await(cancelled.id(), CANCEL_WAIT)
-        .thenApply(
-            task -> {
-              if (!task.status().terminal()) {
-                throw new Problem(
-                    503,
-                    "unavailable",
-                    "task '%s' has the cancel, and still stops or undoes its work; ask again, or send the header 'Prefer: respond-async'"
-                        .formatted(task.id()));
-              }
-              return task;
-            });
+        .thenApply(task -> {
+          if (!task.status().terminal()) {
+            throw new Problem(
+                503,
+                "unavailable",
+                "task '%s' has the cancel, and still stops or undoes its work; ask again, or send the header 'Prefer: respond-async'"
+                    .formatted(task.id()));
+          }
+          return task;
+        });
   }
 
   /** Clients log the field {@code warning}, so that nobody misses what a retry leaves wrong. */
@@ -135,14 +133,13 @@ final class TaskRoutes {
     return call.caller()
         .callsTo(tasks())
         .retry(id(call))
-        .thenCompose(
-            view -> {
-              ObjectNode json = TaskJson.write(view);
-              if (!view.warnings().isEmpty()) {
-                json.put("warning", String.join("\n", view.warnings()));
-              }
-              return inliner.answer(call, 200, json);
-            });
+        .thenCompose(view -> {
+          ObjectNode json = TaskJson.write(view);
+          if (!view.warnings().isEmpty()) {
+            json.put("warning", String.join("\n", view.warnings()));
+          }
+          return inliner.answer(call, 200, json);
+        });
   }
 
   private CompletionStage<Response> submit(Call call) {
@@ -221,18 +218,16 @@ final class TaskRoutes {
                       new Submission.Accepted(
                           new Tasks.Submitted(open.get(), false), task.warning()));
             })
-        .handle(
-            (watched, refusal) -> {
-              if (refusal != null) {
-                return task.repeatInOldForm(tasks, refusal)
-                    .thenCompose(it -> await(call, tasks, it, wait));
-              }
-              Submission.Accepted sent =
-                  new Submission.Accepted(watched.submitted(), task.warning());
-              return watched.rest().isPresent()
-                  ? await(call, tasks, sent, watched.rest().get())
-                  : awaited(call, sent, sent.submitted().view());
-            })
+        .handle((watched, refusal) -> {
+          if (refusal != null) {
+            return task.repeatInOldForm(tasks, refusal)
+                .thenCompose(it -> await(call, tasks, it, wait));
+          }
+          Submission.Accepted sent = new Submission.Accepted(watched.submitted(), task.warning());
+          return watched.rest().isPresent()
+              ? await(call, tasks, sent, watched.rest().get())
+              : awaited(call, sent, sent.submitted().view());
+        })
         .thenCompose(Function.identity());
   }
 
@@ -263,12 +258,11 @@ final class TaskRoutes {
 
   private static void answerOnStop(Call call, Supplier<Submission.Accepted> accepted) {
     call.exchange()
-        .answerOnStop(
-            () -> {
-              Submission.Accepted sent = accepted.get();
-              TaskView view = sent.submitted().view();
-              return JsonResponses.json(statusOf(view), sent.warnIn(TaskJson.write(view)));
-            });
+        .answerOnStop(() -> {
+          Submission.Accepted sent = accepted.get();
+          TaskView view = sent.submitted().view();
+          return JsonResponses.json(statusOf(view), sent.warnIn(TaskJson.write(view)));
+        });
   }
 
   private CompletionStage<Response> awaited(Call call, Submission.Accepted sent, TaskView view) {
@@ -281,11 +275,10 @@ final class TaskRoutes {
 
   private CompletionStage<Response> readOne(Call call) {
     return TaskJson.read(mesh, id(call), call.waitUpTo(settings.maxWait()))
-        .thenCompose(
-            json ->
-                inliner
-                    .answer(call, 200, json)
-                    .thenApply(it -> JsonResponses.markStale(json.has("stale"), it)))
+        .thenCompose(json ->
+            inliner
+                .answer(call, 200, json)
+                .thenApply(it -> JsonResponses.markStale(json.has("stale"), it)))
         .exceptionally(this::staleIfGone);
   }
 
@@ -305,11 +298,10 @@ final class TaskRoutes {
   private CompletionStage<Response> handler(String id) {
     return tasks()
         .get(id)
-        .thenCompose(
-            task ->
-                task.status() == TaskStatus.RUNNING
-                    ? mesh.operate(it -> it.handlerOf(task.peer().orElseThrow(), id))
-                    : CompletableFuture.completedStage(RunningHandler.NONE))
+        .thenCompose(task ->
+            task.status() == TaskStatus.RUNNING
+                ? mesh.operate(it -> it.handlerOf(task.peer().orElseThrow(), id))
+                : CompletableFuture.completedStage(RunningHandler.NONE))
         .thenApply(
             it -> JsonResponses.ok(Wire.write(new Answers.Handler(id, it.output(), it.stack()))));
   }
@@ -336,20 +328,17 @@ final class TaskRoutes {
                     id,
                     reach
                         .readable(call.caller(), id)
-                        .exceptionally(
-                            refusal -> {
-                              throw asAbsent(call, id, refusal);
-                            })
-                        .thenCompose(
-                            own ->
-                                isBrief ? BriefReads.glance(tasks, own) : find(tasks, own, wait))))
-        .thenCompose(
-            all -> {
-              boolean isStale = isReadOnly() || all.stream().anyMatch(it -> it.has("stale"));
-              return inliner
-                  .answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(all))
-                  .thenApply(it -> JsonResponses.markStale(isStale, it));
-            });
+                        .exceptionally(refusal -> {
+                          throw asAbsent(call, id, refusal);
+                        })
+                        .thenCompose(own ->
+                            isBrief ? BriefReads.glance(tasks, own) : find(tasks, own, wait))))
+        .thenCompose(all -> {
+          boolean isStale = isReadOnly() || all.stream().anyMatch(it -> it.has("stale"));
+          return inliner
+              .answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(all))
+              .thenApply(it -> JsonResponses.markStale(isStale, it));
+        });
   }
 
   /** Workers check their leases in one call, which a task that has gone must not fail. */
@@ -363,17 +352,16 @@ final class TaskRoutes {
   }
 
   private static CompletionStage<JsonNode> orError(String id, CompletionStage<TaskView> found) {
-    return found.handle(
-        (task, failure) -> {
-          if (failure == null) {
-            return TaskJson.write(task).without("history");
-          }
-          Problem problem = Problem.of(failure);
-          if (problem.isAboutAbsence()) {
-            return problem.json().put("id", id);
-          }
-          throw problem;
-        });
+    return found.handle((task, failure) -> {
+      if (failure == null) {
+        return TaskJson.write(task).without("history");
+      }
+      Problem problem = Problem.of(failure);
+      if (problem.isAboutAbsence()) {
+        return problem.json().put("id", id);
+      }
+      throw problem;
+    });
   }
 
   private CompletionStage<Response> list(Call call) {

@@ -90,9 +90,8 @@ final class TokenRoutes {
     nameRights(call.audit(), role, asked.scope());
     return tokens
         .add(asked.name(), role, Scope.of(asked.scope()), asked.ttl())
-        .whenComplete(
-            (made, failure) ->
-                asked.scope().team().filter(any -> failure == null).ifPresent(quotas::announce))
+        .whenComplete((made, failure) ->
+            asked.scope().team().filter(any -> failure == null).ifPresent(quotas::announce))
         .thenApply(issued -> withSecret(201, issued));
   }
 
@@ -117,10 +116,9 @@ final class TokenRoutes {
   private CompletionStage<Response> list() {
     return tokens
         .list(Consistency.LINEARIZABLE)
-        .thenApply(
-            all ->
-                JsonResponses.ok(
-                    Wire.write(all.stream().map(it -> shown(it, Optional.empty())).toList())));
+        .thenApply(all ->
+            JsonResponses.ok(
+                Wire.write(all.stream().map(it -> shown(it, Optional.empty())).toList())));
   }
 
   private CompletionStage<Response> revoke(String name) {
@@ -133,33 +131,30 @@ final class TokenRoutes {
   private CompletionStage<Response> revoke(String name, Optional<Scope> team) {
     return tokens
         .revoke(name)
-        .thenCompose(
-            existed -> {
-              if (!existed) {
-                throw notFound(name);
-              }
-              return team.map(this::warnOfSchedules).orElse(CompletableFuture.completedStage(""));
-            })
-        .thenApply(
-            warning ->
-                "token '%s' is revoked; peers that reach a majority refuse it within 5 seconds%s"
-                    .formatted(name, warning))
+        .thenCompose(existed -> {
+          if (!existed) {
+            throw notFound(name);
+          }
+          return team.map(this::warnOfSchedules).orElse(CompletableFuture.completedStage(""));
+        })
+        .thenApply(warning ->
+            "token '%s' is revoked; peers that reach a majority refuse it within 5 seconds%s"
+                .formatted(name, warning))
         .thenApply(message -> JsonResponses.ok(Wire.write(new Done.Revoked(name, message))));
   }
 
   /** Schedules run without a token, so they outlive the token that has made them. */
   private CompletionStage<String> warnOfSchedules(Scope team) {
     return ScheduleRoutes.page(mesh, Optional.of(team), Optional.empty(), MAX_NAMED)
-        .thenApply(
-            page ->
-                page.schedules().isEmpty()
-                    ? ""
-                    : ". The team's schedules go on: %s%s"
-                        .formatted(
-                            page.schedules().stream()
-                                .map(it -> it.schedule().name())
-                                .collect(Collectors.joining(", ")),
-                            page.more() ? " and more" : ""))
+        .thenApply(page ->
+            page.schedules().isEmpty()
+                ? ""
+                : ". The team's schedules go on: %s%s"
+                    .formatted(
+                        page.schedules().stream()
+                            .map(it -> it.schedule().name())
+                            .collect(Collectors.joining(", ")),
+                        page.more() ? " and more" : ""))
         .exceptionally(failure -> ". The team's schedules go on; 'mesh schedule list' shows them");
   }
 

@@ -64,11 +64,10 @@ record TurnRoutes(ServedPeer mesh) {
     String key = Task.checkKey(call.path("key"));
     long version =
         call.number("version", 0, Long.MAX_VALUE)
-            .orElseThrow(
-                () ->
-                    Problem.invalid(
-                        "the parameter 'version' is missing; give the stateVersion from GET /v1/serial-keys?prefix="
-                            + key));
+            .orElseThrow(() ->
+                Problem.invalid(
+                    "the parameter 'version' is missing; give the stateVersion from GET /v1/serial-keys?prefix="
+                        + key));
     return mesh.tasks()
         .deleteKeyState(key, version)
         .thenApply(done -> JsonResponses.ok(JsonResponses.object().put("key", key)));

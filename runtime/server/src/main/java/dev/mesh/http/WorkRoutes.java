@@ -107,11 +107,10 @@ final class WorkRoutes {
 
   private static Load load(String header) {
     return LoadHeader.parse(header)
-        .orElseThrow(
-            () ->
-                Problem.invalid(
-                    "the header Mesh-Load is '%.60s'; send it like 'slots=8, cpu=42', with 1 to %d slots, a whole percentage of 0 to 100, and an instance of 8 hexadecimal digits, each at most once"
-                        .formatted(header, LoadHeader.MAX_SLOTS)));
+        .orElseThrow(() ->
+            Problem.invalid(
+                "the header Mesh-Load is '%.60s'; send it like 'slots=8, cpu=42', with 1 to %d slots, a whole percentage of 0 to 100, and an instance of 8 hexadecimal digits, each at most once"
+                    .formatted(header, LoadHeader.MAX_SLOTS)));
   }
 
   private CompletionStage<Response> reports(Call call) {
@@ -137,17 +136,16 @@ final class WorkRoutes {
   private CompletionStage<Response> recordAll(
       Call call, List<Result> results, Function<ObjectNode, CompletionStage<Response>> then) {
     return Stages.each(results, result -> record(call, result))
-        .thenCompose(
-            all -> {
-              ObjectNode json = JsonResponses.object();
-              all.stream()
-                  .filter(Recorded::isStopping)
-                  .forEach(it -> json.withArrayProperty(STOPPING).add(it.id()));
-              List<Refusal> refusals = all.stream().flatMap(it -> it.refusal().stream()).toList();
-              return refusals.isEmpty()
-                  ? then.apply(json)
-                  : CompletableFuture.completedStage(refuse(refusals, json));
-            });
+        .thenCompose(all -> {
+          ObjectNode json = JsonResponses.object();
+          all.stream()
+              .filter(Recorded::isStopping)
+              .forEach(it -> json.withArrayProperty(STOPPING).add(it.id()));
+          List<Refusal> refusals = all.stream().flatMap(it -> it.refusal().stream()).toList();
+          return refusals.isEmpty()
+              ? then.apply(json)
+              : CompletableFuture.completedStage(refuse(refusals, json));
+        });
   }
 
   private CompletionStage<Response> claim(Claim claim, Load load, Call call) {
@@ -174,11 +172,10 @@ final class WorkRoutes {
         .thenApply(runs -> audited(call, runs))
         .thenCompose(
             runs -> OldJavaWorkers.readable(call, claim, runs, claims, inliner.transfers()))
-        .thenCompose(
-            runs ->
-                Inliner.takesReferences(call)
-                    ? ClaimJson.write(claims, runs)
-                    : ClaimJson.writeForInlining(claims, runs))
+        .thenCompose(runs ->
+            Inliner.takesReferences(call)
+                ? ClaimJson.write(claims, runs)
+                : ClaimJson.writeForInlining(claims, runs))
         .thenCompose(
             tasks -> inliner.answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(tasks)));
   }
@@ -219,13 +216,12 @@ final class WorkRoutes {
         .thenCompose(output -> claims().reportBriefly(result.id(), result.token(), output))
         .whenComplete(
             (task, failure) -> call.audit().part(action, Audit.Kind.WORK, result.id(), failure))
-        .handle(
-            (isStopping, failure) ->
-                new Recorded(
-                    result.id(),
-                    failure == null && isStopping,
-                    Optional.ofNullable(failure)
-                        .map(it -> new Refusal(result.id(), JsonResponses.reported(it)))));
+        .handle((isStopping, failure) ->
+            new Recorded(
+                result.id(),
+                failure == null && isStopping,
+                Optional.ofNullable(failure)
+                    .map(it -> new Refusal(result.id(), JsonResponses.reported(it)))));
   }
 
   /** Lists all refusals. The status is that of one that is worth a retry, if there is such. */
@@ -261,11 +257,10 @@ final class WorkRoutes {
     Claiming.Progress it = Wire.parse("a progress report", call.json(), Claiming.Progress.class);
     return call.caller()
         .checkHolds(tasks(), id, it.token())
-        .thenCompose(
-            held ->
-                call.prefersMinimal()
-                    ? claims().renewBriefly(id, it.token(), it.progress())
-                    : claims().renew(id, it.token(), it.progress()))
+        .thenCompose(held ->
+            call.prefersMinimal()
+                ? claims().renewBriefly(id, it.token(), it.progress())
+                : claims().renew(id, it.token(), it.progress()))
         .thenCompose(view -> reported(call, Optional.of(view)));
   }
 
@@ -339,17 +334,15 @@ final class WorkRoutes {
     String id = call.path("id");
     long token =
         call.number("token", 1, Long.MAX_VALUE)
-            .orElseThrow(
-                () ->
-                    Problem.invalid(
-                        "'token' is missing; add that of the claimed task, like ?token=17"));
+            .orElseThrow(() ->
+                Problem.invalid(
+                    "'token' is missing; add that of the claimed task, like ?token=17"));
     int from = call.number("from", 0, Integer.MAX_VALUE).orElse(0L).intValue();
     return call.caller()
         .checkHolds(tasks(), id, token)
         .thenCompose(held -> claims().read(id, token, from))
-        .thenApply(
-            page ->
-                Inliner.takesReferences(call) ? page : ClaimJson.cut(page, LargeValue.MAX_BYTES))
+        .thenApply(page ->
+            Inliner.takesReferences(call) ? page : ClaimJson.cut(page, LargeValue.MAX_BYTES))
         .thenCompose(page -> inliner.answer(call, 200, Wire.write(Claiming.History.of(page))));
   }
 

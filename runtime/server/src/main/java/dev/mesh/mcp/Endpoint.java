@@ -104,11 +104,10 @@ final class Endpoint {
   private static Optional<CallerTrace> traceOf(JsonNode message, Exchange http) {
     JsonNode meta = message.path("params").path("_meta");
     return CallerTrace.parse(meta.path("traceparent").asText(), meta.path("tracestate").asText())
-        .or(
-            () ->
-                CallerTrace.parse(
-                    String.join(",", http.headers("traceparent")),
-                    String.join(",", http.headers("tracestate"))));
+        .or(() ->
+            CallerTrace.parse(
+                String.join(",", http.headers("traceparent")),
+                String.join(",", http.headers("tracestate"))));
   }
 
   /** Returns the decoded values of a header. A malformed value is returned as an empty string. */

@@ -62,10 +62,9 @@ final class LegacyServer implements McpStatelessServerTransport {
           "there is no tool '%s'; %s"
               .formatted(tool, Spelling.remedy(tool, Set.copyOf(toolNames))));
     }
-    return Mono.defer(
-            () ->
-                handler.handleRequest(
-                    sender, Sdk.JSON.convertValue(request, McpSchema.JSONRPCRequest.class)))
+    return Mono.defer(() ->
+            handler.handleRequest(
+                sender, Sdk.JSON.convertValue(request, McpSchema.JSONRPCRequest.class)))
         .onErrorResume(
             IllegalArgumentException.class,
             e ->

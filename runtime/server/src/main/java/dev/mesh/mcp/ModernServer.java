@@ -60,11 +60,10 @@ final class ModernServer implements McpAsyncToolRepository {
   Mono<JsonRpc.JSONRPCResponse> answer(McpTransportContext sender, JsonRpc.JSONRPCRequest request) {
     return server
         .handle(sender, request)
-        .map(
-            it ->
-                it instanceof McpTransportResponse.Error error
-                    ? error.response()
-                    : ((McpTransportResponse.Result) it).response());
+        .map(it ->
+            it instanceof McpTransportResponse.Error error
+                ? error.response()
+                : ((McpTransportResponse.Result) it).response());
   }
 
   @Override
@@ -82,11 +81,10 @@ final class ModernServer implements McpAsyncToolRepository {
       McpRequestContext context, McpSchema.CallToolRequest request) {
     return Sdk.call(tools, context.transportContext(), request.name())
         .map(result -> result.put("resultType", McpSchema.ResultType.COMPLETE))
-        .map(
-            result ->
-                tasks
-                    .handleFor(context, request, result)
-                    .orElseGet(() -> Sdk.JSON.convertValue(result, McpSchema.CallToolResult.class)))
+        .map(result ->
+            tasks
+                .handleFor(context, request, result)
+                .orElseGet(() -> Sdk.JSON.convertValue(result, McpSchema.CallToolResult.class)))
         .map(McpAsyncResponse::result);
   }
 }

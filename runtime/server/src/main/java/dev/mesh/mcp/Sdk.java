@@ -81,20 +81,18 @@ final class Sdk {
    * completed the stage. This method passes such an error on, or the request would get no answer.
    */
   static <T> Mono<T> fromStage(CompletionStage<T> stage) {
-    return Mono.create(
-        sink ->
-            stage
-                .handle(
-                    (value, failure) -> {
-                      if (failure == null) {
-                        sink.success(value);
-                      } else {
-                        sink.error(Failures.unwrap(failure));
-                      }
-                      return null;
-                    })
-                .exceptionally(
-                    thrown -> sink.contextView().<Sinks.Empty<?>>get(THROWN).tryEmitError(thrown)));
+    return Mono.create(sink ->
+        stage
+            .handle((value, failure) -> {
+              if (failure == null) {
+                sink.success(value);
+              } else {
+                sink.error(Failures.unwrap(failure));
+              }
+              return null;
+            })
+            .exceptionally(
+                thrown -> sink.contextView().<Sinks.Empty<?>>get(THROWN).tryEmitError(thrown)));
   }
 
   /** Runs the chain that answers one request. */

@@ -107,10 +107,9 @@ final class TasksExtension implements McpFeature {
     return Mono.defer(
             () -> Sdk.fromStage(answer(context, Sdk.tree(params).path("taskId").asText())))
         .onErrorMap(failure -> translate(Problem.of(failure)))
-        .map(
-            json ->
-                McpAsyncResponse.result(
-                    new JsonResult(json.put("resultType", McpSchema.ResultType.COMPLETE))));
+        .map(json ->
+            McpAsyncResponse.result(
+                new JsonResult(json.put("resultType", McpSchema.ResultType.COMPLETE))));
   }
 
   private CompletionStage<ObjectNode> answer(McpRequestContext context, String id) {
@@ -133,11 +132,10 @@ final class TasksExtension implements McpFeature {
         .thenCompose(tasks::get)
         .whenComplete(
             (task, failure) -> agent.audit().part(context.method(), Audit.Kind.READ, id, failure))
-        .thenApply(
-            task ->
-                context.method().equals(GET)
-                    ? describe(LargeParts.describe(mesh, TaskJson.write(task)))
-                    : JsonResponses.object());
+        .thenApply(task ->
+            context.method().equals(GET)
+                ? describe(LargeParts.describe(mesh, TaskJson.write(task)))
+                : JsonResponses.object());
   }
 
   private static McpException translate(Problem problem) {

@@ -53,11 +53,9 @@ public final class History {
     Map<Metric, Sample.Readings> readings = new EnumMap<>(Metric.class);
     measured
         .values()
-        .forEach(
-            (metric, value) ->
-                readings.put(
-                    metric,
-                    Sample.Readings.of(metric.isCounter() ? growth(metric, value) : value)));
+        .forEach((metric, value) ->
+            readings.put(
+                metric, Sample.Readings.of(metric.isCounter() ? growth(metric, value) : value)));
     List<KindPeak> peaks =
         KindPeak.highest(
             measured.demands().orElse(List.of()).stream().map(it -> KindPeak.of(it, now)));

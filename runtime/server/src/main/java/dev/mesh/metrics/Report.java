@@ -57,20 +57,17 @@ public final class Report {
     ObjectNode json =
         JsonNodeFactory.instance.objectNode().put("peer", peer).put("summary", summary());
     whole.ifPresent(it -> putTimes(json, it));
-    peak.ifPresent(
-        it ->
-            putTimes(json.putObject("peakLoad"), it)
-                .put("running", (int) max(it, Metric.RUNNING))
-                .put("slots", (int) max(it, Metric.SLOTS))
-                .put("peersNeeded", peersNeeded(it))
-                .put("saturated", isSaturated(it)));
+    peak.ifPresent(it ->
+        putTimes(json.putObject("peakLoad"), it)
+            .put("running", (int) max(it, Metric.RUNNING))
+            .put("slots", (int) max(it, Metric.SLOTS))
+            .put("peersNeeded", peersNeeded(it))
+            .put("saturated", isSaturated(it)));
     kinds().forEach(it -> it.put(json.withArrayProperty("kinds").addObject()));
     if (isDetailed) {
       ObjectNode metrics = json.putObject("metrics");
-      whole.ifPresent(
-          it ->
-              it.metrics()
-                  .forEach((metric, readings) -> metric.put(metrics, write(metric, readings))));
+      whole.ifPresent(it ->
+          it.metrics().forEach((metric, readings) -> metric.put(metrics, write(metric, readings))));
     }
     return json;
   }
@@ -99,16 +96,14 @@ public final class Report {
               .put("help", metric.help)
               .put("counter", metric.isCounter())
               .putArray("points");
-      steps.forEach(
-          (millis, sample) ->
-              sample
-                  .find(metric)
-                  .ifPresent(
-                      it ->
-                          points
-                              .addArray()
-                              .add(Instant.ofEpochMilli(millis).toString())
-                              .add(metric.isCounter() ? it.sum() : it.mean())));
+      steps.forEach((millis, sample) ->
+          sample
+              .find(metric)
+              .ifPresent(it ->
+                  points
+                      .addArray()
+                      .add(Instant.ofEpochMilli(millis).toString())
+                      .add(metric.isCounter() ? it.sum() : it.mean())));
     }
     return json;
   }
@@ -149,11 +144,10 @@ public final class Report {
     whole
         .flatMap(it -> it.find(Metric.OUTSIDE_RUNNING))
         .filter(it -> it.max() > 0)
-        .ifPresent(
-            it ->
-                parts.add(
-                    "outside workers ran up to %s at once"
-                        .formatted(Plural.of((long) it.max(), "task"))));
+        .ifPresent(it ->
+            parts.add(
+                "outside workers ran up to %s at once"
+                    .formatted(Plural.of((long) it.max(), "task"))));
     peak.ifPresent(it -> parts.add((parts.isEmpty() ? "" : "among the peers, ") + summary(it)));
     return parts.isEmpty()
         ? "this peer has measured no load in that time"

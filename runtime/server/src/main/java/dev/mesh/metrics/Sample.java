@@ -53,13 +53,12 @@ record Sample(
 
   byte[] toBytes() {
     BinaryWriter out = new BinaryWriter(2048).i64(firstMillis).i64(lastMillis).i32(metrics.size());
-    metrics.forEach(
-        (metric, it) ->
-            out.text(metric.path())
-                .i64(it.count())
-                .i64(Double.doubleToLongBits(it.sum()))
-                .i64(Double.doubleToLongBits(it.min()))
-                .i64(Double.doubleToLongBits(it.max())));
+    metrics.forEach((metric, it) ->
+        out.text(metric.path())
+            .i64(it.count())
+            .i64(Double.doubleToLongBits(it.sum()))
+            .i64(Double.doubleToLongBits(it.min()))
+            .i64(Double.doubleToLongBits(it.max())));
     peaks.forEach(it -> it.write(out)); // last, where releases up to 0.5 do not look
     return out.done().toArray();
   }

@@ -86,12 +86,11 @@ final class TaskMeters {
     values.clear();
     counts.ifPresent(it -> add(it, demands));
     keys.ifPresent(this::addKeys);
-    meters.forEach(
-        (series, meter) -> {
-          if (!values.containsKey(series)) {
-            registry.remove(meter);
-          }
-        });
+    meters.forEach((series, meter) -> {
+      if (!values.containsKey(series)) {
+        registry.remove(meter);
+      }
+    });
     meters.keySet().retainAll(values.keySet());
     values.keySet().forEach(series -> meters.computeIfAbsent(series, this::register));
   }

@@ -50,17 +50,16 @@ public record Hook(String name, List<String> command, Duration timeout) {
       return process
           .onExit()
           .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-          .handle(
-              (ended, late) -> {
-                if (late != null) {
-                  process.descendants().forEach(ProcessHandle::destroyForcibly);
-                  process.destroyForcibly();
-                  return failure("was killed after %s (mesh.hooks.timeout)".formatted(timeout));
-                }
-                return ended.exitValue() == 0
-                    ? Optional.empty()
-                    : failure("ended with exit code " + ended.exitValue());
-              });
+          .handle((ended, late) -> {
+            if (late != null) {
+              process.descendants().forEach(ProcessHandle::destroyForcibly);
+              process.destroyForcibly();
+              return failure("was killed after %s (mesh.hooks.timeout)".formatted(timeout));
+            }
+            return ended.exitValue() == 0
+                ? Optional.empty()
+                : failure("ended with exit code " + ended.exitValue());
+          });
     } catch (IOException e) {
       return CompletableFuture.completedStage(failure("did not start: " + Failures.describe(e)));
     }

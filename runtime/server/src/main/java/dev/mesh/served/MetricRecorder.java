@@ -97,11 +97,10 @@ final class MetricRecorder {
         .thenApply(ServedPeer::metrics) // read now, while the actor system is still running
         .thenApplyAsync(this::writeReport, thread)
         .orTimeout(LAST_REPORT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-        .exceptionally(
-            failure -> {
-              LOG.warn("Cannot write {}: {}", LAST_REPORT, Failures.describe(failure));
-              return JsonResponses.object();
-            });
+        .exceptionally(failure -> {
+          LOG.warn("Cannot write {}: {}", LAST_REPORT, Failures.describe(failure));
+          return JsonResponses.object();
+        });
   }
 
   private ObjectNode writeReport(Map<Metric, Double> last) {

@@ -74,10 +74,8 @@ final class Milestones {
     }
     Config config = ready.system().settings().config();
     ObjectNode json = newRecord();
-    RECORDED.forEach(
-        (topic, keys) ->
-            keys.forEach(
-                key -> json.withObjectProperty(topic).putPOJO(key, config.getAnyRef(key))));
+    RECORDED.forEach((topic, keys) ->
+        keys.forEach(key -> json.withObjectProperty(topic).putPOJO(key, config.getAnyRef(key))));
     recordSettings(ready, json, START_TRIES).thenRunAsync(() -> hooks.afterStart().run(json));
   }
 
@@ -85,19 +83,17 @@ final class Milestones {
     return peer.memory(NAMESPACE)
         .put("mesh:settings:" + peer.self(), JsonFields.compact(json))
         .thenAccept(version -> {})
-        .exceptionallyCompose(
-            failure -> {
-              if (triesLeft == 1) {
-                LOG.warn(
-                    "The settings of this peer are not recorded: {}", Failures.describe(failure));
-                return CompletableFuture.completedStage(null);
-              }
-              return OpenCalls.get(peer.system())
-                  .after(
-                      Duration.ofSeconds(1),
-                      (why, uncertain) -> new IllegalStateException(why),
-                      () -> recordSettings(peer, json, triesLeft - 1));
-            });
+        .exceptionallyCompose(failure -> {
+          if (triesLeft == 1) {
+            LOG.warn("The settings of this peer are not recorded: {}", Failures.describe(failure));
+            return CompletableFuture.completedStage(null);
+          }
+          return OpenCalls.get(peer.system())
+              .after(
+                  Duration.ofSeconds(1),
+                  (why, uncertain) -> new IllegalStateException(why),
+                  () -> recordSettings(peer, json, triesLeft - 1));
+        });
   }
 
   CompletionStage<ObjectNode> begin(String group) {
@@ -110,26 +106,19 @@ final class Milestones {
     ObjectNode json = newRecord().put("job", group).set("tasks", counts);
     return memory()
         .get(NETWORK + group)
-        .thenApply(
-            found ->
-                found
-                    .flatMap(
-                        it ->
-                            JsonFields.time(
-                                Json.readTree(it.value().toArray()), "time", mesh.now()))
-                    .map(begun -> Duration.between(begun, mesh.now()))
-                    .filter(length -> !length.isNegative()))
-        .thenCompose(
-            length -> {
-              length.ifPresent(it -> json.put("duration", it.toString()));
-              return mesh.report(length.orElse(Duration.ofMinutes(1)));
-            })
-        .thenCompose(
-            report ->
-                record(
-                    "mesh:metrics:" + group,
-                    json.set("report", report.json(true)),
-                    hooks.afterJob()));
+        .thenApply(found ->
+            found
+                .flatMap(
+                    it -> JsonFields.time(Json.readTree(it.value().toArray()), "time", mesh.now()))
+                .map(begun -> Duration.between(begun, mesh.now()))
+                .filter(length -> !length.isNegative()))
+        .thenCompose(length -> {
+          length.ifPresent(it -> json.put("duration", it.toString()));
+          return mesh.report(length.orElse(Duration.ofMinutes(1)));
+        })
+        .thenCompose(report ->
+            record(
+                "mesh:metrics:" + group, json.set("report", report.json(true)), hooks.afterJob()));
   }
 
   private CompletionStage<ObjectNode> record(String key, ObjectNode json, Hook hook) {
@@ -142,15 +131,14 @@ final class Milestones {
     }
     return memory
         .usage()
-        .thenCompose(
-            usage ->
-                usage.share() > MAX_MEMORY_SHARE
-                    ? CompletableFuture.completedStage(
-                        json.put(
-                            "warning",
-                            "'%s' is not stored, because the shared memory is more than half full"
-                                .formatted(key)))
-                    : memory.put(key, JsonFields.compact(json), JOB_TTL).thenApply(version -> json))
+        .thenCompose(usage ->
+            usage.share() > MAX_MEMORY_SHARE
+                ? CompletableFuture.completedStage(
+                    json.put(
+                        "warning",
+                        "'%s' is not stored, because the shared memory is more than half full"
+                            .formatted(key)))
+                : memory.put(key, JsonFields.compact(json), JOB_TTL).thenApply(version -> json))
         .thenComposeAsync(hook::run)
         .whenComplete((done, failure) -> jobCalls.release())
         .thenApply(failure -> failure.map(why -> json.put("warning", why)).orElse(json));

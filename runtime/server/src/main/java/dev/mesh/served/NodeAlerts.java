@@ -108,11 +108,10 @@ final class NodeAlerts {
 
   CompletionStage<Alerts> alerts(Tasks tasks, ScheduleClient client) {
     return mesh.countsIfQuick()
-        .thenCompose(
-            counts ->
-                counts
-                    .map(it -> alerts(tasks, client, it))
-                    .orElse(CompletableFuture.completedStage(WORK_UNKNOWN)))
+        .thenCompose(counts ->
+            counts
+                .map(it -> alerts(tasks, client, it))
+                .orElse(CompletableFuture.completedStage(WORK_UNKNOWN)))
         .exceptionally(failure -> WORK_UNKNOWN);
   }
 
@@ -172,13 +171,12 @@ final class NodeAlerts {
     TaskSearch all = TaskSearch.all().limit(Tasks.MAX_LIST);
     return tasks
         .searchStuck(all)
-        .thenCompose(
-            page ->
-                sight.isAll() || page.next().isEmpty()
-                    ? CompletableFuture.completedStage(stuckIn(page))
-                    : tasks
-                        .searchStuck(all.idPrefix(sight.prefix()))
-                        .thenApply(own -> stuckIn(own).plus(Alerts.unknown(Alert.STUCK_TASK))));
+        .thenCompose(page ->
+            sight.isAll() || page.next().isEmpty()
+                ? CompletableFuture.completedStage(stuckIn(page))
+                : tasks
+                    .searchStuck(all.idPrefix(sight.prefix()))
+                    .thenApply(own -> stuckIn(own).plus(Alerts.unknown(Alert.STUCK_TASK))));
   }
 
   private Alerts stuckIn(TaskPage page) {
@@ -246,11 +244,10 @@ final class NodeAlerts {
   private static CompletionStage<KindFacts> readKinds(Tasks tasks, List<String> names) {
     return Stages.each(
             Stages.lots(names, KindActivity.MAX_KINDS), ((ActivityReads) tasks)::activity)
-        .thenApply(
-            all ->
-                all.stream()
-                    .flatMap(List::stream)
-                    .collect(Collectors.toMap(KindActivity::kind, it -> it)))
+        .thenApply(all ->
+            all.stream()
+                .flatMap(List::stream)
+                .collect(Collectors.toMap(KindActivity::kind, it -> it)))
         .thenCombine(tasks.paused(), KindFacts::new);
   }
 

@@ -81,14 +81,13 @@ final class NodeMetrics {
 
   private void add(PbftOverview pbft) {
     pbft.tolerance()
-        .ifPresent(
-            faults -> {
-              put(Metric.BYZANTINE_TOLERANCE, Math.max(0, faults));
-              put(
-                  Metric.VIEW_CHANGES,
-                  pbft.running().values().stream().mapToLong(it -> it.own().view()).sum());
-              put(Metric.PRIMARIES, pbft.groups().stream().filter(PbftGroup::isPrimary).count());
-            });
+        .ifPresent(faults -> {
+          put(Metric.BYZANTINE_TOLERANCE, Math.max(0, faults));
+          put(
+              Metric.VIEW_CHANGES,
+              pbft.running().values().stream().mapToLong(it -> it.own().view()).sum());
+          put(Metric.PRIMARIES, pbft.groups().stream().filter(PbftGroup::isPrimary).count());
+        });
   }
 
   private void addDecisions(List<Decision> ended) {
@@ -109,16 +108,15 @@ final class NodeMetrics {
     Set<PeerId> live = state.healthReport().present();
     List<PeerFacts> facts = state.facts().stream().filter(it -> live.contains(it.peer())).toList();
     LoadSummary.of(facts.stream().map(PeerFacts::load).toList())
-        .ifPresent(
-            load -> {
-              put(Metric.PEERS, facts.size());
-              put(Metric.SLOTS, facts.stream().mapToLong(it -> it.load().slots()).sum());
-              put(Metric.RUNNING, facts.stream().mapToLong(it -> it.load().running()).sum());
-              put(Metric.RESOURCE_UTILISATION, PERCENT * load.utilisation());
-              put(Metric.LOAD_VARIANCE, load.variance());
-              put(Metric.LOAD_VARIANCE_ROOT, Math.sqrt(load.variance()));
-              put(Metric.HOTSPOTS, load.hotspots());
-            });
+        .ifPresent(load -> {
+          put(Metric.PEERS, facts.size());
+          put(Metric.SLOTS, facts.stream().mapToLong(it -> it.load().slots()).sum());
+          put(Metric.RUNNING, facts.stream().mapToLong(it -> it.load().running()).sum());
+          put(Metric.RESOURCE_UTILISATION, PERCENT * load.utilisation());
+          put(Metric.LOAD_VARIANCE, load.variance());
+          put(Metric.LOAD_VARIANCE_ROOT, Math.sqrt(load.variance()));
+          put(Metric.HOTSPOTS, load.hotspots());
+        });
     facts.stream()
         .filter(it -> it.peer().equals(state.self()))
         .forEach(it -> put(Metric.MIGRATION_FREQUENCY, it.load().moved()));

@@ -388,18 +388,17 @@ public class ServedPeer implements AgentHost {
 
   /** Returns a recent diagnosis, or a new one if this peer has noticed a change of the mesh. */
   public CompletionStage<Diagnosis> diagnose() {
-    return operate(
-        operator -> {
-          PeerState state = started(peer()).state();
-          return diagnoses.get(
-              List.of(
-                  state.incarnation(),
-                  state.condition(),
-                  state.directory(),
-                  state.health(),
-                  state.stoppedIncarnations()),
-              () -> operator.diagnose(countsIfQuick()));
-        });
+    return operate(operator -> {
+      PeerState state = started(peer()).state();
+      return diagnoses.get(
+          List.of(
+              state.incarnation(),
+              state.condition(),
+              state.directory(),
+              state.health(),
+              state.stoppedIncarnations()),
+          () -> operator.diagnose(countsIfQuick()));
+    });
   }
 
   /** Returns the signs that work does not get done. The stage neither hangs nor fails. */

@@ -99,26 +99,24 @@ public final class ServerInApplication implements EmbeddedServer {
   private static void serve(Mesh mesh, GracefulStop stop, PeerServer server) {
     server.peer().serve(mesh);
     mesh.left()
-        .thenRunAsync(
-            () -> {
-              if (stop.hasBegun()) {
-                return;
-              }
-              LOG.warn(
-                  "The peer {} has left the mesh, and closes its HTTP port; the application should"
-                      + " now terminate this actor system",
-                  mesh.self());
-              stop(server, true);
-            });
+        .thenRunAsync(() -> {
+          if (stop.hasBegun()) {
+            return;
+          }
+          LOG.warn(
+              "The peer {} has left the mesh, and closes its HTTP port; the application should"
+                  + " now terminate this actor system",
+              mesh.self());
+          stop(server, true);
+        });
     mesh.failed()
-        .thenAcceptAsync(
-            cause -> {
-              LOG.error(
-                  "The peer {} has failed, and closes its HTTP port; restart the application: {}",
-                  mesh.self(),
-                  Failures.describe(cause));
-              stop(server, false);
-            });
+        .thenAcceptAsync(cause -> {
+          LOG.error(
+              "The peer {} has failed, and closes its HTTP port; restart the application: {}",
+              mesh.self(),
+              Failures.describe(cause));
+          stop(server, false);
+        });
   }
 
   private static CompletionStage<Void> stop(PeerServer server, boolean isOrderly) {

@@ -94,7 +94,8 @@ class CutOffTest extends RouteTest {
   void anAgentsReadLeavesAPeerThatIsCutOff() throws Exception {
     String call =
         """
-        {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"%s","arguments":{"id":"a"}}}""";
+        {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"%s","arguments":{"id":"a"}}}\
+        """;
     try (FakePeer majority = FakePeer.start(Map.of("later", Task::payload))) {
       RemoteMesh.at(majority.url()).client().post("/v1/tasks", parse(TASK));
       send("POST", "/v1/tasks", TASK);
@@ -117,7 +118,8 @@ class CutOffTest extends RouteTest {
   void anAgentsChangeGoesToAPeerWithAMajority() throws Exception {
     String call =
         """
-        {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"task_cancel","arguments":{"id":"a"}}}""";
+        {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"task_cancel","arguments":{"id":"a"}}}\
+        """;
     try (FakePeer majority = FakePeer.start()) {
       RemoteMesh.at(majority.url()).client().post("/v1/tasks", parse(TASK));
       peer.fakeTasks().failWith(new TasksException(TasksException.Code.READ_ONLY, "cut off"));

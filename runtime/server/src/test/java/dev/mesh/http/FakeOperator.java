@@ -37,7 +37,8 @@ public class FakeOperator extends Operator {
           {"id":"b","role":"follower","voter":true,"reachable":false,"match":7,"lag":5},
           {"id":"c","role":"learner","voter":false,"reachable":true,"applied":2}]},
        {"group":"4","name":"words","protocol":"raft",
-        "members":[{"id":"b","role":"follower","voter":true,"reachable":false}]}]""";
+        "members":[{"id":"b","role":"follower","voter":true,"reachable":false}]}]\
+      """;
 
   private boolean isHeld;
 

@@ -77,7 +77,8 @@ class RequestErrorsTest {
     String call =
         """
         {"jsonrpc":"2.0","id":1,"method":"tools/call",
-         "params":{"name":"task_status","arguments":{"id":"a"}}}""";
+         "params":{"name":"task_status","arguments":{"id":"a"}}}\
+        """;
     failingMethod = "tasks";
     String answer = send("POST", "/mcp", "application/json", call).body();
     assertTrue(RouteTest.parse(answer).at("/result/isError").asBoolean(), answer);

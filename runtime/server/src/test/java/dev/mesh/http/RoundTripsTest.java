@@ -82,7 +82,8 @@ class RoundTripsTest extends RouteTest {
     String call =
         """
         {"jsonrpc":"2.0","id":1,"method":"tools/call",
-         "params":{"name":"task_submit","arguments":{"id":"n","kind":"echo","payload":%s}}}""";
+         "params":{"name":"task_submit","arguments":{"id":"n","kind":"echo","payload":%s}}}\
+        """;
     send("POST", "/mcp", call.formatted(NUMBERS));
     assertEquals(NUMBERS, json(get("/v1/tasks/n?wait=5s")).path("result").asText());
   }

@@ -24,10 +24,9 @@ class SdkTest {
     CompletionStage<String> answer =
         Sdk.toStage(
             Sdk.fromStage(result)
-                .map(
-                    it -> {
-                      throw new StackOverflowError();
-                    }));
+                .map(it -> {
+                  throw new StackOverflowError();
+                }));
     result.complete("done");
     ExecutionException failure =
         assertThrows(

@@ -68,11 +68,10 @@ class PrometheusRulesTest {
       List<String> words = find("([a-z]\\w*(?:=\"[^\"]*\")?)", expression);
       Stream.concat(words.stream(), find("\\$labels\\.(\\w+)", rule).stream())
           .filter(word -> !BUILT_IN.contains(word))
-          .forEach(
-              word ->
-                  assertFalse(
-                      find("(?m)(?:^|[{,])(" + Pattern.quote(word) + ")\\W", series).isEmpty(),
-                      "no series of %s has %s".formatted(expression, word)));
+          .forEach(word ->
+              assertFalse(
+                  find("(?m)(?:^|[{,])(" + Pattern.quote(word) + ")\\W", series).isEmpty(),
+                  "no series of %s has %s".formatted(expression, word)));
     }
     assertEquals(Alert.TYPES, find("type=\"([^\"]+)\"", file));
   }

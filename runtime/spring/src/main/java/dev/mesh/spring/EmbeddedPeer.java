@@ -134,30 +134,28 @@ final class EmbeddedPeer extends MeshLifecycle {
     DeclaredSchedule.Untouched untouched = (DeclaredSchedule.Untouched) declared;
     return CompletableFuture.completedStage(declared.name())
         .thenCompose(mesh.schedules()::status)
-        .handle(
-            (stored, failure) -> {
-              if (failure != null) {
-                untouched.noteUnread(failure);
-              } else if (stored.filter(it -> !it.paused()).isPresent()) {
-                untouched.warnThatItRuns();
-              }
-              return null;
-            });
+        .handle((stored, failure) -> {
+          if (failure != null) {
+            untouched.noteUnread(failure);
+          } else if (stored.filter(it -> !it.paused()).isPresent()) {
+            untouched.warnThatItRuns();
+          }
+          return null;
+        });
   }
 
   private void put(DeclaredSchedule schedule, int attempts) {
     CompletableFuture.completedStage(schedule)
         .thenCompose(this::apply)
-        .whenComplete(
-            (next, failure) -> {
-              if (failure != null && isRunning() && attempts > 1) {
-                LOG.warn("Storing the schedule {} again: {}", schedule.name(), failure.toString());
-                CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS)
-                    .execute(() -> put(schedule, attempts - 1));
-              } else if (failure != null) {
-                onBroken("the schedule %s cannot be stored".formatted(schedule.name()));
-              }
-            });
+        .whenComplete((next, failure) -> {
+          if (failure != null && isRunning() && attempts > 1) {
+            LOG.warn("Storing the schedule {} again: {}", schedule.name(), failure.toString());
+            CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS)
+                .execute(() -> put(schedule, attempts - 1));
+          } else if (failure != null) {
+            onBroken("the schedule %s cannot be stored".formatted(schedule.name()));
+          }
+        });
   }
 
   private void onBroken(Object reason) {

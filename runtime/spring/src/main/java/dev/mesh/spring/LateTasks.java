@@ -43,12 +43,9 @@ final class LateTasks {
     }
     String caller = TransactionSynchronizationUtils.class.getName();
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    it ->
-                        it.getClassName().equals(caller)
-                            && it.getMethodName().startsWith("invokeAfter")));
+        .walk(frames ->
+            frames.anyMatch(it ->
+                it.getClassName().equals(caller) && it.getMethodName().startsWith("invokeAfter")));
   }
 
   /** Refuses a callback's task if it is certain that nothing would commit its row. */

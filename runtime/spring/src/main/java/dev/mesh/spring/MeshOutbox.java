@@ -89,25 +89,23 @@ public final class MeshOutbox implements AutoCloseable {
     }
     boolean mayBeLate = isOwn && LateTasks.isInCallback();
     return new JdbcTemplate(database)
-        .execute(
-            (Connection connection) -> {
-              List<TaskOutbox> readers = routes.readersOf(connection);
-              AutoCommit autoCommit =
-                  connection.getAutoCommit() ? AutoCommit.ON : routes.autoCommitOf(readers);
-              if (mayBeLate) {
-                lateTasks.refuseIfLost(task.id(), autoCommit);
-              } else if (!isInTransaction && !connection.getAutoCommit()) {
-                throw new IllegalTransactionStateException(
-                    "there is no transaction, and the connection does not commit by itself; enqueue the task in a transaction");
-              }
-              T result =
-                  insert.into(readers.isEmpty() ? routes.first() : readers.get(0), connection);
-              if (mayBeLate) {
-                lateTasks.warnIfLate(task.id(), task.kind(), autoCommit);
-              }
-              readers.forEach(MeshOutbox::wake);
-              return result;
-            });
+        .execute((Connection connection) -> {
+          List<TaskOutbox> readers = routes.readersOf(connection);
+          AutoCommit autoCommit =
+              connection.getAutoCommit() ? AutoCommit.ON : routes.autoCommitOf(readers);
+          if (mayBeLate) {
+            lateTasks.refuseIfLost(task.id(), autoCommit);
+          } else if (!isInTransaction && !connection.getAutoCommit()) {
+            throw new IllegalTransactionStateException(
+                "there is no transaction, and the connection does not commit by itself; enqueue the task in a transaction");
+          }
+          T result = insert.into(readers.isEmpty() ? routes.first() : readers.get(0), connection);
+          if (mayBeLate) {
+            lateTasks.warnIfLate(task.id(), task.kind(), autoCommit);
+          }
+          readers.forEach(MeshOutbox::wake);
+          return result;
+        });
   }
 
   private static void wake(TaskOutbox reader) {

@@ -46,28 +46,26 @@ final class RollbackGuard {
    */
   void watch(HandlerRun run) {
     AtomicBoolean hasFailed = new AtomicBoolean();
-    run.aroundEachStep(
-        (step, work) -> {
-          if (!isOn || !Transactions.isOpen()) {
-            return work.call();
+    run.aroundEachStep((step, work) -> {
+      if (!isOn || !Transactions.isOpen()) {
+        return work.call();
+      }
+      warnOnce();
+      byte[] result;
+      boolean hasUsedIt;
+      try (TransactionUse use = new TransactionUse()) {
+        result = work.call();
+        hasUsedIt = use.isPossible();
+      }
+      if (hasUsedIt) {
+        Transactions.onRollback(() -> {
+          if (!hasFailed.getAndSet(true)) {
+            fail(run, step);
           }
-          warnOnce();
-          byte[] result;
-          boolean hasUsedIt;
-          try (TransactionUse use = new TransactionUse()) {
-            result = work.call();
-            hasUsedIt = use.isPossible();
-          }
-          if (hasUsedIt) {
-            Transactions.onRollback(
-                () -> {
-                  if (!hasFailed.getAndSet(true)) {
-                    fail(run, step);
-                  }
-                });
-          }
-          return result;
         });
+      }
+      return result;
+    });
   }
 
   private static void fail(HandlerRun run, String step) {

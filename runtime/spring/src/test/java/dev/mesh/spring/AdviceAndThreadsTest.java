@@ -165,11 +165,10 @@ class AdviceAndThreadsTest {
       LocaleContextHolder.setLocale(Locale.KOREA);
       steps.step(
           Step.of("charge", () -> hang())
-              .undo(
-                  was ->
-                      steps.step(
-                          "refund",
-                          () -> EFFECTS.add("refund in " + LocaleContextHolder.getLocale()))));
+              .undo(was ->
+                  steps.step(
+                      "refund",
+                      () -> EFFECTS.add("refund in " + LocaleContextHolder.getLocale()))));
     }
 
     @MeshHandler("timed")

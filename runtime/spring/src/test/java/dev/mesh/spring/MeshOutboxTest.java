@@ -207,13 +207,11 @@ class MeshOutboxTest {
     try (MeshOutbox own = new MeshOutbox(workflows, manual)) {
       assertRefused(own);
       transaction(OTHER)
-          .executeWithoutResult(
-              status -> {
-                assertRefused(own);
-                assertEquals(
-                    List.of(), waitingIds(manual)); // this binds a connection to the thread
-                assertRefused(own);
-              });
+          .executeWithoutResult(status -> {
+            assertRefused(own);
+            assertEquals(List.of(), waitingIds(manual)); // this binds a connection to the thread
+            assertRefused(own);
+          });
       assertEquals(
           "shipped own",
           resultOf(transaction(manual).execute(status -> own.enqueue(SHIP.task("own")))));
@@ -266,10 +264,9 @@ class MeshOutboxTest {
     List<String> refusals = new ArrayList<>();
     try (MeshOutbox own = new MeshOutbox(workflows, manual)) {
       transaction(manual)
-          .executeWithoutResult(
-              status ->
-                  TransactionSynchronizationManager.registerSynchronization(
-                      afterCompletion(() -> refusals.add(assertRefused(own).getMessage()))));
+          .executeWithoutResult(status ->
+              TransactionSynchronizationManager.registerSynchronization(
+                  afterCompletion(() -> refusals.add(assertRefused(own).getMessage()))));
     }
     assertEquals(1, refusals.size());
     assertTrue(refusals.get(0).matches(".*REQUIRES_NEW.*BEFORE_COMMIT"), refusals.get(0));
@@ -314,16 +311,15 @@ class MeshOutboxTest {
         MeshOutbox own = new MeshOutbox(workflows, source)) {
       for (String id : List.of("jpa-undone", "jpa-kept")) {
         new TransactionTemplate(new JpaTransactionManager(jpa))
-            .executeWithoutResult(
-                status -> {
-                  Purchase purchase = new Purchase();
-                  purchase.id = id;
-                  EntityManagerFactoryUtils.getTransactionalEntityManager(jpa).persist(purchase);
-                  own.enqueue(SHIP.task(id).id(id));
-                  if (id.equals("jpa-undone")) {
-                    status.setRollbackOnly();
-                  }
-                });
+            .executeWithoutResult(status -> {
+              Purchase purchase = new Purchase();
+              purchase.id = id;
+              EntityManagerFactoryUtils.getTransactionalEntityManager(jpa).persist(purchase);
+              own.enqueue(SHIP.task(id).id(id));
+              if (id.equals("jpa-undone")) {
+                status.setRollbackOnly();
+              }
+            });
       }
       assertEquals("shipped jpa-kept", resultOf(workflows.task(SHIP, "jpa-kept")));
       assertUnknown("jpa-undone");
@@ -403,12 +399,11 @@ class MeshOutboxTest {
     DataSource proxy = new TransactionAwareDataSourceProxy(database("proxied"));
     try (MeshOutbox own = new MeshOutbox(workflows, proxy)) {
       transaction(proxy)
-          .executeWithoutResult(
-              status -> {
-                own.enqueue(SHIP.task("proxied").id("proxied"));
-                assertEquals(0, assertDoesNotThrow(own::backlog).waiting());
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            own.enqueue(SHIP.task("proxied").id("proxied"));
+            assertEquals(0, assertDoesNotThrow(own::backlog).waiting());
+            status.setRollbackOnly();
+          });
       assertEquals(0, own.backlog().waiting());
       assertUnknown("proxied");
     }
@@ -433,12 +428,11 @@ class MeshOutboxTest {
     Mesh mesh = context.getBean(Mesh.class);
     submitInEveryWay(mesh, "outside").join();
     transaction(SHOP)
-        .executeWithoutResult(
-            status -> {
-              submitInEveryWay(mesh, "inside").join();
-              submitInEveryWay(mesh, "inside").join();
-              workflows.start(Kind.of("inside-start", String.class, String.class).task(""));
-            });
+        .executeWithoutResult(status -> {
+          submitInEveryWay(mesh, "inside").join();
+          submitInEveryWay(mesh, "inside").join();
+          workflows.start(Kind.of("inside-start", String.class, String.class).task(""));
+        });
     assertEquals(List.of(), warnedKinds("outside"));
     assertEquals(
         List.of("inside-enqueue", "inside-all", "inside-async", "inside-start"),

@@ -100,17 +100,16 @@ final class RandomTransactions {
     TransactionTemplate template = new TransactionTemplate(isOwn ? ownManager : otherManager);
     template.setPropagationBehavior(requiresNew ? PROPAGATION_REQUIRES_NEW : PROPAGATION_REQUIRED);
     try {
-      template.executeWithoutResult(
-          status -> {
-            for (int left = begins ? random.nextInt(3) : 0; left > 0; left--) {
-              listen(scope, transaction);
-            }
-            body(scope);
-            if (random.nextInt(6) == 0) {
-              transaction.isDoomed |= !transaction.hasEnded;
-              throw new ArithmeticException();
-            }
-          });
+      template.executeWithoutResult(status -> {
+        for (int left = begins ? random.nextInt(3) : 0; left > 0; left--) {
+          listen(scope, transaction);
+        }
+        body(scope);
+        if (random.nextInt(6) == 0) {
+          transaction.isDoomed |= !transaction.hasEnded;
+          throw new ArithmeticException();
+        }
+      });
     } catch (ArithmeticException | UnexpectedRollbackException failure) {
       assertTrue(transaction.isDoomed || transaction.hasEnded, name);
     }

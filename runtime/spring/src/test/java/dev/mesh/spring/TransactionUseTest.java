@@ -27,18 +27,16 @@ class TransactionUseTest {
   }
 
   private boolean isUsedBy(Runnable before, Runnable step) {
-    return transaction.execute(
-        status -> {
-          before.run();
-          Map<Object, Object> holders =
-              Map.copyOf(TransactionSynchronizationManager.getResourceMap());
-          try (TransactionUse use = new TransactionUse()) {
-            step.run();
-            return use.isPossible();
-          } finally {
-            assertEquals(holders, TransactionSynchronizationManager.getResourceMap());
-          }
-        });
+    return transaction.execute(status -> {
+      before.run();
+      Map<Object, Object> holders = Map.copyOf(TransactionSynchronizationManager.getResourceMap());
+      try (TransactionUse use = new TransactionUse()) {
+        step.run();
+        return use.isPossible();
+      } finally {
+        assertEquals(holders, TransactionSynchronizationManager.getResourceMap());
+      }
+    });
   }
 
   @Test

@@ -38,10 +38,9 @@ final class ChaosSoak {
     List<String> isolation =
         new ArrayList<>(
             VirtualNetwork.isolationCommand()
-                .orElseThrow(
-                    () ->
-                        new AssertionError(
-                            "this test needs namespaces; run it on Linux with iproute2 and util-linux")));
+                .orElseThrow(() ->
+                    new AssertionError(
+                        "this test needs namespaces; run it on Linux with iproute2 and util-linux")));
     isolation.addAll(List.of("--mount", "--pid", "--fork", "--kill-child", "--mount-proc"));
     List<String> arguments = List.of(folder.toString(), "" + minutes, "" + seed);
     Path log = PeerLogs.of(NAME, "test");
@@ -50,12 +49,11 @@ final class ChaosSoak {
       await("the end of the run")
           .atMost(EXTRA_TIME.plusMinutes(minutes))
           .pollInterval(Duration.ofSeconds(1))
-          .until(
-              () -> {
-                boolean hasEnded = !run.isAlive();
-                System.out.print(new String(output.readAllBytes(), UTF_8));
-                return hasEnded;
-              });
+          .until(() -> {
+            boolean hasEnded = !run.isAlive();
+            System.out.print(new String(output.readAllBytes(), UTF_8));
+            return hasEnded;
+          });
       assertEquals(0, run.awaitExit(Duration.ZERO), run::logTail);
     }
   }

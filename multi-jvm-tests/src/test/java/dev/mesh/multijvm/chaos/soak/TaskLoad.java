@@ -101,7 +101,8 @@ final class TaskLoad {
   private void startSchedule(String name) {
     String schedule =
         """
-        {"when": "every %ds", "missed": "all", "task": {"kind": "%s"}}"""
+        {"when": "every %ds", "missed": "all", "task": {"kind": "%s"}}\
+        """
             .formatted(SCHEDULE_SECONDS, SoakApplication.PLAIN);
     newCaller().require("PUT", "/v1/schedules/" + name, schedule);
     AtomicLong next =

@@ -128,15 +128,13 @@ record Decisions(Log log) {
     boolean isPromoted =
         surely
             ? runsOf(frame)
-                .allMatch(
-                    it ->
-                        it.has(Trait.PROMOTED)
-                            || !(it.isEnding()
-                                || it.entries.values().stream()
-                                    .anyMatch(
-                                        call ->
-                                            !call.node().is(Call.SIGNAL, Call.SLEEP)
-                                                && !it.hasResult(call.address()))))
+                .allMatch(it ->
+                    it.has(Trait.PROMOTED)
+                        || !(it.isEnding()
+                            || it.entries.values().stream()
+                                .anyMatch(call ->
+                                    !call.node().is(Call.SIGNAL, Call.SLEEP)
+                                        && !it.hasResult(call.address()))))
             : runsOf(frame).anyMatch(it -> it.has(Trait.PROMOTED));
     boolean inherits =
         node.is(Call.CONTINUE_AS_NEW)

@@ -43,9 +43,8 @@ final class Drops {
   /** Tells whether the undo of a call must not run. */
   boolean isDropped(Run last, Run.Entry call) {
     return dropsOf(call, true)
-        .anyMatch(
-            it ->
-                !isAddedTooLate(it) && (it.run().equals(last) || isStored(it, Integer.MAX_VALUE)));
+        .anyMatch(it ->
+            !isAddedTooLate(it) && (it.run().equals(last) || isStored(it, Integer.MAX_VALUE)));
   }
 
   /** Tells whether the mesh must have known at a time that the undo of a call is dropped. */

@@ -158,9 +158,8 @@ record Mail(Log log) {
             && run.listens(listener, run.entries.get(step.address()).time())
             && run.listens(listener, step.time())) {
           fitting(letters, listener.signal(), effect.time())
-              .forEach(
-                  it ->
-                      log.require(heard.containsKey(it.value()), "a listener misses a signal", it));
+              .forEach(it ->
+                  log.require(heard.containsKey(it.value()), "a listener misses a signal", it));
         }
       }
     }

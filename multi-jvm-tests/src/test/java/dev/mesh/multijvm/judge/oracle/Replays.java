@@ -51,9 +51,8 @@ record Replays(Log log) {
       IntStream.range(0, Math.min(earlier.size(), seen.size()))
           .filter(i -> !earlier.get(i).equals(seen.get(i)))
           .limit(1)
-          .forEach(
-              i ->
-                  log.require(false, "a replay differs", earlier.get(i) + ", then " + seen.get(i)));
+          .forEach(i ->
+              log.require(false, "a replay differs", earlier.get(i) + ", then " + seen.get(i)));
       List<String> acted = seenBy(run, actedAt.getOrDefault(run, 0));
       if (acted.size() > earlier.size()) {
         binding.put(run.task + run.frame, acted);

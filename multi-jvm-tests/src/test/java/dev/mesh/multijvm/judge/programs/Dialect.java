@@ -27,9 +27,8 @@ public enum Dialect implements Word {
   /** Returns the names of all kinds. */
   public List<String> kinds() {
     return Stream.of(Policy.values())
-        .flatMap(
-            policy ->
-                Stream.of("", "-grace", "-kept", "-grace-kept").map(it -> kind(policy.word(), it)))
+        .flatMap(policy ->
+            Stream.of("", "-grace", "-kept", "-grace-kept").map(it -> kind(policy.word(), it)))
         .distinct()
         .toList();
   }

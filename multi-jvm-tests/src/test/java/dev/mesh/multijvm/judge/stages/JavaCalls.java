@@ -49,11 +49,10 @@ abstract class JavaCalls implements Stage {
   }
 
   final void call(Runnable call) {
-    get(
-        () -> {
-          call.run();
-          return null;
-        });
+    get(() -> {
+      call.run();
+      return null;
+    });
   }
 
   private TaskHandle<String> task(String id) {
@@ -79,28 +78,26 @@ abstract class JavaCalls implements Stage {
 
   @Override
   public void signalOrStart(JsonNode task, String name, String value) {
-    call(
-        () ->
-            workflows.signalOrStart(Kinds.task(task, this::now), Kinds.signal(name), value, value));
+    call(() ->
+        workflows.signalOrStart(Kinds.task(task, this::now), Kinds.signal(name), value, value));
   }
 
   @Override
   public String ask(String task, String name, String value) {
-    return get(
-        () -> {
-          try {
-            return task(task).request(Kinds.request(name), value, value);
-          } catch (TasksException.Rejected e) {
-            return "rejected";
-          } catch (TasksException.NoReplyYet e) {
-            return "not yet";
-          } catch (TasksException e) {
-            if (e instanceof TasksException.NoReply || e.code() == TasksException.Code.GONE) {
-              return "no reply";
-            }
-            throw e;
-          }
-        });
+    return get(() -> {
+      try {
+        return task(task).request(Kinds.request(name), value, value);
+      } catch (TasksException.Rejected e) {
+        return "rejected";
+      } catch (TasksException.NoReplyYet e) {
+        return "not yet";
+      } catch (TasksException e) {
+        if (e instanceof TasksException.NoReply || e.code() == TasksException.Code.GONE) {
+          return "no reply";
+        }
+        throw e;
+      }
+    });
   }
 
   @Override

@@ -45,28 +45,26 @@ final class Workers implements Outside, AutoCloseable {
     guests.put(dialect, guest);
     deployed.forEach((play, code) -> guest.write(List.of("deploy", play, code)));
     guest.write(List.of("work"));
-    whileAlive(
-        () -> {
-          while (true) {
-            JsonNode line = guest.read();
-            if (line.has("note")) {
-              note(line);
-            } else {
-              whileAlive(() -> guest.write(List.of("answer", serve(line), line.get("order"))));
-            }
-          }
-        });
+    whileAlive(() -> {
+      while (true) {
+        JsonNode line = guest.read();
+        if (line.has("note")) {
+          note(line);
+        } else {
+          whileAlive(() -> guest.write(List.of("answer", serve(line), line.get("order"))));
+        }
+      }
+    });
   }
 
   private void whileAlive(Runnable talk) {
-    threads.execute(
-        () -> {
-          try {
-            talk.run();
-          } catch (Stage.Refusal ended) {
-            // The tasks of a guest that has ended by itself hang, and their plays say so.
-          }
-        });
+    threads.execute(() -> {
+      try {
+        talk.run();
+      } catch (Stage.Refusal ended) {
+        // The tasks of a guest that has ended by itself hang, and their plays say so.
+      }
+    });
   }
 
   /** Stops or kills a guest, and starts its successor. */

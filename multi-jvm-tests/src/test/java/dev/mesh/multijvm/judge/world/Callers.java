@@ -154,11 +154,10 @@ final class Callers {
     return log.letters.stream()
         .filter(
             it -> it.way() == Event.SIGNAL && mailbox.equals(new Mailbox(it.task(), it.signal())))
-        .anyMatch(
-            letter ->
-                log.lastRuns().stream()
-                    .flatMap(it -> it.heard.stream())
-                    .noneMatch(it -> it.value().equals(letter.value())));
+        .anyMatch(letter ->
+            log.lastRuns().stream()
+                .flatMap(it -> it.heard.stream())
+                .noneMatch(it -> it.value().equals(letter.value())));
   }
 
   /** Sends one signal at a time, so that the log has the order of their acceptance. */

@@ -193,10 +193,9 @@ public final class Log {
     }
     return (program.has(Option.RETRIED) || !stuck.isEmpty())
         && runs.values().stream()
-            .anyMatch(
-                it ->
-                    (frame + "/").startsWith(it.frame + "/")
-                        && !lastRuns.get(it.frame).task.equals(it.task));
+            .anyMatch(it ->
+                (frame + "/").startsWith(it.frame + "/")
+                    && !lastRuns.get(it.frame).task.equals(it.task));
   }
 
   /** Returns the views of all tasks that have had an id, the oldest first. */

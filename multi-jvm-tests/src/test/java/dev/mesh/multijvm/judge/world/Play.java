@@ -130,10 +130,9 @@ public final class Play {
       views.forEach(it -> log.views.put(it.id(), it));
       views.stream()
           .filter(it -> it.id().endsWith(":cleanup"))
-          .forEach(
-              it ->
-                  log.views.computeIfPresent(
-                      it.id().replaceFirst(":cleanup$", ""), (id, task) -> task.with(it)));
+          .forEach(it ->
+              log.views.computeIfPresent(
+                  it.id().replaceFirst(":cleanup$", ""), (id, task) -> task.with(it)));
       return isAtRest
           && views.stream().noneMatch(it -> it.is("awarded", "running"))
           && log.lastRuns().stream().allMatch(it -> log.views.containsKey(it.task));
@@ -195,11 +194,10 @@ public final class Play {
     log.replies.entrySet().stream()
         .filter(it -> it.getValue().equals("not yet") && it.getKey().task().equals(root.id()))
         .findFirst()
-        .ifPresent(
-            it -> {
-              boolean isRetried = operator.attempt("RETRIED", () -> stage.retry(root.id()));
-              log.require(isRetried, "a caller waits for a reply that cannot come", it.getKey());
-              operator.attempt("GIVEN UP", () -> stage.terminate(root.id()));
-            });
+        .ifPresent(it -> {
+          boolean isRetried = operator.attempt("RETRIED", () -> stage.retry(root.id()));
+          log.require(isRetried, "a caller waits for a reply that cannot come", it.getKey());
+          operator.attempt("GIVEN UP", () -> stage.terminate(root.id()));
+        });
   }
 }

@@ -55,16 +55,14 @@ public final class SampleApplication extends AbstractExtensionId<SampleApplicati
   @Override
   public SampleApplication createExtension(ExtendedActorSystem system) {
     Cluster.get(system)
-        .registerOnMemberUp(
-            () ->
-                Mesh.get(Adapter.toTyped(system))
-                    .ready()
-                    .thenAcceptAsync(mesh -> new Running(system, mesh).start())
-                    .exceptionally(
-                        failure -> {
-                          system.log().error(failure, "The sample's application has not started");
-                          return null;
-                        }));
+        .registerOnMemberUp(() ->
+            Mesh.get(Adapter.toTyped(system))
+                .ready()
+                .thenAcceptAsync(mesh -> new Running(system, mesh).start())
+                .exceptionally(failure -> {
+                  system.log().error(failure, "The sample's application has not started");
+                  return null;
+                }));
     return this;
   }
 
@@ -141,9 +139,8 @@ public final class SampleApplication extends AbstractExtensionId<SampleApplicati
       String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
       CompletionStage<String> text =
           path[1].equals("diary") ? diary(path[2], path[3], body) : notebook(path[2], body);
-      text.whenComplete(
-          (answer, failure) ->
-              reply(exchange, failure == null ? 200 : 503, failure == null ? answer : failure));
+      text.whenComplete((answer, failure) ->
+          reply(exchange, failure == null ? 200 : 503, failure == null ? answer : failure));
     }
 
     private CompletionStage<String> diary(String plugins, String id, String message) {

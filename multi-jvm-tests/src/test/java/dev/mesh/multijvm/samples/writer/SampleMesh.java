@@ -29,13 +29,12 @@ public final class SampleMesh {
     this.folder = folder;
     this.ports =
         IntStream.rangeClosed(0, PEERS)
-            .mapToObj(
-                peer ->
-                    new Ports(
-                        freePort.getAsInt(),
-                        freePort.getAsInt(),
-                        freePort.getAsInt(),
-                        freePort.getAsInt()))
+            .mapToObj(peer ->
+                new Ports(
+                    freePort.getAsInt(),
+                    freePort.getAsInt(),
+                    freePort.getAsInt(),
+                    freePort.getAsInt()))
             .toList();
   }
 
@@ -84,19 +83,19 @@ public final class SampleMesh {
   public String settings(int peer, String phase) {
     Ports own = ports.get(peer);
     return """
-        pekko.extensions = ["%s"]
-        pekko.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
-        sample { phase = %s, port = %d }
-        mesh {
-          peer-name = p%d
-          data-dir = "%s"
-          seeds = ["127.0.0.1:%d"]
-          expect = %d
-          http.port = %d
-          pbft.trust-list = "%s"
-          tasks.slots = 8
-        }
-        """
+    pekko.extensions = ["%s"]
+    pekko.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
+    sample { phase = %s, port = %d }
+    mesh {
+      peer-name = p%d
+      data-dir = "%s"
+      seeds = ["127.0.0.1:%d"]
+      expect = %d
+      http.port = %d
+      pbft.trust-list = "%s"
+      tasks.slots = 8
+    }
+    """
         .formatted(
             SampleApplication.class.getName(),
             own.cluster(),

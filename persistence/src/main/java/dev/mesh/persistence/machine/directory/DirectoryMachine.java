@@ -102,14 +102,12 @@ public final class DirectoryMachine extends StoredMachine {
 
   @Override
   public SnapshotWriter beginInstall() {
-    return store.beginInstall(
-        switched ->
-            switched.thenApply(
-                index -> {
-                  load();
-                  onChange.accept(directory);
-                  return index;
-                }));
+    return store.beginInstall(switched ->
+        switched.thenApply(index -> {
+          load();
+          onChange.accept(directory);
+          return index;
+        }));
   }
 
   private void load() {

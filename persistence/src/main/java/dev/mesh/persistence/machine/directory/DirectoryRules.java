@@ -167,12 +167,11 @@ final class DirectoryRules {
     }
     return now.objection(peer, stamp.stamp())
         .map(objection -> refused(now, objection))
-        .orElseGet(
-            () ->
-                put(
-                    peer,
-                    new PeerEntry(known.address(), known.zone(), known.state(), stamp.stamp()),
-                    now));
+        .orElseGet(() ->
+            put(
+                peer,
+                new PeerEntry(known.address(), known.zone(), known.state(), stamp.stamp()),
+                now));
   }
 
   private static Outcome leave(DirectoryCommand.Leave leave, Directory now) {
@@ -264,12 +263,11 @@ final class DirectoryRules {
     return discard
         .addTo(now.discards())
         .map(all -> done(now.next(all)))
-        .orElseGet(
-            () ->
-                refused(
-                    now,
-                    "%s tasks are discarded already, and their ledgers have not gone on; restart the peers with a corrected build"
-                        .formatted(Discard.MAX)));
+        .orElseGet(() ->
+            refused(
+                now,
+                "%s tasks are discarded already, and their ledgers have not gone on; restart the peers with a corrected build"
+                    .formatted(Discard.MAX)));
   }
 
   private static Outcome seal(MeshSeal.Stage stage, Directory now) {

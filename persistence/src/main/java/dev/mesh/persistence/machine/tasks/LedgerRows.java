@@ -44,10 +44,9 @@ final class LedgerRows implements Rows {
     GroupChanges changes = store.changes();
     obsolete.forEach(key -> changes.delete(key.array()));
     marks.forEach(key -> changes.put(key.array(), Bytes.EMPTY));
-    state.checkpoint(
-        (key, value) ->
-            value.ifPresentOrElse(
-                it -> changes.put(key.array(), it), () -> changes.delete(key.array())));
+    state.checkpoint((key, value) ->
+        value.ifPresentOrElse(
+            it -> changes.put(key.array(), it), () -> changes.delete(key.array())));
     return store.commitUpTo(index, changes);
   }
 

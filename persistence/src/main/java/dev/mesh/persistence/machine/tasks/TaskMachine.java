@@ -232,13 +232,11 @@ public final class TaskMachine implements StateMachine {
           new IllegalStateException("this replica is installing a snapshot; try again soon"));
     }
     return answer(TaskCodec.readCall(new BinaryReader(query)))
-        .thenApply(
-            answer -> {
-              BinaryWriter out = new BinaryWriter(1024);
-              TaskCodec.write(
-                  answer, Build.BASE_LEVEL, out); // a replica knows no reasons for waits
-              return out.done();
-            });
+        .thenApply(answer -> {
+          BinaryWriter out = new BinaryWriter(1024);
+          TaskCodec.write(answer, Build.BASE_LEVEL, out); // a replica knows no reasons for waits
+          return out.done();
+        });
   }
 
   private CompletionStage<Answer> answer(Call call) {
@@ -275,17 +273,16 @@ public final class TaskMachine implements StateMachine {
 
   @Override
   public SnapshotWriter beginInstall() {
-    return store.beginInstall(
-        switched -> {
-          installing = true;
-          return switched
-              .thenApplyAsync(
-                  index -> {
-                    load();
-                    return index;
-                  },
-                  reads)
-              .whenComplete((index, failure) -> installing = false);
-        });
+    return store.beginInstall(switched -> {
+      installing = true;
+      return switched
+          .thenApplyAsync(
+              index -> {
+                load();
+                return index;
+              },
+              reads)
+          .whenComplete((index, failure) -> installing = false);
+    });
   }
 }

@@ -90,12 +90,11 @@ class JournalDeletionsTest {
           Set.copyOf(latest.values()),
           probe.snapshots(ID).stream().map(it -> it.key()).collect(Collectors.toSet()));
     }
-    begun.forEach(
-        (key, parts) -> {
-          for (int part = 0; part < parts; part++) {
-            assertEquals(latest.containsValue(key) ? "x" : "", probe.part(ID, key, part));
-          }
-        });
+    begun.forEach((key, parts) -> {
+      for (int part = 0; part < parts; part++) {
+        assertEquals(latest.containsValue(key) ? "x" : "", probe.part(ID, key, part));
+      }
+    });
     assertTrue(ranges.depth() <= 1);
   }
 

@@ -187,15 +187,13 @@ class JournalMachineCrashTest {
 
     void checkEvents(MachineProbe probe) {
       Map<String, List<Bytes>> inCommitOrder = probe.inCommitOrder(100);
-      actors.forEach(
-          (id, actor) -> {
-            assertEquals(
-                List.copyOf(actor.events.values()), inCommitOrder.getOrDefault(id, List.of()));
-            assertEquals(
-                List.copyOf(actor.events.values()),
-                probe.replay(id, 1, actor.highest, Integer.MAX_VALUE).rows());
-            assertEquals(actor.highest, probe.state(id).highestSeqNr());
-          });
+      actors.forEach((id, actor) -> {
+        assertEquals(List.copyOf(actor.events.values()), inCommitOrder.getOrDefault(id, List.of()));
+        assertEquals(
+            List.copyOf(actor.events.values()),
+            probe.replay(id, 1, actor.highest, Integer.MAX_VALUE).rows());
+        assertEquals(actor.highest, probe.state(id).highestSeqNr());
+      });
     }
   }
 }

@@ -87,12 +87,14 @@ public final class LocalLog implements ReplicatedLog, AutoCloseable {
 
   @Override
   public CompletionStage<Bytes> query(GroupId group, long atLeast, Bytes query) {
-    return on(() -> {
-          if (atLeast > machine.appliedIndex()) {
-            throw new ReplicatedLogException(Reason.UNAVAILABLE, atLeast + " is not applied yet");
-          }
-          return machine.query(query);
-        })
+    return on(
+            () -> {
+              if (atLeast > machine.appliedIndex()) {
+                throw new ReplicatedLogException(
+                    Reason.UNAVAILABLE, atLeast + " is not applied yet");
+              }
+              return machine.query(query);
+            })
         .thenCompose(UnaryOperator.identity());
   }
 

@@ -151,11 +151,8 @@ class MemoryLimitsTest {
     var all = probe.list("", "", Integer.MAX_VALUE).entries();
     long bytes =
         all.stream()
-            .mapToLong(
-                found ->
-                    SPACE.length()
-                        + Bytes.utf8(found.key()).length()
-                        + found.entry().value().length())
+            .mapToLong(found ->
+                SPACE.length() + Bytes.utf8(found.key()).length() + found.entry().value().length())
             .sum();
     MemoryTotals totals = probe.totals();
     assertEquals(new MemoryTotals(totals.revision(), all.size(), bytes), totals);

@@ -215,11 +215,10 @@ class TaskMachineTest {
       machine.requestSnapshot(false);
       cancel(machine, "t");
       await()
-          .until(
-              () -> {
-                machine.requestSnapshot(false);
-                return machine.storedIndex() == machine.appliedIndex();
-              });
+          .until(() -> {
+            machine.requestSnapshot(false);
+            return machine.storedIndex() == machine.appliedIndex();
+          });
     }
     try (Store store = Store.open(folder, StoreFixtures.settings())) {
       assertEquals(List.of(), list(open(store), Optional.of(Phase.QUEUED)));
@@ -240,11 +239,10 @@ class TaskMachineTest {
       TaskMachine copy = open(other);
       submit(copy, "replaced");
       await()
-          .untilAsserted(
-              () -> {
-                transfer(machine, copy);
-                assertEquals(machine.storedIndex(), copy.appliedIndex());
-              });
+          .untilAsserted(() -> {
+            transfer(machine, copy);
+            assertEquals(machine.storedIndex(), copy.appliedIndex());
+          });
       assertEquals(List.of("ended", "t"), list(copy, Optional.empty()));
     }
   }

@@ -153,29 +153,26 @@ public final class GroupMember<C> implements EpochCore {
             .ifPresent(it -> onAnswer.accept(it.call(), it.answer()));
       }
     }
-    return step(
-        () -> {
-          handOver.ifPresent(it -> it.onMessages(id, from, messages));
-          replica.ifPresent(it -> it.onMessages(id, from, messages));
-        });
+    return step(() -> {
+      handOver.ifPresent(it -> it.onMessages(id, from, messages));
+      replica.ifPresent(it -> it.onMessages(id, from, messages));
+    });
   }
 
   @Override
   public List<EpochEffect> onPersisted(Bytes id, long number) {
-    return step(
-        () -> {
-          handOver.ifPresent(it -> it.onPersisted(id, number));
-          replica.ifPresent(it -> it.onPersisted(id, number));
-        });
+    return step(() -> {
+      handOver.ifPresent(it -> it.onPersisted(id, number));
+      replica.ifPresent(it -> it.onPersisted(id, number));
+    });
   }
 
   @Override
   public List<EpochEffect> onTick() {
-    return step(
-        () -> {
-          handOver.ifPresent(HandOver::onTick);
-          replica.ifPresent(EpochReplica::onTick);
-        });
+    return step(() -> {
+      handOver.ifPresent(HandOver::onTick);
+      replica.ifPresent(EpochReplica::onTick);
+    });
   }
 
   /** Runs an input. A replica that needs another build stops alone, and the client goes on. */

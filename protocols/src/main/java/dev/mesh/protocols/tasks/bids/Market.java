@@ -182,12 +182,11 @@ public final class Market {
     double match = bestMatch(working, this::isAvailable);
     List<Candidate<Contender>> probes =
         all.stream()
-            .filter(
-                it ->
-                    (failures.isEmpty() || match < 0)
-                        && it.match() >= match
-                        && isAvailable(it.bidder())
-                        && isProbeDue(it.bidder(), failures))
+            .filter(it ->
+                (failures.isEmpty() || match < 0)
+                    && it.match() >= match
+                    && isAvailable(it.bidder())
+                    && isProbeDue(it.bidder(), failures))
             .toList();
     return probes.isEmpty() ? working : probes;
   }
@@ -204,11 +203,10 @@ public final class Market {
     return worker
         .rest(kind)
         .filter(it -> it.dueProbes(clock.steady()) > 0)
-        .filter(
-            it ->
-                failures.isEmpty()
-                    || (it.isProbeLeftOver(clock.steady())
-                        && failures.get().mayProbe(it, soundAmong(all), clock)))
+        .filter(it ->
+            failures.isEmpty()
+                || (it.isProbeLeftOver(clock.steady())
+                    && failures.get().mayProbe(it, soundAmong(all), clock)))
         .isPresent();
   }
 

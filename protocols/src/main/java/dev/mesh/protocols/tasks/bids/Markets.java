@@ -167,12 +167,11 @@ public final class Markets {
   /** Returns the present bids for a task if it waits, and otherwise those of its latest award. */
   public Answer.Bids bids(WorkerCall.GetBids call, Optional<TaskRow> waiting) {
     return waiting
-        .map(
-            it ->
-                RecentAuctions.best(
-                    call.number(),
-                    of(it.requirement()).bids(call.id(), Optional.empty(), BidView.Fate.WON),
-                    0))
+        .map(it ->
+            RecentAuctions.best(
+                call.number(),
+                of(it.requirement()).bids(call.id(), Optional.empty(), BidView.Fate.WON),
+                0))
         .orElseGet(() -> recent.find(call));
   }
 }

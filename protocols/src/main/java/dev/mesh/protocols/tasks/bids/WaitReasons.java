@@ -111,12 +111,11 @@ public final class WaitReasons {
     return programs.stream()
         .min(Comparator.comparingInt(it -> lacks(it, requirement).size()))
         .filter(it -> code == WaitCode.NO_HANDLER && !lacks(it, requirement).isEmpty())
-        .map(
-            it ->
-                new Why(
-                    WaitCode.NO_CAPABILITY,
-                    "no worker with a handler offers its capabilities; the best is %s, which lacks %s"
-                        .formatted(it.peer(), String.join(", ", lacks(it, requirement)))))
+        .map(it ->
+            new Why(
+                WaitCode.NO_CAPABILITY,
+                "no worker with a handler offers its capabilities; the best is %s, which lacks %s"
+                    .formatted(it.peer(), String.join(", ", lacks(it, requirement)))))
         .orElseGet(() -> new Why(code, Candidate.whyNone(peers, requirement)));
   }
 

@@ -76,9 +76,8 @@ public final class WorkerViews {
     }
     List<Demand> demands = demands();
     workers.sort(
-        Comparator.comparing(
-            it ->
-                it.kinds().stream().allMatch(kind -> kind.health() == WorkerView.Health.WORKING)));
+        Comparator.comparing(it ->
+            it.kinds().stream().allMatch(kind -> kind.health() == WorkerView.Health.WORKING)));
     demands.sort(Comparator.comparingLong(it -> -it.oldestWaitMillis()));
     boolean isCut = cut(workers, WorkerView::bytes);
     isCut |= cut(demands, Demand::bytes);
@@ -104,19 +103,17 @@ public final class WorkerViews {
     for (TaskRecord task : state.heldTasks()) {
       markets
           .holderOf(task)
-          .ifPresent(
-              it ->
-                  running
-                      .computeIfAbsent(it.record, any -> new HashMap<>())
-                      .merge(task.content().readKind(), 1, Integer::sum));
+          .ifPresent(it ->
+              running
+                  .computeIfAbsent(it.record, any -> new HashMap<>())
+                  .merge(task.content().readKind(), 1, Integer::sum));
     }
     List<WorkerView> views = new ArrayList<>();
     markets
         .workers()
         .collect(Collectors.groupingBy(it -> it.record, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (record, bids) ->
-                views.add(view(record, bids, running.getOrDefault(record, Map.of()))));
+        .forEach((record, bids) ->
+            views.add(view(record, bids, running.getOrDefault(record, Map.of()))));
     return views;
   }
 
@@ -137,12 +134,8 @@ public final class WorkerViews {
         bids.stream().anyMatch(Contender::isPresent),
         latest instanceof ProgramBid program ? program.isDrained() : slots == 0,
         kinds.stream()
-            .map(
-                it ->
-                    record
-                        .find(it)
-                        .orElseGet(KindRecord::new)
-                        .view(it, running.getOrDefault(it, 0)))
+            .map(it ->
+                record.find(it).orElseGet(KindRecord::new).view(it, running.getOrDefault(it, 0)))
             .toList());
   }
 
@@ -183,12 +176,11 @@ public final class WorkerViews {
     state
         .lanes()
         .backlogs(MAX_LANES)
-        .forEach(
-            (line, tasks) -> {
-              if (mayStart.test(line.requirement())) {
-                add.accept(demand(line.requirement(), 0, List.of(), false).withDue(tasks));
-              }
-            });
+        .forEach((line, tasks) -> {
+          if (mayStart.test(line.requirement())) {
+            add.accept(demand(line.requirement(), 0, List.of(), false).withDue(tasks));
+          }
+        });
     return new ArrayList<>(all.values());
   }
 

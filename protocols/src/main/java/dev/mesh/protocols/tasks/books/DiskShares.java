@@ -89,12 +89,11 @@ public final class DiskShares {
 
   public void addUncommitted(String kind, Optional<Tenant> tenant, long bytes) {
     addUncommitted(kind, bytes);
-    tenant.ifPresent(
-        it ->
-            ofTenants.merge(
-                List.of(kind, it.name()),
-                bytes,
-                (before, more) -> before + more == 0 ? null : before + more));
+    tenant.ifPresent(it ->
+        ofTenants.merge(
+            List.of(kind, it.name()),
+            bytes,
+            (before, more) -> before + more == 0 ? null : before + more));
   }
 
   /** Returns whether a tenant has room: it may take a share of what others leave of its kind's. */

@@ -67,24 +67,20 @@ record EarlyDeletions(Books books) {
         .ended()
         .deletedIds()
         .byKind()
-        .forEach(
-            (kind, it) -> {
-              boolean hasLostIds = it.forgottenAt() > since;
-              if ((it.deletedAt() > since && it.ids() > 0) || hasLostIds) {
-                all.merge(
-                    kind,
-                    new RetentionRisk(kind, false, it.ids(), hasLostIds),
-                    RetentionRisk::plus);
-              }
-            });
+        .forEach((kind, it) -> {
+          boolean hasLostIds = it.forgottenAt() > since;
+          if ((it.deletedAt() > since && it.ids() > 0) || hasLostIds) {
+            all.merge(
+                kind, new RetentionRisk(kind, false, it.ids(), hasLostIds), RetentionRisk::plus);
+          }
+        });
     return all.values().stream().limit(Risk.MAX_LISTED).toList();
   }
 
   private static Stream<String> crowded(
       Map<String, Long> excess, BiFunction<String, Long, Shortage> shortage) {
     return excess.entrySet().stream()
-        .flatMap(
-            it ->
-                shortage.apply(it.getKey(), it.getValue()).firstNamedLoser(it.getValue()).stream());
+        .flatMap(it ->
+            shortage.apply(it.getKey(), it.getValue()).firstNamedLoser(it.getValue()).stream());
   }
 }

@@ -82,13 +82,12 @@ public final class Endings {
         drafts.latestWithParent(row, end.output().length() + copied + drafts.workOfPassingOn(row));
     draft.entry.add(change);
     long signalsBefore = signals;
-    draft.then(
-        verdict -> {
-          then.run(verdict);
-          if (verdict == Verdict.DONE) {
-            listener.ended(task, end, hasSteps || signals != signalsBefore);
-          }
-        });
+    draft.then(verdict -> {
+      then.run(verdict);
+      if (verdict == Verdict.DONE) {
+        listener.ended(task, end, hasSteps || signals != signalsBefore);
+      }
+    });
   }
 
   // ---- faults
@@ -126,13 +125,12 @@ public final class Endings {
     End end = new End(Status.FAILED, Bytes.utf8(error), 0, clock.wall());
     Draft draft = drafts.latest(state.bounds().lotBytes());
     draft.entry.add(new Change.End(id, token, end));
-    draft.then(
-        verdict -> {
-          then.run(verdict);
-          if (verdict == Verdict.DONE) {
-            state.findBrief(id).ifPresent(it -> listener.ended(it.record(), end, true));
-          }
-        });
+    draft.then(verdict -> {
+      then.run(verdict);
+      if (verdict == Verdict.DONE) {
+        state.findBrief(id).ifPresent(it -> listener.ended(it.record(), end, true));
+      }
+    });
   }
 
   public List<TaskFaultException> takeFaults() {

@@ -94,11 +94,10 @@ public final class Forgetting {
       Draft draft = drafts.latest();
       draft.entry.add(new Change.EndPage(ended.number()));
       isClosing = true;
-      draft.then(
-          verdict -> {
-            isClosing = false;
-            forgetPages();
-          });
+      draft.then(verdict -> {
+        isClosing = false;
+        forgetPages();
+      });
     }
   }
 
@@ -121,14 +120,13 @@ public final class Forgetting {
       Draft draft = drafts.latest((long) pages * LedgerBounds.TOUCH_BYTES);
       draft.entry.add(new Change.Forget(kept, known));
       isForgetting = true;
-      draft.then(
-          verdict -> {
-            isForgetting = false;
-            if (pages == lot) {
-              forgetPages();
-            }
-            dropRows();
-          });
+      draft.then(verdict -> {
+        isForgetting = false;
+        if (pages == lot) {
+          forgetPages();
+        }
+        dropRows();
+      });
     }
   }
 
@@ -149,11 +147,10 @@ public final class Forgetting {
       isDropping = true;
       Draft draft = drafts.latest(state.bounds().lotBytes());
       draft.entry.add(new Change.Sweep());
-      draft.then(
-          verdict -> {
-            isDropping = false;
-            dropRows();
-          });
+      draft.then(verdict -> {
+        isDropping = false;
+        dropRows();
+      });
     }
   }
 

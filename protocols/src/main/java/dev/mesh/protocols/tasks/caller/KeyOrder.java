@@ -43,16 +43,15 @@ final class KeyOrder {
     call.content()
         .readQueueing()
         .serial()
-        .ifPresent(
-            serial -> {
-              Link link = new Link(call, serial.key());
-              links.put(call.number(), link);
-              link.previous = latest.put(link.key, link);
-              if (link.previous != null) {
-                link.previous.next = link;
-                link.previousId = link.previous.call.id();
-              }
-            });
+        .ifPresent(serial -> {
+          Link link = new Link(call, serial.key());
+          links.put(call.number(), link);
+          link.previous = latest.put(link.key, link);
+          if (link.previous != null) {
+            link.previous.next = link;
+            link.previousId = link.previous.call.id();
+          }
+        });
   }
 
   /** Returns a call in the form in which it is sent. */

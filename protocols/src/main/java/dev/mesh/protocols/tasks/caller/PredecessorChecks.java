@@ -188,12 +188,11 @@ final class PredecessorChecks {
     Held task = held.get(number);
     if (task != null) {
       release(task);
-      task.awaited.forEach(
-          (call, id) -> {
-            if (questions.remove(call) != null) {
-              ledgers.get(ledgerOf(id)).giveUp(call);
-            }
-          });
+      task.awaited.forEach((call, id) -> {
+        if (questions.remove(call) != null) {
+          ledgers.get(ledgerOf(id)).giveUp(call);
+        }
+      });
       task.awaited.clear();
     }
     settleSubmission(number, false);

@@ -63,13 +63,12 @@ final class RefusedCalls {
       return;
     }
     probeAt = now + PROBE_EVERY_MILLIS;
-    byKind.forEach(
-        (kind, calls) -> {
-          if (!probes.containsValue(kind)) {
-            probes.put(calls.firstKey(), kind);
-            send.accept(calls.pollFirstEntry().getValue());
-          }
-        });
+    byKind.forEach((kind, calls) -> {
+      if (!probes.containsValue(kind)) {
+        probes.put(calls.firstKey(), kind);
+        send.accept(calls.pollFirstEntry().getValue());
+      }
+    });
     byKind.values().removeIf(Map::isEmpty);
   }
 

@@ -33,16 +33,15 @@ public final class RetryOrder {
   /** Returns the same order in rounds. The tasks of one round can be retried at the same time. */
   public static List<List<String>> inRounds(Map<String, List<String>> predecessors) {
     RetryOrder order = new RetryOrder();
-    predecessors.forEach(
-        (id, earlier) -> {
-          earlier.stream().filter(predecessors::containsKey).forEach(it -> order.link(it, id));
-          Matcher child = CHILD.matcher(id);
-          if (child.matches()
-              && predecessors.containsKey(child.group(1))
-              && !earlier.contains(child.group(1))) {
-            order.link(id, child.group(1));
-          }
-        });
+    predecessors.forEach((id, earlier) -> {
+      earlier.stream().filter(predecessors::containsKey).forEach(it -> order.link(it, id));
+      Matcher child = CHILD.matcher(id);
+      if (child.matches()
+          && predecessors.containsKey(child.group(1))
+          && !earlier.contains(child.group(1))) {
+        order.link(id, child.group(1));
+      }
+    });
     return order.sort(predecessors.keySet());
   }
 

@@ -275,9 +275,8 @@ public final class CallHandler {
         .map(TaskRow::record)
         .or(() -> state.ended().find(task.id()))
         .filter(it -> !it.isOpen())
-        .or(
-            () ->
-                state.kept().findReplaced(task.id(), task.order()).filter(it -> endsLike(it, end)));
+        .or(() ->
+            state.kept().findReplaced(task.id(), task.order()).filter(it -> endsLike(it, end)));
   }
 
   /** Tells a task from the run that a repair has discarded, which has the same order. */
@@ -311,23 +310,21 @@ public final class CallHandler {
     sealing.add(name);
     Draft draft = drafts.latest();
     draft.entry.add(new Change.Seal(name));
-    draft.then(
-        verdict -> {
-          sealing.remove(name);
-          answers.send(caller, new Answer.Sealed(call.number()));
-        });
+    draft.then(verdict -> {
+      sealing.remove(name);
+      answers.send(caller, new Answer.Sealed(call.number()));
+    });
   }
 
   private Answer.Listed listHeld(WorkerCall.ListHeld call) {
     return Answer.Listed.of(
         call.number(),
         state.heldTasks().stream()
-            .filter(
-                task ->
-                    task.award()
-                        .flatMap(it -> it.worker().session())
-                        .filter(call.sessions()::contains)
-                        .isPresent())
+            .filter(task ->
+                task.award()
+                    .flatMap(it -> it.worker().session())
+                    .filter(call.sessions()::contains)
+                    .isPresent())
             .limit(call.limit())
             .map(task -> awards.view(task).brief())
             .toList());
@@ -400,14 +397,13 @@ public final class CallHandler {
     }
     Draft draft = drafts.latestWithParent(failed, 0);
     draft.entry.add(by.isEmpty() ? new Change.CancelFailed(id) : new Change.CancelFailedBy(id, by));
-    draft.then(
-        verdict -> {
-          if (open(id).filter(it -> !it.record().isStopping()).isPresent()) {
-            cancel(caller, call, id, by); // a retry came first
-          } else {
-            replies.find(caller, call, id);
-          }
-        });
+    draft.then(verdict -> {
+      if (open(id).filter(it -> !it.record().isStopping()).isPresent()) {
+        cancel(caller, call, id, by); // a retry came first
+      } else {
+        replies.find(caller, call, id);
+      }
+    });
   }
 
   private void cancelGroup(PeerId caller, Call call, String name, String by) {
@@ -458,13 +454,12 @@ public final class CallHandler {
   private void assign(PeerId caller, WorkerCall.Assign call) {
     queue
         .assignTo(call.id(), call.peer(), () -> replies.find(caller, call, call.id()))
-        .ifPresent(
-            why ->
-                answers.refuse(
-                    caller,
-                    call,
-                    Reason.CONFLICT,
-                    "task '%s' cannot go to peer %s: %s".formatted(call.id(), call.peer(), why)));
+        .ifPresent(why ->
+            answers.refuse(
+                caller,
+                call,
+                Reason.CONFLICT,
+                "task '%s' cannot go to peer %s: %s".formatted(call.id(), call.peer(), why)));
   }
 
   /**
@@ -483,17 +478,16 @@ public final class CallHandler {
   private void pause(PeerId caller, OperatorCall.SetPaused call) {
     Draft draft = drafts.latest();
     draft.entry.add(new Change.Pause(call.kind(), call.paused()));
-    draft.then(
-        verdict -> {
-          markets.update();
-          if (verdict == Verdict.DONE) {
-            answers.send(caller, new Answer.Paused(call.number(), state.paused()));
-          } else {
-            String message =
-                "%s kinds are paused, and kind '%s' cannot be: resume another one first"
-                    .formatted(state.bounds().pausedKinds(), call.kind());
-            answers.refuse(caller, call, Reason.INVALID, message);
-          }
-        });
+    draft.then(verdict -> {
+      markets.update();
+      if (verdict == Verdict.DONE) {
+        answers.send(caller, new Answer.Paused(call.number(), state.paused()));
+      } else {
+        String message =
+            "%s kinds are paused, and kind '%s' cannot be: resume another one first"
+                .formatted(state.bounds().pausedKinds(), call.kind());
+        answers.refuse(caller, call, Reason.INVALID, message);
+      }
+    });
   }
 }

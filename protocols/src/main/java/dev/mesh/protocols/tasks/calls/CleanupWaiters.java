@@ -33,10 +33,9 @@ final class CleanupWaiters {
 
   boolean isUndecided(String id) {
     return Cleanups.stoppedBefore(id)
-            .filter(
-                it ->
-                    state.holds().isStopping(it)
-                        || state.findBrief(it).filter(row -> row.record().isStopping()).isPresent())
+            .filter(it ->
+                state.holds().isStopping(it)
+                    || state.findBrief(it).filter(row -> row.record().isStopping()).isPresent())
             .isPresent()
         && !state.isKnown(id);
   }

@@ -101,14 +101,13 @@ final class KeyCalls {
     }
     Draft draft = drafts.latest();
     draft.entry.add(new Change.DeleteKeyState(call.key(), call.version()));
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            answers.send(caller, new Answer.Taken(call.number()));
-          } else {
-            deleteState(caller, call); // a task came first
-          }
-        });
+    draft.then(verdict -> {
+      if (verdict == Verdict.DONE) {
+        answers.send(caller, new Answer.Taken(call.number()));
+      } else {
+        deleteState(caller, call); // a task came first
+      }
+    });
   }
 
   private Optional<String> whyNoDelete(KeyCall.DeleteKeyState call) {
@@ -132,10 +131,9 @@ final class KeyCalls {
               .formatted(key));
     }
     return size.filter(it -> it.version() != call.version())
-        .map(
-            it ->
-                "the state of key '%s' stays, because its version is %s, not %s; look at the present state before you delete it"
-                    .formatted(key, it.version(), call.version()));
+        .map(it ->
+            "the state of key '%s' stays, because its version is %s, not %s; look at the present state before you delete it"
+                .formatted(key, it.version(), call.version()));
   }
 
   /** A task that has left its key is returned unchanged, so that the call may be repeated. */

@@ -76,14 +76,13 @@ final class KindReport {
     List<Answer.KindCounts> kinds =
         names.stream()
             .limit(MAX_KINDS)
-            .map(
-                it ->
-                    new Answer.KindCounts(
-                        it,
-                        state.kinds().of(it),
-                        waits.getOrDefault(it, 0L),
-                        shares.usedShare(it),
-                        awarded.getOrDefault(it, 0L)))
+            .map(it ->
+                new Answer.KindCounts(
+                    it,
+                    state.kinds().of(it),
+                    waits.getOrDefault(it, 0L),
+                    shares.usedShare(it),
+                    awarded.getOrDefault(it, 0L)))
             .toList();
     return new Answer.Counted(
         call.number(), kinds, names.size() > MAX_KINDS, forgetting.retention());

@@ -34,20 +34,19 @@ record LimitCalls(Books books) {
   private void write(PeerId caller, Call call, String key, Change change) {
     Draft draft = books.drafts().latest();
     draft.entry.add(change);
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            books.answers().send(caller, new Answer.Taken(call.number()));
-          } else {
-            books
-                .answers()
-                .refuse(
-                    caller,
-                    call,
-                    Answer.Reason.INVALID,
-                    "%s limits are set, so there is no room for '%s'; reset another limit first"
-                        .formatted(LimitOverrides.MAX, key));
-          }
-        });
+    draft.then(verdict -> {
+      if (verdict == Verdict.DONE) {
+        books.answers().send(caller, new Answer.Taken(call.number()));
+      } else {
+        books
+            .answers()
+            .refuse(
+                caller,
+                call,
+                Answer.Reason.INVALID,
+                "%s limits are set, so there is no room for '%s'; reset another limit first"
+                    .formatted(LimitOverrides.MAX, key));
+      }
+    });
   }
 }

@@ -78,15 +78,13 @@ public final class MailSender {
     List<Letter> letters = call.letters().letters();
     Draft draft = drafts.latest((long) letters.size() * LedgerBounds.TOUCH_BYTES);
     draft.entry.add(new Change.Deliver(call.letters()));
-    draft.then(
-        verdict -> {
-          reply.accept(
-              new Answer.Delivered(call.number(), mail.lastReceived(call.letters().from())));
-          for (Letter letter : letters) {
-            if (letter instanceof Letter.Grant it) {
-              chores.granted(it.task());
-            }
-          }
-        });
+    draft.then(verdict -> {
+      reply.accept(new Answer.Delivered(call.number(), mail.lastReceived(call.letters().from())));
+      for (Letter letter : letters) {
+        if (letter instanceof Letter.Grant it) {
+          chores.granted(it.task());
+        }
+      }
+    });
   }
 }

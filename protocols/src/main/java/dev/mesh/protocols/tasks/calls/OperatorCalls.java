@@ -108,22 +108,21 @@ final class OperatorCalls {
     Runnable release = submissions.reserve(plan.task());
     Draft draft = drafts.latest(state.bounds().lotBytes());
     draft.entry.add(new Change.RepairTask(call.id(), name, call.repair()));
-    draft.then(
-        verdict -> {
-          release.run();
-          if (verdict == Verdict.STALE) {
-            answers.refuse(
-                caller,
-                call,
-                Reason.CONFLICT,
-                "task '%s' has changed just now; look at a new preview".formatted(call.id()));
-            return;
-          } else if (verdict == Verdict.DONE) {
-            stopped.ifPresent(it -> awards.revoke(it.record()));
-            listener.changed(call.id());
-          }
-          confirm(caller, call);
-        });
+    draft.then(verdict -> {
+      release.run();
+      if (verdict == Verdict.STALE) {
+        answers.refuse(
+            caller,
+            call,
+            Reason.CONFLICT,
+            "task '%s' has changed just now; look at a new preview".formatted(call.id()));
+        return;
+      } else if (verdict == Verdict.DONE) {
+        stopped.ifPresent(it -> awards.revoke(it.record()));
+        listener.changed(call.id());
+      }
+      confirm(caller, call);
+    });
   }
 
   /** Answers a repair that is done. A termination is done when its task has ended. */
@@ -138,19 +137,18 @@ final class OperatorCalls {
   void declareExact(PeerId caller, OperatorCall.DeclareExact call) {
     Draft draft = drafts.latest();
     draft.entry.add(new Change.DeclareExact(call.kind()));
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            answers.send(caller, new Answer.Taken(call.number()));
-          } else {
-            answers.refuse(
-                caller,
-                call,
-                Reason.INVALID,
-                "%s kinds are known as exact, and kind '%s' cannot join them; give its handler a step"
-                    .formatted(ExactKinds.MAX, call.kind()));
-          }
-        });
+    draft.then(verdict -> {
+      if (verdict == Verdict.DONE) {
+        answers.send(caller, new Answer.Taken(call.number()));
+      } else {
+        answers.refuse(
+            caller,
+            call,
+            Reason.INVALID,
+            "%s kinds are known as exact, and kind '%s' cannot join them; give its handler a step"
+                .formatted(ExactKinds.MAX, call.kind()));
+      }
+    });
   }
 
   void setRetention(PeerId caller, OperatorCall.SetRetention call) {
@@ -177,39 +175,37 @@ final class OperatorCalls {
     }
     Draft draft = drafts.latest();
     draft.entry.add(new Change.SetRetention(it));
-    draft.then(
-        verdict -> {
-          if (isOfCode) {
-            uncommittedOfCode.remove(it.kind());
-          }
-          if (verdict == Verdict.DONE) {
-            answers.send(caller, new Answer.Taken(call.number()));
-          } else {
-            answers.refuse(
-                caller,
-                call,
-                Reason.INVALID,
-                "%s kinds have a retention of their own, and kind '%s' cannot get one; remove another first"
-                    .formatted(KindRetention.MAX_KINDS, it.kind()));
-          }
-        });
+    draft.then(verdict -> {
+      if (isOfCode) {
+        uncommittedOfCode.remove(it.kind());
+      }
+      if (verdict == Verdict.DONE) {
+        answers.send(caller, new Answer.Taken(call.number()));
+      } else {
+        answers.refuse(
+            caller,
+            call,
+            Reason.INVALID,
+            "%s kinds have a retention of their own, and kind '%s' cannot get one; remove another first"
+                .formatted(KindRetention.MAX_KINDS, it.kind()));
+      }
+    });
   }
 
   void setCompat(PeerId caller, OperatorCall.SetCompat call) {
     Draft draft = drafts.latest();
     draft.entry.add(new Change.SetCompat(call.kind(), call.compat()));
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            answers.send(caller, new Answer.Taken(call.number()));
-          } else {
-            answers.refuse(
-                caller,
-                call,
-                Reason.INVALID,
-                "%s kinds keep the rules of 0.4, and kind '%s' cannot join them; set another kind to 0.5 first"
-                    .formatted(Compat.MAX_KINDS, call.kind()));
-          }
-        });
+    draft.then(verdict -> {
+      if (verdict == Verdict.DONE) {
+        answers.send(caller, new Answer.Taken(call.number()));
+      } else {
+        answers.refuse(
+            caller,
+            call,
+            Reason.INVALID,
+            "%s kinds keep the rules of 0.4, and kind '%s' cannot join them; set another kind to 0.5 first"
+                .formatted(Compat.MAX_KINDS, call.kind()));
+      }
+    });
   }
 }

@@ -94,11 +94,10 @@ public final class Readers {
   void tick(long now) {
     for (Map<Sender, Waiting> all : byTask.values()) {
       all.entrySet()
-          .removeIf(
-              it ->
-                  it.getValue().until() <= now
-                      && (it.getValue().call().waitMillis() > FORGET_MILLIS
-                          || answer(it.getKey().caller(), it.getValue().call(), true)));
+          .removeIf(it ->
+              it.getValue().until() <= now
+                  && (it.getValue().call().waitMillis() > FORGET_MILLIS
+                      || answer(it.getKey().caller(), it.getValue().call(), true)));
     }
     byTask.values().removeIf(Map::isEmpty);
   }
@@ -157,10 +156,9 @@ public final class Readers {
             : Optional.empty();
     Optional<TaskRecord> replier =
         open.or(() -> cleanup.filter(this::isWorthWaitingFor))
-            .filter(
-                it ->
-                    Requests.isUnanswered(it.history(), sent)
-                        || state.attachments().backlogs().find(it, sent).isPresent());
+            .filter(it ->
+                Requests.isUnanswered(it.history(), sent)
+                    || state.attachments().backlogs().find(it, sent).isPresent());
     if (replier.isPresent()) {
       boolean answers = isOver || replier.get().isFailedOrStuck();
       if (answers) {

@@ -49,9 +49,8 @@ record ReadyLists(LedgerState state, TaskQueue queue) {
     Set<String> kind = Set.of(requirement.kind());
     return (call.kinds().isEmpty() || call.kinds().containsAll(kind))
         && call.capabilities()
-            .map(
-                offered ->
-                    new WorkerCall.Wanted(kind, offered, Optional.empty(), 1).accepts(requirement))
+            .map(offered ->
+                new WorkerCall.Wanted(kind, offered, Optional.empty(), 1).accepts(requirement))
             .orElse(true);
   }
 

@@ -48,11 +48,10 @@ final class SenderCalls {
     Optional<String> signalId() {
       return signal()
           .signalId()
-          .or(
-              () ->
-                  Optional.of(post.delivery())
-                      .filter(it -> !it.isEmpty())
-                      .map(EntryNames::idOfDelivery));
+          .or(() ->
+              Optional.of(post.delivery())
+                  .filter(it -> !it.isEmpty())
+                  .map(EntryNames::idOfDelivery));
     }
 
     /** Returns the change in a form that all peers at the level of the call can read. */
@@ -167,33 +166,32 @@ final class SenderCalls {
     shares.addUncommitted(kind, bytes);
     Draft draft = drafts.latest(work + bytes);
     draft.entry.add(sending.change(id, clock.wall()));
-    draft.then(
-        verdict -> {
-          release.run();
-          shares.addUncommitted(kind, -bytes);
-          endings.signalled();
-          Optional<TaskRow> started =
-              state.findBrief(id).filter(it -> verdict == Verdict.DONE && it.record().isOpen());
-          if (started.isPresent()) {
-            answers.send(
-                caller,
-                sending.answer(
-                    new Answer.Found(
-                        call.number(),
-                        replies.view(state.find(id).orElseThrow()).withoutPayload(),
-                        false),
-                    verdict));
-          } else if (verdict != Verdict.STALE) {
-            signalled(sending, id, verdict);
-          } else { // an obstacle may have lasted only to the end of the entry
-            state
-                .kept()
-                .obstacleToStart(id, kind)
-                .ifPresentOrElse(
-                    why -> answers.refuse(caller, call, Reason.CONFLICT, why),
-                    () -> again.accept(caller, call));
-          }
-        });
+    draft.then(verdict -> {
+      release.run();
+      shares.addUncommitted(kind, -bytes);
+      endings.signalled();
+      Optional<TaskRow> started =
+          state.findBrief(id).filter(it -> verdict == Verdict.DONE && it.record().isOpen());
+      if (started.isPresent()) {
+        answers.send(
+            caller,
+            sending.answer(
+                new Answer.Found(
+                    call.number(),
+                    replies.view(state.find(id).orElseThrow()).withoutPayload(),
+                    false),
+                verdict));
+      } else if (verdict != Verdict.STALE) {
+        signalled(sending, id, verdict);
+      } else { // an obstacle may have lasted only to the end of the entry
+        state
+            .kept()
+            .obstacleToStart(id, kind)
+            .ifPresentOrElse(
+                why -> answers.refuse(caller, call, Reason.CONFLICT, why),
+                () -> again.accept(caller, call));
+      }
+    });
   }
 
   private Optional<Answer.Refused> objection(Sending sending, TaskContent content) {
@@ -214,12 +212,11 @@ final class SenderCalls {
       return Optional.of(new Answer.Refused(call.number(), Reason.INVALID, invalid.get()));
     } else if (open.isPresent()) {
       return open.filter(it -> !hasRoom(it, signal))
-          .map(
-              it ->
-                  new Answer.Refused(
-                      call.number(),
-                      Reason.FULL,
-                      submissions.whyFull(it.kind(), signal.value().length())));
+          .map(it ->
+              new Answer.Refused(
+                  call.number(),
+                  Reason.FULL,
+                  submissions.whyFull(it.kind(), signal.value().length())));
     }
     return submissions.objection(
         new Call.Submit(call.number(), signal.id(), content, false),
@@ -272,12 +269,11 @@ final class SenderCalls {
     shares.addUncommitted(kind, bytes);
     Draft draft = task.map(it -> drafts.latest(it, bytes)).orElseGet(drafts::latest);
     draft.entry.add(sending.change(id, clock.wall()));
-    draft.then(
-        verdict -> {
-          shares.addUncommitted(kind, -bytes);
-          endings.signalled();
-          signalled(sending, id, verdict);
-        });
+    draft.then(verdict -> {
+      shares.addUncommitted(kind, -bytes);
+      endings.signalled();
+      signalled(sending, id, verdict);
+    });
   }
 
   /**

@@ -146,11 +146,10 @@ final class Submissions {
         references
             .refusal(call.content().payload())
             .map(why -> new Answer.Refused(call.number(), Reason.INVALID, why))
-            .or(
-                () ->
-                    addsTask
-                        ? obstacle(call).or(() -> objection(call, spec, kind, bytes))
-                        : Optional.empty());
+            .or(() ->
+                addsTask
+                    ? obstacle(call).or(() -> objection(call, spec, kind, bytes))
+                    : Optional.empty());
     if (refusal.isPresent()) {
       answers.send(caller, refusal.get());
     } else {
@@ -165,10 +164,9 @@ final class Submissions {
   private Optional<Answer.Refused> obstacle(Call.Submit call) {
     return call.again()
         .flatMap(any -> state.reusedIds().obstacle(call.id(), call.content().readKind()))
-        .map(
-            it ->
-                new Answer.Refused(
-                    call.number(), it.isTemporary() ? Reason.ENDING : Reason.CONFLICT, it.text()));
+        .map(it ->
+            new Answer.Refused(
+                call.number(), it.isTemporary() ? Reason.ENDING : Reason.CONFLICT, it.text()));
   }
 
   private void rememberInOrder(Sender call) {
@@ -289,26 +287,25 @@ final class Submissions {
     if (isNew && !mayStart && call.untilEnd() && joinsBacklog(spec.serial().orElseThrow())) {
       draft.markNotUrgent();
     }
-    draft.then(
-        verdict -> {
-          release(call.id());
-          key.ifPresent(
-              it -> joining.computeIfPresent(it, (same, count) -> count == 1 ? null : count - 1));
-          shares.addUncommitted(kind, spec.tenant(), -bytes);
-          Optional<TaskRecord> awarded =
-              verdict == Verdict.DONE && worker.isPresent()
-                  ? state.heldTask(call.id()).map(TaskRow::record)
-                  : Optional.empty();
-          if (winner.isPresent()) {
-            awarded
-                .filter(any -> worker.get().isOutside())
-                .ifPresent(it -> timeouts.started(it.id(), clock.wall()));
-            winner.get().committed().accept(awarded);
-          } else if (mayStart) {
-            unplaced.computeIfPresent(kind, (any, count) -> count == 1 ? null : count - 1);
-          }
-          submitted(caller, call, spec, verdict);
-        });
+    draft.then(verdict -> {
+      release(call.id());
+      key.ifPresent(
+          it -> joining.computeIfPresent(it, (same, count) -> count == 1 ? null : count - 1));
+      shares.addUncommitted(kind, spec.tenant(), -bytes);
+      Optional<TaskRecord> awarded =
+          verdict == Verdict.DONE && worker.isPresent()
+              ? state.heldTask(call.id()).map(TaskRow::record)
+              : Optional.empty();
+      if (winner.isPresent()) {
+        awarded
+            .filter(any -> worker.get().isOutside())
+            .ifPresent(it -> timeouts.started(it.id(), clock.wall()));
+        winner.get().committed().accept(awarded);
+      } else if (mayStart) {
+        unplaced.computeIfPresent(kind, (any, count) -> count == 1 ? null : count - 1);
+      }
+      submitted(caller, call, spec, verdict);
+    });
   }
 
   /**
@@ -345,13 +342,12 @@ final class Submissions {
 
   private Answer conflict(Call.Submit call) {
     return asStartAgain(call)
-        .map(
-            it ->
-                isRepeated(it)
-                    ? "the request '%s' has asked for another task '%s' before; choose another request id"
-                        .formatted(it.requestId(), it.id())
-                    : "another task with the id '%s' is open; wait for its end, or cancel it"
-                        .formatted(it.id()))
+        .map(it ->
+            isRepeated(it)
+                ? "the request '%s' has asked for another task '%s' before; choose another request id"
+                    .formatted(it.requestId(), it.id())
+                : "another task with the id '%s' is open; wait for its end, or cancel it"
+                    .formatted(it.id()))
         .<Answer>map(it -> new Answer.Refused(call.number(), Reason.CONFLICT, it))
         .orElseGet(call::conflict);
   }

@@ -119,11 +119,10 @@ public final class Uploads {
     uncommitted++;
     Draft draft = drafts.latest(LedgerBounds.TOUCH_BYTES + call.piece().data().length());
     draft.entry.add(new Change.PutPiece(kind, call.piece()));
-    draft.then(
-        verdict -> {
-          uncommitted--;
-          answers.send(caller, new Answer.Taken(call.number()));
-        });
+    draft.then(verdict -> {
+      uncommitted--;
+      answers.send(caller, new Answer.Taken(call.number()));
+    });
   }
 
   void get(PeerId caller, ContentCall.GetPiece call) {

@@ -60,17 +60,16 @@ final class WorkerCalls {
   void setDrained(PeerId caller, WorkerCall.SetDrained call) {
     Drafts.Draft draft = drafts.latest();
     draft.entry.add(new Change.SetDrained(call.worker(), call.isDrained()));
-    draft.then(
-        verdict -> {
-          markets.update();
-          String full =
-              "%s workers are drained, and '%s' cannot be; undo the drains of workers that have gone, which 'mesh workers' lists"
-                  .formatted(Drains.MAX, call.worker());
-          answers.send(
-              caller,
-              verdict == Verdict.DONE
-                  ? new Answer.Taken(call.number())
-                  : new Answer.Refused(call.number(), Answer.Reason.INVALID, full));
-        });
+    draft.then(verdict -> {
+      markets.update();
+      String full =
+          "%s workers are drained, and '%s' cannot be; undo the drains of workers that have gone, which 'mesh workers' lists"
+              .formatted(Drains.MAX, call.worker());
+      answers.send(
+          caller,
+          verdict == Verdict.DONE
+              ? new Answer.Taken(call.number())
+              : new Answer.Refused(call.number(), Answer.Reason.INVALID, full));
+    });
   }
 }

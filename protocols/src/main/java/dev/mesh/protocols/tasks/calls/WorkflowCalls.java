@@ -59,13 +59,9 @@ final class WorkflowCalls {
     Result result = call.result();
     Optional<String> refusal =
         runOf(result.id(), result.token())
-            .flatMap(
-                it ->
-                    NameChecks.refusal(it.record().history(), result)
-                        .or(
-                            () ->
-                                ValueChecks.missingValue(
-                                    result, it.record().history(), references)));
+            .flatMap(it ->
+                NameChecks.refusal(it.record().history(), result)
+                    .or(() -> ValueChecks.missingValue(result, it.record().history(), references)));
     if (refusal.isPresent()) {
       answers.refuse(caller, call, Reason.INVALID, refusal.get());
       return;

@@ -117,9 +117,8 @@ public record Tags(Map<String, String> given, Map<String, String> added) {
   public Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(64);
     List.of(given, added)
-        .forEach(
-            tags ->
-                out.list(tags.entrySet(), (it, to) -> to.text(it.getKey()).text(it.getValue())));
+        .forEach(tags ->
+            out.list(tags.entrySet(), (it, to) -> to.text(it.getKey()).text(it.getValue())));
     return out.done();
   }
 

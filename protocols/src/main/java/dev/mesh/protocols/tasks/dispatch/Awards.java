@@ -352,14 +352,13 @@ public final class Awards {
     queue.withhold(id);
     Drafts.Draft draft = draftFor(id);
     draft.entry.add(new Change.GiveBack(id, token, lost, why));
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            lastReports.remove(id);
-          }
-          queue.resumeSoon(id);
-          then.run();
-        });
+    draft.then(verdict -> {
+      if (verdict == Verdict.DONE) {
+        lastReports.remove(id);
+      }
+      queue.resumeSoon(id);
+      then.run();
+    });
   }
 
   private Drafts.Draft draftFor(String id) {

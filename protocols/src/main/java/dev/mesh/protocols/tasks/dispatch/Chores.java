@@ -140,13 +140,12 @@ public final class Chores {
             draft.entry.add(new Change.Grant(id));
             Runnable refund = tickets.countStart(id);
             AfterCommit release = take(tickets, id, LedgerBounds.TOUCH_BYTES);
-            draft.then(
-                verdict -> {
-                  if (verdict != Verdict.DONE) {
-                    refund.run();
-                  }
-                  release.run(verdict);
-                });
+            draft.then(verdict -> {
+              if (verdict != Verdict.DONE) {
+                refund.run();
+              }
+              release.run(verdict);
+            });
           }
           return true;
         });
@@ -268,11 +267,10 @@ public final class Chores {
       Draft draft = drafts.latest();
       draft.entry.add(
           caller.isEmpty() ? new Change.CancelGroup(name) : new Change.CancelGroupBy(name, caller));
-      draft.then(
-          verdict -> {
-            beginPass(name);
-            then.run();
-          });
+      draft.then(verdict -> {
+        beginPass(name);
+        then.run();
+      });
     } else {
       cancels.putIfAbsent(name, new Pass(Long.MAX_VALUE, ""));
       then.run();

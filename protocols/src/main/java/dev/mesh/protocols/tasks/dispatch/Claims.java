@@ -146,11 +146,10 @@ public final class Claims {
   void wake(ProgramBid program) {
     program
         .watch()
-        .ifPresent(
-            it -> {
-              answerWithoutTasks(it);
-              program.expect();
-            });
+        .ifPresent(it -> {
+          answerWithoutTasks(it);
+          program.expect();
+        });
   }
 
   /** Ends a round of awards: served claims take no more tasks, and those whose wait is over end. */
@@ -227,11 +226,10 @@ public final class Claims {
   private boolean isWanted(String kind) {
     return programs
         .all()
-        .anyMatch(
-            it ->
-                it.kinds().contains(kind)
-                    && it.silentMillis() <= Minute.MILLIS
-                    && !it.isDraining(kind));
+        .anyMatch(it ->
+            it.kinds().contains(kind)
+                && it.silentMillis() <= Minute.MILLIS
+                && !it.isDraining(kind));
   }
 
   /**

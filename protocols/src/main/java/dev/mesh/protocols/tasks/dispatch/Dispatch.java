@@ -39,18 +39,17 @@ public record Dispatch(
     WorkerCaches caches = new WorkerCaches(books.state());
     books
         .state()
-        .listenToTasks(
-            (before, after) -> {
-              caches.changed(before, after);
-              fixTries.changed(before, after);
-              if (before.record().stop().isEmpty()
-                  && after.flatMap(it -> it.record().stop()).isPresent()) {
-                markets.learning().stopped(before.id());
-              }
-              if (after.isEmpty() || !after.get().record().isHeld()) {
-                markets.programs().release(before.id());
-              }
-            });
+        .listenToTasks((before, after) -> {
+          caches.changed(before, after);
+          fixTries.changed(before, after);
+          if (before.record().stop().isEmpty()
+              && after.flatMap(it -> it.record().stop()).isPresent()) {
+            markets.learning().stopped(before.id());
+          }
+          if (after.isEmpty() || !after.get().record().isHeld()) {
+            markets.programs().release(before.id());
+          }
+        });
     KeyBatches batches = new KeyBatches(books);
     AttemptTimeouts timeouts = new AttemptTimeouts(books, markets);
     Claims claims = new Claims(books, markets, caches, batches);

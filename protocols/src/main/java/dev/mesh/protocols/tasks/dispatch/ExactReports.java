@@ -29,10 +29,9 @@ final class ExactReports {
     }
     // A clean-up has no stop of its own, and completes.
     return task.stop()
-        .filter(
-            any ->
-                outcome == Outcome.SUCCESS
-                    && result.commands().contains(StepCommand.Store.SETTLED_CANCEL))
+        .filter(any ->
+            outcome == Outcome.SUCCESS
+                && result.commands().contains(StepCommand.Store.SETTLED_CANCEL))
         .map(it -> new End(it.end().status(), it.end().output(), 0, now));
   }
 

@@ -30,15 +30,14 @@ final class FixPolicy {
   private static Optional<FixMark> markOf(TaskRow task, List<StepCommand> unstored) {
     return Retries.noteOf(EntryKind.FIX, task, unstored)
         .flatMap(FixMark::ofNote)
-        .map(
-            it ->
-                new FixMark(
-                    it.isInherited(),
-                    it.isCounted()
-                        || task.spec().attempts().ownRetries().isPresent()
-                        || Retries.policyOf(task, unstored)
-                            .filter(policy -> policy.retries() != Attempts.DEFAULT_RETRIES)
-                            .isPresent()))
+        .map(it ->
+            new FixMark(
+                it.isInherited(),
+                it.isCounted()
+                    || task.spec().attempts().ownRetries().isPresent()
+                    || Retries.policyOf(task, unstored)
+                        .filter(policy -> policy.retries() != Attempts.DEFAULT_RETRIES)
+                        .isPresent()))
         .filter(any -> !task.record().isCleanup());
   }
 

@@ -128,12 +128,11 @@ final class KeyBatches {
         .findBrief(id)
         .filter(it -> it.bytes() <= MAX_BYTES && isLike(head.spec(), it.spec()))
         .flatMap(any -> state.find(id))
-        .filter(
-            it ->
-                it.record().award().isEmpty()
-                    && it.record().history().without(EntryKind.FIX).entries().isEmpty()
-                    && it.record().largeBytes() == 0
-                    && it.ownTurn().filter(turn -> turn.isDue(clock.stamp())).isPresent());
+        .filter(it ->
+            it.record().award().isEmpty()
+                && it.record().history().without(EntryKind.FIX).entries().isEmpty()
+                && it.record().largeBytes() == 0
+                && it.ownTurn().filter(turn -> turn.isDue(clock.stamp())).isPresent());
   }
 
   private boolean isLike(TaskSpec head, TaskSpec task) {
@@ -242,12 +241,11 @@ final class KeyBatches {
             LargeValue.of(seen),
             run.next(),
             run.result()));
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            long now = state.stamp().wall();
-            listener.ended(task.record(), new End(Status.COMPLETED, run.result(), now, now), true);
-          }
-        });
+    draft.then(verdict -> {
+      if (verdict == Verdict.DONE) {
+        long now = state.stamp().wall();
+        listener.ended(task.record(), new End(Status.COMPLETED, run.result(), now, now), true);
+      }
+    });
   }
 }

@@ -133,10 +133,9 @@ public final class LastWaits {
     return names.stream()
         .map(it -> EntryNames.signal(it, QueuedSignals.count(history, it)))
         .filter(it -> history.has(it) && SignalMarks.isWaiting(history, it))
-        .filter(
-            it ->
-                Stream.of(EntryKind.HEARD, EntryKind.TAKEN, EntryKind.ASIDE)
-                    .noneMatch(mark -> entries.contains(mark.entry(it))))
+        .filter(it ->
+            Stream.of(EntryKind.HEARD, EntryKind.TAKEN, EntryKind.ASIDE)
+                .noneMatch(mark -> entries.contains(mark.entry(it))))
         .findFirst();
   }
 

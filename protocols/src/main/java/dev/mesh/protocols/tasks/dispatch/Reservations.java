@@ -75,17 +75,15 @@ final class Reservations {
             .holderOf(id)
             .filter(it -> !winner.is(it.worker()) && !market.bidsOf(it.worker(), id).isEmpty())
             .filter(it -> lives(poolOf(it.worker(), market), it.isKept()));
-    holder.ifPresent(
-        it -> {
-          long millis =
-              Math.min(LONGEST_MILLIS, SHORTEST_MILLIS + it.savedBytes() / BYTES_PER_MILLI);
-          lines.withhold(id);
-          Pool pool = poolOf(it.worker(), market);
-          queues
-              .computeIfAbsent(pool.name(), any -> new Queue(pool, now))
-              .tasks
-              .put(id, new Reservation(now + millis, it.isKept()));
-        });
+    holder.ifPresent(it -> {
+      long millis = Math.min(LONGEST_MILLIS, SHORTEST_MILLIS + it.savedBytes() / BYTES_PER_MILLI);
+      lines.withhold(id);
+      Pool pool = poolOf(it.worker(), market);
+      queues
+          .computeIfAbsent(pool.name(), any -> new Queue(pool, now))
+          .tasks
+          .put(id, new Reservation(now + millis, it.isKept()));
+    });
     return holder.isPresent();
   }
 

@@ -411,14 +411,13 @@ public final class Results {
       boolean isLast = i == parts.size() - 1;
       Draft draft = drafts.latest(task, part.stream().mapToLong(it -> workOf(task, it)).sum());
       draft.entry.add(new Change.CarryOut(result.id(), result.token(), part));
-      draft.then(
-          verdict -> {
-            room.committed(result.id(), part);
-            listener.changed(result.id());
-            if (isLast) {
-              then.run(verdict);
-            }
-          });
+      draft.then(verdict -> {
+        room.committed(result.id(), part);
+        listener.changed(result.id());
+        if (isLast) {
+          then.run(verdict);
+        }
+      });
     }
   }
 
@@ -469,11 +468,10 @@ public final class Results {
       Draft draft =
           drafts.latestToRewrite(task, result.output().length() + drafts.workOfPassingOn(task));
       draft.entry.add(new Change.ContinueAsNew(result.id(), result.token(), next));
-      draft.then(
-          verdict -> {
-            listener.changed(result.id());
-            then.run(verdict);
-          });
+      draft.then(verdict -> {
+        listener.changed(result.id());
+        then.run(verdict);
+      });
     } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task, result)) {
       Draft draft = drafts.latest(task, 0);
       draft.entry.add(new Change.PassOn(result.id(), result.token(), result.output().asUtf8()));

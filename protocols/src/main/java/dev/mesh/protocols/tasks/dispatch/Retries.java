@@ -29,11 +29,10 @@ final class Retries {
   /** Returns the value of a note in a report, or else in the history. */
   static Optional<Bytes> noteOf(EntryKind kind, TaskRow task, List<StepCommand> unstored) {
     return unstored.stream()
-        .flatMap(
-            it ->
-                it instanceof StepCommand.Store note && kind.matches(note.name())
-                    ? Stream.of(note.value())
-                    : Stream.of())
+        .flatMap(it ->
+            it instanceof StepCommand.Store note && kind.matches(note.name())
+                ? Stream.of(note.value())
+                : Stream.of())
         .findFirst()
         .or(() -> task.record().history().find(kind).map(HistoryEntry::result));
   }

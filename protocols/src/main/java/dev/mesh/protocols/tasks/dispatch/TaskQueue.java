@@ -148,12 +148,9 @@ public final class TaskQueue {
     }
     return market
         .choose(id)
-        .filter(
-            it ->
-                it instanceof WorkerAccount
-                    || (isForPrograms
-                        && it.hasRoom(market.requirement().kind())
-                        && !hasTaskFor(it)))
+        .filter(it ->
+            it instanceof WorkerAccount
+                || (isForPrograms && it.hasRoom(market.requirement().kind()) && !hasTaskFor(it)))
         .map(it -> winners.sell(market, id, it, bytes, BidView.Fate.WON));
   }
 
@@ -287,10 +284,9 @@ public final class TaskQueue {
             .flatMap(this::waitingTask)
             .filter(it -> !pauses.isPaused(it.kind()) && !it.kind().equals(Wanted.VOTE_KIND))
             .filter(this::mayGetPermits)
-            .filter(
-                it ->
-                    !TaskRow.Unfit.isAmong(
-                        Requirement.fromBytes(it.requirement()).avoided(), open.claim.worker()))
+            .filter(it ->
+                !TaskRow.Unfit.isAmong(
+                    Requirement.fromBytes(it.requirement()).avoided(), open.claim.worker()))
             .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())
             .filter(it -> it.isDue(clock.stamp()));
     if (place.isPresent()
@@ -376,23 +372,22 @@ public final class TaskQueue {
     } else {
       draft.entry.add(new Change.Award(task.id(), winner.worker(), false));
     }
-    draft.then(
-        verdict -> {
-          lines.release(task.id());
-          awardingBytes -= task.bytes();
-          if (verdict != Verdict.DONE) {
-            refund.run();
-          } else if (winner.worker().isOutside()) {
-            timeouts.started(task.id(), clock.wall());
-          }
-          winner
-              .committed()
-              .accept(
-                  state
-                      .heldTask(task.id())
-                      .map(TaskRow::record)
-                      .filter(any -> verdict == Verdict.DONE));
-        });
+    draft.then(verdict -> {
+      lines.release(task.id());
+      awardingBytes -= task.bytes();
+      if (verdict != Verdict.DONE) {
+        refund.run();
+      } else if (winner.worker().isOutside()) {
+        timeouts.started(task.id(), clock.wall());
+      }
+      winner
+          .committed()
+          .accept(
+              state
+                  .heldTask(task.id())
+                  .map(TaskRow::record)
+                  .filter(any -> verdict == Verdict.DONE));
+    });
   }
 
   private boolean mayGetPermits(TaskRow task) {

@@ -61,11 +61,8 @@ final class TicketRivals {
         rivals.stream().filter(it -> takeTurns(it, ticket)).min(Place.BY_RANK);
     return otherSide.filter(it -> waitsSince(it) <= waitsSince(ticket) && mayHold(it)).isPresent()
         || rivals.stream()
-            .anyMatch(
-                it ->
-                    !takeTurns(it, ticket)
-                        && Place.BY_RANK.compare(it, ticket) <= 0
-                        && mayHold(it));
+            .anyMatch(it ->
+                !takeTurns(it, ticket) && Place.BY_RANK.compare(it, ticket) <= 0 && mayHold(it));
   }
 
   private boolean takeTurns(Place one, Place other) {

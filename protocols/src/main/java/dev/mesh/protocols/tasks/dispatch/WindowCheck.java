@@ -83,14 +83,13 @@ final class WindowCheck {
   private Stream<String> behindUsedUpWindows() {
     Set<String> used = usedSignals().collect(Collectors.toSet());
     return backlog.counts().keySet().stream()
-        .flatMap(
-            name -> {
-              int count = QueuedSignals.count(history, name);
-              String last = EntryNames.signal(name, count);
-              return used.contains(last) || !SignalMarks.isWaiting(history, last)
-                  ? Stream.of(EntryNames.signal(name, count + 1))
-                  : Stream.empty();
-            });
+        .flatMap(name -> {
+          int count = QueuedSignals.count(history, name);
+          String last = EntryNames.signal(name, count);
+          return used.contains(last) || !SignalMarks.isWaiting(history, last)
+              ? Stream.of(EntryNames.signal(name, count + 1))
+              : Stream.empty();
+        });
   }
 
   private Stream<String> usedSignals() {

@@ -87,11 +87,10 @@ public final class WorkerCaches {
   Optional<Holder> holderOf(String id) {
     return Optional.ofNullable(copies.get(id))
         .filter(it -> it.size.isPresent() && it.isPreferred)
-        .map(
-            it -> {
-              int replaced = it.replaced.values().stream().mapToInt(Integer::intValue).sum();
-              return new Holder(it.run.worker(), Math.max(0, it.bytes - replaced), it.isKept);
-            });
+        .map(it -> {
+          int replaced = it.replaced.values().stream().mapToInt(Integer::intValue).sum();
+          return new Holder(it.run.worker(), Math.max(0, it.bytes - replaced), it.isKept);
+        });
   }
 
   void stopPreferring(String id) {

@@ -410,23 +410,21 @@ public final class EndedTasks {
     List<PageInfo> dropped = new ArrayList<>();
     closed
         .subMap(firstKept, Math.max(firstKept, nextKept))
-        .replaceAll(
-            (page, info) -> {
-              dropped.add(info);
-              keptBytes -= info.bytes();
-              droppedUpTo = Math.max(droppedUpTo, info.lastEnd());
-              rows.delete(recordsKey(page));
-              return info.withoutSummary();
-            });
+        .replaceAll((page, info) -> {
+          dropped.add(info);
+          keptBytes -= info.bytes();
+          droppedUpTo = Math.max(droppedUpTo, info.lastEnd());
+          rows.delete(recordsKey(page));
+          return info.withoutSummary();
+        });
     firstKept = Math.max(firstKept, nextKept);
     firstKnown = Math.max(firstKnown, nextKnown);
     closed
         .headMap(firstKnown)
-        .forEach(
-            (page, info) -> {
-              forgottenUpTo = Math.max(forgottenUpTo, info.lastEnd());
-              rows.delete(infoKey(page));
-            });
+        .forEach((page, info) -> {
+          forgottenUpTo = Math.max(forgottenUpTo, info.lastEnd());
+          rows.delete(infoKey(page));
+        });
     closed.headMap(firstKnown).clear();
     return dropped;
   }

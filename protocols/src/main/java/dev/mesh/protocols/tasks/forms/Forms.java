@@ -93,11 +93,10 @@ public final class Forms {
     if (writer.isPresent() != reader.isPresent()) {
       throw new IllegalArgumentException(type + " needs both writeTo and readFrom");
     }
-    return writer.map(
-        write ->
-            new Form<Object>(
-                (it, out) -> call(() -> write.invoke(it, out)),
-                in -> call(() -> reader.orElseThrow().invoke(null, in))));
+    return writer.map(write ->
+        new Form<Object>(
+            (it, out) -> call(() -> write.invoke(it, out)),
+            in -> call(() -> reader.orElseThrow().invoke(null, in))));
   }
 
   private static Optional<Method> method(Class<?> type, String name, Class<?> parameter) {
@@ -139,11 +138,10 @@ public final class Forms {
     return new Form<>(
         (map, out) -> {
           out.i32(map.size());
-          map.forEach(
-              (key, value) -> {
-                keys.write(key, out);
-                values.write(value, out);
-              });
+          map.forEach((key, value) -> {
+            keys.write(key, out);
+            values.write(value, out);
+          });
         },
         in -> {
           Map<Object, Object> map = new LinkedHashMap<>();

@@ -112,12 +112,11 @@ public final class LineHeads {
   /** Returns the first due places of each line with a wanted requirement. */
   public List<Place> due(Predicate<Bytes> isWanted, int limit) {
     List<Place> due = new ArrayList<>();
-    byRequirement.forEach(
-        (requirement, heads) -> {
-          if (isWanted.test(requirement)) {
-            heads.values().forEach(head -> addDue(head, limit, due));
-          }
-        });
+    byRequirement.forEach((requirement, heads) -> {
+      if (isWanted.test(requirement)) {
+        heads.values().forEach(head -> addDue(head, limit, due));
+      }
+    });
     return due;
   }
 

@@ -61,12 +61,11 @@ public final class Compensations {
     }
     Stream.concat(marks.stream(), openCallsOf(history))
         .forEach(it -> positions.putIfAbsent(it, UNSTORED));
-    positions.forEach(
-        (name, position) -> {
-          if (isWork(name)) {
-            works.add(new Work(name, position));
-          }
-        });
+    positions.forEach((name, position) -> {
+      if (isWork(name)) {
+        works.add(new Work(name, position));
+      }
+    });
     firstMishap = firstMishap(entries, 0).orElse(UNSTORED);
     lastOrdinary =
         works.stream().filter(it -> !isMarked(it)).mapToInt(Work::position).max().orElse(-1);

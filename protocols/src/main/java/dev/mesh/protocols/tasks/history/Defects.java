@@ -51,11 +51,10 @@ public final class Defects {
             : History.of(
                 history.entries().stream()
                     .filter(it -> !surplus.contains(it.name()))
-                    .map(
-                        it ->
-                            renamed.containsKey(it.name())
-                                ? new HistoryEntry(renamed.get(it.name()), it.at(), it.result())
-                                : it)
+                    .map(it ->
+                        renamed.containsKey(it.name())
+                            ? new HistoryEntry(renamed.get(it.name()), it.at(), it.result())
+                            : it)
                     .toList());
     return kept.replacing(
         new HistoryEntry(EntryKind.DEFECT, 0, Bytes.utf8(since(history).orElse(now).toString())));

@@ -269,11 +269,10 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
   public Optional<Wait> unfinishedWait() {
     return awaits.isEmpty()
         ? awaits
-        : awaits.filter(
-            it ->
-                it.task().isEmpty()
-                    && !(until == 0 && it.isWide())
-                    && it.entries().stream().noneMatch(this::hasOutcome));
+        : awaits.filter(it ->
+            it.task().isEmpty()
+                && !(until == 0 && it.isWide())
+                && it.entries().stream().noneMatch(this::hasOutcome));
   }
 
   // ---- changing

@@ -84,15 +84,13 @@ public final class Notes {
    */
   public static Optional<History> withLateSignal(History history, long now) {
     return lapsed(history)
-        .flatMap(
-            note ->
-                note.awaited().stream()
-                    .flatMap(it -> history.find(it).stream())
-                    .filter(HistoryEntry::isSignal)
-                    .min(Comparator.comparingLong(HistoryEntry::at))
-                    .map(
-                        signal ->
-                            decided(withUnseenFailures(history, now), note, signal.name(), now)));
+        .flatMap(note ->
+            note.awaited().stream()
+                .flatMap(it -> history.find(it).stream())
+                .filter(HistoryEntry::isSignal)
+                .min(Comparator.comparingLong(HistoryEntry::at))
+                .map(
+                    signal -> decided(withUnseenFailures(history, now), note, signal.name(), now)));
   }
 
   /** Takes back the marks with which a failing run has given its failed steps another try. */

@@ -94,10 +94,8 @@ public record Reserve(int entries, int bytes) {
 
   private static boolean isRequest(History history, String name) {
     return signals(name, SEARCHED)
-        .anyMatch(
-            it ->
-                history.has(EntryKind.REPLY.entry(it))
-                    || history.has(EntryKind.REJECTED.entry(it)));
+        .anyMatch(it ->
+            history.has(EntryKind.REPLY.entry(it)) || history.has(EntryKind.REJECTED.entry(it)));
   }
 
   private static Stream<String> signals(String name, int count) {

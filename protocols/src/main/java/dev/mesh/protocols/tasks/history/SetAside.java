@@ -32,11 +32,10 @@ public final class SetAside {
           .find(EntryKind.LABEL.entry(signal))
           .map(it -> new BinaryReader(it.result()))
           .map(in -> new Label(in.optional(HistoryEntry::readFrom), in.optionalText()))
-          .orElseGet(
-              () ->
-                  new Label(
-                      Requests.sentOf(history, signal).flatMap(history::find),
-                      history.find(EntryKind.ASIDE.entry(signal)).map(it -> it.result().asUtf8())));
+          .orElseGet(() ->
+              new Label(
+                  Requests.sentOf(history, signal).flatMap(history::find),
+                  history.find(EntryKind.ASIDE.entry(signal)).map(it -> it.result().asUtf8())));
     }
 
     private Bytes toBytes() {

@@ -57,11 +57,10 @@ public final class StartingSignals {
     return history
         .find(EntryKind.NEXT_TASK)
         .map(it -> new BinaryReader(it.result()))
-        .flatMap(
-            in ->
-                history
-                    .find(EntryKind.NEXT_PAYLOAD)
-                    .map(it -> new TaskContent(in.i64(), in.bytes(), it.result())));
+        .flatMap(in ->
+            history
+                .find(EntryKind.NEXT_PAYLOAD)
+                .map(it -> new TaskContent(in.i64(), in.bytes(), it.result())));
   }
 
   // ---- the signals

@@ -70,11 +70,10 @@ public sealed interface StepCommand {
       }
       return byName.values().stream()
           .filter(it -> EntryKind.LATE_RESULT.matches(it.name()))
-          .map(
-              it -> {
-                Store result = byName.getOrDefault(EntryKind.LATE_RESULT.subjectOf(it.name()), it);
-                return new Store(it.name(), result.value(), result.tookMillis());
-              })
+          .map(it -> {
+            Store result = byName.getOrDefault(EntryKind.LATE_RESULT.subjectOf(it.name()), it);
+            return new Store(it.name(), result.value(), result.tookMillis());
+          })
           .toList();
     }
 

@@ -91,9 +91,8 @@ public final class Undos {
     return pending(history).stream()
         .filter(it -> history.positionOf(EntryKind.ANNOUNCED.entry(it)) < copied)
         .findFirst()
-        .map(
-            it ->
-                "the copy was stopped before its undos, because '%s' is work of task '%s'; fix the cause and retry the copy, or terminate it and undo its own calls by hand"
-                    .formatted(it, history.entries().get(copied).result().asUtf8()));
+        .map(it ->
+            "the copy was stopped before its undos, because '%s' is work of task '%s'; fix the cause and retry the copy, or terminate it and undo its own calls by hand"
+                .formatted(it, history.entries().get(copied).result().asUtf8()));
   }
 }

@@ -125,10 +125,9 @@ public record Unread(int count, long dropped, List<Item> items, boolean isExact)
       counts.merge(isNamed ? name : "", 1, Integer::sum);
     }
     return counts.entrySet().stream()
-        .map(
-            it ->
-                new HistoryEntry(
-                    EntryKind.UNTAKEN.entry(it.getKey()), now, Bytes.utf8("" + it.getValue())))
+        .map(it ->
+            new HistoryEntry(
+                EntryKind.UNTAKEN.entry(it.getKey()), now, Bytes.utf8("" + it.getValue())))
         .toList();
   }
 

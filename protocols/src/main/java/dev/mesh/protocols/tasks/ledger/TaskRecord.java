@@ -244,12 +244,11 @@ public record TaskRecord(
         .find(EntryKind.CANCEL)
         .filter(it -> !it.result().asUtf8().equals(id))
         // An exact task names itself, also if it is now kept under another id.
-        .filter(
-            it ->
-                history
-                    .find(EntryKind.KEPT_FROM)
-                    .filter(was -> was.result().equals(it.result()))
-                    .isEmpty())
+        .filter(it ->
+            history
+                .find(EntryKind.KEPT_FROM)
+                .filter(was -> was.result().equals(it.result()))
+                .isEmpty())
         .isPresent();
   }
 
@@ -474,15 +473,14 @@ public record TaskRecord(
   /** Returns a short record for lists: without payload and result, and with the latest error. */
   public TaskRecord brief() {
     Optional<End> shorter =
-        end.map(
-            how ->
-                new End(
-                    how.status(),
-                    briefOutput(how),
-                    how.startedAt(),
-                    how.at(),
-                    how.isPermanent(),
-                    how.isStuck()));
+        end.map(how ->
+            new End(
+                how.status(),
+                briefOutput(how),
+                how.startedAt(),
+                how.at(),
+                how.isPermanent(),
+                how.isStuck()));
     return new TaskRecord(
         id,
         content.withoutPayload(),
@@ -541,10 +539,9 @@ public record TaskRecord(
         Bytes.utf8(how.status() == Status.COMPLETED ? "it has completed" : "it was stopped");
     Tries next =
         award
-            .map(
-                it ->
-                    withLastAttempt(it, new End(how.status(), note, 0, how.at()))
-                        .resubmitted(submittedAt))
+            .map(it ->
+                withLastAttempt(it, new End(how.status(), note, 0, how.at()))
+                    .resubmitted(submittedAt))
             .orElse(tries);
     return new TaskRecord(
         id,
@@ -589,14 +586,13 @@ public record TaskRecord(
     out.i64(order).i64(submittedAt);
     int form = formOfAward();
     out.u8(form);
-    award.ifPresent(
-        it -> {
-          it.worker().writeTo(out);
-          out.i64(it.token()).i32(it.attempt()).i64(it.at()).constant(it.state());
-          if (form == LONG_FORM) {
-            out.i32(it.wakeUps()).i64(it.since());
-          }
-        });
+    award.ifPresent(it -> {
+      it.worker().writeTo(out);
+      out.i64(it.token()).i32(it.attempt()).i64(it.at()).constant(it.state());
+      if (form == LONG_FORM) {
+        out.i32(it.wakeUps()).i64(it.since());
+      }
+    });
     tries.writeTo(out, form >= LONG_FORM);
     history.writeTo(out);
     out.u8(end.isPresent() ? 1 : 0);

@@ -42,9 +42,8 @@ public record BatchedTask(String id, String ticket, TaskContent content, Optiona
   static List<BatchedTask> fromBytes(Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);
     List<BatchedTask> tasks =
-        in.list(
-            it ->
-                new BatchedTask(it.text(), it.text(), TaskContent.readFrom(it), Optional.empty()));
+        in.list(it ->
+            new BatchedTask(it.text(), it.text(), TaskContent.readFrom(it), Optional.empty()));
     return in.hasMore() ? tasks.stream().map(it -> it.with(Seed.readFrom(in))).toList() : tasks;
   }
 

@@ -163,20 +163,18 @@ public sealed interface ListCall extends Call {
     /** Returns the earliest time of submission that a listed task can have. */
     public long earliest() {
       return byTime
-          .map(
-              it ->
-                  Math.max(it.since(), after.isEmpty() || it.newestFirst() ? 0 : it.afterMillis()))
+          .map(it ->
+              Math.max(it.since(), after.isEmpty() || it.newestFirst() ? 0 : it.afterMillis()))
           .orElse(Long.MIN_VALUE);
     }
 
     /** Returns the latest time of submission that a listed task can have. */
     public long latest() {
       return byTime
-          .map(
-              it ->
-                  after.isPresent() && it.newestFirst()
-                      ? Math.min(it.until() - 1, it.afterMillis())
-                      : it.until() - 1)
+          .map(it ->
+              after.isPresent() && it.newestFirst()
+                  ? Math.min(it.until() - 1, it.afterMillis())
+                  : it.until() - 1)
           .orElse(Long.MAX_VALUE);
     }
   }

@@ -282,11 +282,10 @@ public final class LimitKey {
           line, (same, it) -> new Queue(it.tasks(), read(line, 1).get(0).place().position()));
     }
     Map<Line, List<Place>> markets = new LinkedHashMap<>();
-    queues.forEach(
-        (line, queue) ->
-            markets
-                .computeIfAbsent(line.market(), any -> new ArrayList<>())
-                .add(new Place(line, queue.floor())));
+    queues.forEach((line, queue) ->
+        markets
+            .computeIfAbsent(line.market(), any -> new ArrayList<>())
+            .add(new Place(line, queue.floor())));
     boolean isFull = override.isEmpty() && holders >= greatestMax;
     for (List<Place> heads : markets.values()) {
       places.add(
@@ -318,11 +317,8 @@ public final class LimitKey {
     }
     later.stream()
         .min(Comparator.comparing(Place::position))
-        .map(
-            it ->
-                read.containsKey(it.line())
-                    ? read.get(it.line()).element()
-                    : read(it.line(), 1).get(0))
+        .map(it ->
+            read.containsKey(it.line()) ? read.get(it.line()).element() : read(it.line(), 1).get(0))
         .ifPresent(it -> show(it, 0, now, places));
   }
 

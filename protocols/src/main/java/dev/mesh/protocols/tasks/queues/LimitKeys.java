@@ -149,12 +149,11 @@ public final class LimitKeys {
     for (boolean isRate : List.of(false, true)) {
       overrides
           .find(key, isRate)
-          .ifPresent(
-              limit -> {
-                overrides.remove(limit);
-                LimitKey row = use(limit);
-                row.latest().ifPresent(it -> row.fitStartsTo(it, entry.steady()));
-              });
+          .ifPresent(limit -> {
+            overrides.remove(limit);
+            LimitKey row = use(limit);
+            row.latest().ifPresent(it -> row.fitStartsTo(it, entry.steady()));
+          });
     }
   }
 

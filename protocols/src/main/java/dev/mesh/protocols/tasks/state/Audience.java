@@ -33,10 +33,8 @@ final class Audience {
     return task.withData(
         task.content().payload(),
         RetryRefusals.shownFor(state, task)
-            .map(
-                it ->
-                    task.history()
-                        .with(new HistoryEntry(EntryKind.RETRY_REFUSAL, now, Bytes.utf8(it))))
+            .map(it ->
+                task.history().with(new HistoryEntry(EntryKind.RETRY_REFUSAL, now, Bytes.utf8(it))))
             .orElseGet(() -> withWarnings(task.history(), beforeRetry(state, task), now)));
   }
 
@@ -126,10 +124,9 @@ final class Audience {
   private static Optional<String> ofSuccessors(LedgerState state, TaskRecord task) {
     return Optional.of(state.followers.successorsBeyond(task))
         .filter(it -> !it.isEmpty())
-        .map(
-            it ->
-                "successors such as '%s' have got an earlier end of task '%s', and get no new one; submit their work again if it depends on that"
-                    .formatted(String.join("', '", it), task.id()));
+        .map(it ->
+            "successors such as '%s' have got an earlier end of task '%s', and get no new one; submit their work again if it depends on that"
+                .formatted(String.join("', '", it), task.id()));
   }
 
   static Optional<String> ofPredecessors(LedgerState state, TaskRecord task) {
@@ -158,10 +155,9 @@ final class Audience {
   private static Optional<String> ofCopy(TaskRecord task) {
     return task.history()
         .find(EntryKind.COPIED_TO)
-        .map(
-            it ->
-                "the copy '%s' may have done the rest of the work of task '%s', which then happens twice if that task runs on; look at the copy first"
-                    .formatted(it.result().asUtf8(), task.id()));
+        .map(it ->
+            "the copy '%s' may have done the rest of the work of task '%s', which then happens twice if that task runs on; look at the copy first"
+                .formatted(it.result().asUtf8(), task.id()));
   }
 
   /** Goes up until an ancestor has gone on, or still waits for the work. */
@@ -214,10 +210,9 @@ final class Audience {
               .formatted(handledBy.get(), child.id()));
     } else if (state.findBrief(child.id()).isEmpty() && parent.isEmpty()) {
       return Parents.former(state, child.id())
-          .map(
-              it ->
-                  "task '%s' is no child of the present run of task '%s', so nothing gets its result or undoes its work; to finish the whole, run task '%2$s' again instead"
-                      .formatted(child.id(), it));
+          .map(it ->
+              "task '%s' is no child of the present run of task '%s', so nothing gets its result or undoes its work; to finish the whole, run task '%2$s' again instead"
+                  .formatted(child.id(), it));
     } else if (state.findBrief(child.id()).isEmpty()) {
       return parent.filter(Parent::hasOutcome).map(it -> ofOldOutcome(child, it));
     }
@@ -236,9 +231,8 @@ final class Audience {
         .map(Compensations::new)
         .filter(it -> !it.isMarked(parent.entry()))
         .flatMap(Compensations::first)
-        .map(
-            it ->
-                "the parent '%s' has compensated with '%s', so nothing would undo the work of task '%s'; to finish the whole, run the parent again instead"
-                    .formatted(parent.id(), it, child.id()));
+        .map(it ->
+            "the parent '%s' has compensated with '%s', so nothing would undo the work of task '%s'; to finish the whole, run the parent again instead"
+                .formatted(parent.id(), it, child.id()));
   }
 }

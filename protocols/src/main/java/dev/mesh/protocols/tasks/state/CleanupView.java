@@ -22,10 +22,9 @@ public final class CleanupView {
   /** Returns the open or failed task behind a view, and any other id as it is. */
   public static String taskBehind(LedgerState state, String id) {
     return Cleanups.stoppedBefore(id)
-        .filter(
-            it ->
-                state.findBrief(it).flatMap(row -> row.record().stop()).isPresent()
-                    && !state.isKnown(id))
+        .filter(it ->
+            state.findBrief(it).flatMap(row -> row.record().stop()).isPresent()
+                && !state.isKnown(id))
         .orElse(id);
   }
 
@@ -33,30 +32,27 @@ public final class CleanupView {
   static Optional<TaskRecord> of(TaskRecord task) {
     Optional<End> end =
         task.end()
-            .map(
-                it ->
-                    task.isFailedOrStuck() || task.history().has(EntryKind.TERMINATED)
-                        ? it
-                        : new End(Status.COMPLETED, Bytes.EMPTY, 0, it.at()));
+            .map(it ->
+                task.isFailedOrStuck() || task.history().has(EntryKind.TERMINATED)
+                    ? it
+                    : new End(Status.COMPLETED, Bytes.EMPTY, 0, it.at()));
     // A terminated task has only the entry of its cancel.
     return task.stop()
         .map(it -> it.end().at())
-        .or(
-            () ->
-                task.history()
-                    .find(EntryKind.CANCEL)
-                    .filter(any -> !task.isCleanup())
-                    .map(HistoryEntry::at))
-        .map(
-            at ->
-                new TaskRecord(
-                    Cleanups.idFor(task.id()),
-                    TaskContent.of(task.content().readSpec().forCleanup(), Bytes.EMPTY),
-                    task.order(),
-                    at,
-                    task.award(),
-                    Tries.NONE,
-                    task.history(),
-                    end));
+        .or(() ->
+            task.history()
+                .find(EntryKind.CANCEL)
+                .filter(any -> !task.isCleanup())
+                .map(HistoryEntry::at))
+        .map(at ->
+            new TaskRecord(
+                Cleanups.idFor(task.id()),
+                TaskContent.of(task.content().readSpec().forCleanup(), Bytes.EMPTY),
+                task.order(),
+                at,
+                task.award(),
+                Tries.NONE,
+                task.history(),
+                end));
   }
 }

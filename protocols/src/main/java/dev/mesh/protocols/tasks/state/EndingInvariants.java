@@ -43,12 +43,11 @@ record EndingInvariants(LedgerState state, List<TaskRow> tasks) {
       boolean willEnd =
           state
               .findBrief(id)
-              .filter(
-                  it ->
-                      it.isAbandoned()
-                          || it.ties().undo() == TaskRow.Undo.OF_SPARED_JOB
-                          || it.record().stop().isPresent()
-                          || state.mail.hasWorkLeft())
+              .filter(it ->
+                  it.isAbandoned()
+                      || it.ties().undo() == TaskRow.Undo.OF_SPARED_JOB
+                      || it.record().stop().isPresent()
+                      || state.mail.hasWorkLeft())
               .isPresent();
       Invariants.require(
           willEnd || state.owedEnds.isOwed(id) || history.has(EntryKind.FAILED.entry(name)),

@@ -105,11 +105,10 @@ final class EntryFrame implements LedgerEntry.Applier {
 
   private void betweenChanges(Runnable work) {
     entry.workOn("");
-    guarded(
-        () -> {
-          work.run();
-          return Verdict.DONE;
-        });
+    guarded(() -> {
+      work.run();
+      return Verdict.DONE;
+    });
   }
 
   @Override

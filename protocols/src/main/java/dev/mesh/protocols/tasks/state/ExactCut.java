@@ -73,10 +73,9 @@ record ExactCut(TaskRecord task, Cut cut) {
         .filter(ExactCut::isWork)
         .findFirst()
         .filter(any -> cut.history().entries().stream().anyMatch(ExactCut::isWork))
-        .map(
-            it ->
-                "has answered its cancel with '%s', which may have undone earlier work; run it again from the beginning"
-                    .formatted(it.name()));
+        .map(it ->
+            "has answered its cancel with '%s', which may have undone earlier work; run it again from the beginning"
+                .formatted(it.name()));
   }
 
   private static boolean isWork(HistoryEntry entry) {

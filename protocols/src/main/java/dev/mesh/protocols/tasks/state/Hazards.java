@@ -100,10 +100,9 @@ final class Hazards {
     return compensations
         .undoing(cut)
         .filter(any -> !task.history().has(EntryKind.CANCEL)) // a clean-up always gets its cancel
-        .map(
-            it ->
-                "has compensated with '%s', which may have undone work from before '%s'; run it again from the beginning"
-                    .formatted(it, repair.entry()));
+        .map(it ->
+            "has compensated with '%s', which may have undone work from before '%s'; run it again from the beginning"
+                .formatted(it, repair.entry()));
   }
 
   /** The parent of an open or a failed task gets its new end, unless it has gone on. */
@@ -112,10 +111,9 @@ final class Hazards {
     return Parents.of(state, task.id())
         .filter(it -> repair.action() == Action.RERUN && it.task().isOpen())
         .filter(tellsParent ? Parent::hasHandledFailure : Parent::hasOutcome)
-        .map(
-            it ->
-                "has given its outcome to the open task '%s', which would go on with the old one; run %s"
-                    .formatted(it.task().id(), it.startOfRerun()));
+        .map(it ->
+            "has given its outcome to the open task '%s', which would go on with the old one; run %s"
+                .formatted(it.task().id(), it.startOfRerun()));
   }
 
   private Optional<String> exactAncestor() {
@@ -133,10 +131,9 @@ final class Hazards {
     return present(
         compensations
             .suspect(cut)
-            .map(
-                it ->
-                    "if '%s' has undone work from before '%s', that work stays undone; then run the task again from the beginning"
-                        .formatted(it, repair.entry())),
+            .map(it ->
+                "if '%s' has undone work from before '%s', that work stays undone; then run the task again from the beginning"
+                    .formatted(it, repair.entry())),
         leftovers.ofCompensation(task, compensations, cut),
         checkpoint(),
         leftovers.ofCleanup(task),
@@ -150,11 +147,10 @@ final class Hazards {
         .filter(it -> !it.isEmpty() && !task.history().has(it))
         .filter(it -> !cut.history().has(EntryKind.FAILED.entry(it)))
         .findFirst()
-        .map(
-            it ->
-                "step '%s' has done a part of its work, and starts again without its checkpoint; undo that part by hand, too%s"
-                    .formatted(
-                        it, staysFailed(it) ? "" : ", or retry the task, which resumes the step"));
+        .map(it ->
+            "step '%s' has done a part of its work, and starts again without its checkpoint; undo that part by hand, too%s"
+                .formatted(
+                    it, staysFailed(it) ? "" : ", or retry the task, which resumes the step"));
   }
 
   private boolean staysFailed(String step) {
@@ -165,21 +161,19 @@ final class Hazards {
   private List<String> takenIds() {
     return task.history().entries().stream()
         .skip(cut.position())
-        .filter(
-            it ->
-                exact.isPresent()
-                    && state.has(Behaviour.TRUE_ADVICE)
-                    && Started.Child.isStoredIn(it)
-                    && !task.history().has(EntryKind.REFUSED.entry(Started.nameOf(it))))
+        .filter(it ->
+            exact.isPresent()
+                && state.has(Behaviour.TRUE_ADVICE)
+                && Started.Child.isStoredIn(it)
+                && !task.history().has(EntryKind.REFUSED.entry(Started.nameOf(it))))
         .limit(RepairPlanner.MAX_NAMED)
         .flatMap(it -> state.kept.findWhole(Started.Child.of(it).id()).stream())
         .filter(it -> !Leftovers.lacksChild(state, it))
         .flatMap(it -> it.content().readQueueing().called().stream())
         .flatMap(it -> it.queueing().ownId().stream())
-        .map(
-            it ->
-                "a new child cannot get the id '%s' while the earlier child is kept; delete that task first"
-                    .formatted(it.id()))
+        .map(it ->
+            "a new child cannot get the id '%s' while the earlier child is kept; delete that task first"
+                .formatted(it.id()))
         .toList();
   }
 
@@ -227,10 +221,9 @@ final class Hazards {
     return cut.again().stream()
         .filter(it -> EntryKind.REPLY.matches(it) || EntryKind.REJECTED.matches(it))
         .findFirst()
-        .map(
-            it ->
-                "callers may have the earlier replies, such as that to '%s'; tell them if the replies change"
-                    .formatted(EntryKind.of(it).subjectOf(it)));
+        .map(it ->
+            "callers may have the earlier replies, such as that to '%s'; tell them if the replies change"
+                .formatted(EntryKind.of(it).subjectOf(it)));
   }
 
   private Optional<String> detachedChild() {

@@ -75,14 +75,11 @@ final class Invariants {
     KindTable found = new KindTable();
     tasks.forEach(it -> found.add(it.kind(), it.record()));
     sharers()
-        .forEach(
-            (it, count) -> {
-              checkEqual(
-                  "sharers of " + it,
-                  (long) state.shared.sharers(it.getKey(), it.getValue()),
-                  count);
-              found.add(it.getKey(), Counter.OPEN_BYTES, it.getValue().length());
-            });
+        .forEach((it, count) -> {
+          checkEqual(
+              "sharers of " + it, (long) state.shared.sharers(it.getKey(), it.getValue()), count);
+          found.add(it.getKey(), Counter.OPEN_BYTES, it.getValue().length());
+        });
     for (PageInfo page : state.ended.keptPages().values()) {
       page.summary()
           .tallies()
@@ -168,14 +165,12 @@ final class Invariants {
           (it.isGranted() ? holders : queued).merge(rowOf(it.limit()), 1L, Long::sum);
         });
     limitKeys()
-        .forEach(
-            (name, key) -> {
-              checkEqual(
-                  "holders of " + name, (long) key.holders(), holders.getOrDefault(name, 0L));
-              checkEqual("tasks that need " + name, key.tasks(), queued.getOrDefault(name, 0L));
-              holders.remove(name);
-              queued.remove(name);
-            });
+        .forEach((name, key) -> {
+          checkEqual("holders of " + name, (long) key.holders(), holders.getOrDefault(name, 0L));
+          checkEqual("tasks that need " + name, key.tasks(), queued.getOrDefault(name, 0L));
+          holders.remove(name);
+          queued.remove(name);
+        });
     require(holders.isEmpty() && queued.isEmpty(), () -> "no rows for " + holders + ", " + queued);
   }
 

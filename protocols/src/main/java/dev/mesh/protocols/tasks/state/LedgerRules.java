@@ -384,10 +384,9 @@ final class LedgerRules {
     return tasks
         .open(change.id())
         .filter(it -> change.token() == 0 || it.record().accepts(change.token()))
-        .filter(
-            it ->
-                !it.record().history().has(EntryKind.TERMINATED)
-                    || change.end().status() == Status.CANCELLED);
+        .filter(it ->
+            !it.record().history().has(EntryKind.TERMINATED)
+                || change.end().status() == Status.CANCELLED);
   }
 
   private Verdict end(Change.End change) {
@@ -429,11 +428,10 @@ final class LedgerRules {
     Optional<TaskRow> task =
         tasks
             .open(change.id())
-            .filter(
-                it ->
-                    !it.record().history().has(EntryKind.TERMINATED)
-                        && it.record().accepts(change.token())
-                        && !runsAgainForSignal(it));
+            .filter(it ->
+                !it.record().history().has(EntryKind.TERMINATED)
+                    && it.record().accepts(change.token())
+                    && !runsAgainForSignal(it));
     task.ifPresent(it -> end(it, change.token(), change.end()));
     return doneIf(task.isPresent());
   }

@@ -71,13 +71,12 @@ final class Leftovers {
     return ChildProxies.hasFoundIdTaken(proxy)
         || ChildProxies.childOf(proxy)
             .filter(it -> !proxy.isOpen() && state.entry.ledger().keeps(it))
-            .filter(
-                id ->
-                    state
-                        .tasks
-                        .findRecord(id)
-                        .map(it -> !OwnIds.isBehind(it, proxy.id()))
-                        .orElse(!state.isKnown(id)))
+            .filter(id ->
+                state
+                    .tasks
+                    .findRecord(id)
+                    .map(it -> !OwnIds.isBehind(it, proxy.id()))
+                    .orElse(!state.isKnown(id)))
             .isPresent();
   }
 
@@ -89,10 +88,9 @@ final class Leftovers {
             .orElse(Cleanups.idFor(task.id()));
     return state
         .findBrief(id)
-        .map(
-            it ->
-                "the clean-up '%s' has not finished, so the earlier work may still count; %s first"
-                    .formatted(id, it.record().isOpen() ? "wait for it" : "retry it"));
+        .map(it ->
+            "the clean-up '%s' has not finished, so the earlier work may still count; %s first"
+                .formatted(id, it.record().isOpen() ? "wait for it" : "retry it"));
   }
 
   /** Returns the commands that move a stuck task on. A cancel does not, once it unwinds. */
@@ -128,10 +126,9 @@ final class Leftovers {
     return compensations
         .unfinished(cut)
         .filter(call -> !hasCompletedBehindProxy(task, call))
-        .map(
-            it ->
-                "the compensation '%s' of task '%s' has not finished, so the earlier work may still count; let it finish first, by a retry if it has failed"
-                    .formatted(it, task.id()));
+        .map(it ->
+            "the compensation '%s' of task '%s' has not finished, so the earlier work may still count; let it finish first, by a retry if it has failed"
+                .formatted(it, task.id()));
   }
 
   private boolean hasCompletedBehindProxy(TaskRecord task, String call) {

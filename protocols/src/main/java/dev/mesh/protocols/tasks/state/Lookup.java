@@ -97,10 +97,8 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
   public static TaskRecord withError(LedgerState state, TaskRecord task) {
     return task.end()
         .filter(any -> state.has(Behaviour.MAILBOX))
-        .flatMap(
-            end ->
-                Outcomes.causeOf(task, end)
-                    .map(it -> new HistoryEntry(EntryKind.ERROR, end.at(), it)))
+        .flatMap(end ->
+            Outcomes.causeOf(task, end).map(it -> new HistoryEntry(EntryKind.ERROR, end.at(), it)))
         .map(task::stepped)
         .orElse(task);
   }
@@ -114,11 +112,9 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     // The entry goes into a copy, so that the next change can still extend the stored list.
     return Unread.of(task.history())
         .toEntry(state.stamp().wall())
-        .map(
-            it ->
-                view.with(
-                    task.withData(
-                        task.content().payload(), task.history().map(same -> same).plus(it))))
+        .map(it ->
+            view.with(
+                task.withData(task.content().payload(), task.history().map(same -> same).plus(it))))
         .orElse(view);
   }
 
@@ -149,12 +145,9 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     return new Lookup(
         () ->
             page.find(stopped.get())
-                .flatMap(
-                    it ->
-                        CleanupView.of(it)
-                            .or(
-                                () ->
-                                    Cleanups.absentCleanup(it, isOpen).filter(any -> showsAbsent)))
+                .flatMap(it ->
+                    CleanupView.of(it)
+                        .or(() -> Cleanups.absentCleanup(it, isOpen).filter(any -> showsAbsent)))
                 .map(it -> found(call, new TaskView(it, 0, Optional.empty(), why, WaitCode.OTHER)))
                 .orElse(none),
         !page.isInHeap());

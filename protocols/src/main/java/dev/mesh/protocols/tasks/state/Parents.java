@@ -57,12 +57,11 @@ final class Parents {
       return row.get()
           .ties()
           .owner()
-          .flatMap(
-              owner ->
-                  state
-                      .kept
-                      .findWhole(state.children.parentOf(row.get()).orElseThrow())
-                      .flatMap(it -> naming(child, it, owner.step())));
+          .flatMap(owner ->
+              state
+                  .kept
+                  .findWhole(state.children.parentOf(row.get()).orElseThrow())
+                  .flatMap(it -> naming(child, it, owner.step())));
     }
     String stem = stemOf(child);
     return Stream.of(Cleanups.idFor(stem), stem)

@@ -38,12 +38,10 @@ record QueueInvariants(LedgerState state, List<TaskRow> tasks) {
     state.rows.forEach(
         Table.KEYS.key(),
         (row, any) -> byKey.put(row.endingAfter(Table.KEYS.key(), 0), new ArrayList<>()));
-    tasks.forEach(
-        task ->
-            task.spec()
-                .serial()
-                .ifPresent(
-                    it -> byKey.computeIfAbsent(it.key(), any -> new ArrayList<>()).add(task)));
+    tasks.forEach(task ->
+        task.spec()
+            .serial()
+            .ifPresent(it -> byKey.computeIfAbsent(it.key(), any -> new ArrayList<>()).add(task)));
     byKey.forEach(this::checkKey);
     Invariants.checkEqual(
         "rows of queues",
@@ -136,12 +134,11 @@ record QueueInvariants(LedgerState state, List<TaskRow> tasks) {
       task.spec()
           .tenant()
           .filter(any -> task.record().isOpen())
-          .ifPresent(
-              it ->
-                  found.merge(
-                      List.of(task.kind(), it.name()),
-                      new TenantUse(task.kind(), it.name(), 1, TenantTable.bytesOf(task)),
-                      (sum, one) -> sum.plus(1, one.bytes())));
+          .ifPresent(it ->
+              found.merge(
+                  List.of(task.kind(), it.name()),
+                  new TenantUse(task.kind(), it.name(), 1, TenantTable.bytesOf(task)),
+                  (sum, one) -> sum.plus(1, one.bytes())));
     }
     Invariants.checkEqual(
         "tenants",

@@ -224,17 +224,15 @@ public final class Redistribution {
     source
         .taskGroups()
         .cancelled()
-        .forEach(
-            name ->
-                state.groups.beginCancel(
-                    name, state.order, source.taskGroups().cancellerOf(name).orElse("")));
+        .forEach(name ->
+            state.groups.beginCancel(
+                name, state.order, source.taskGroups().cancellerOf(name).orElse("")));
     if (ledger.number() == 0) {
-      source.groups.forEach(
-          (name, old) -> {
-            count(name, group -> group.plusEndedOf(old));
+      source.groups.forEach((name, old) -> {
+        count(name, group -> group.plusEndedOf(old));
 
-            target.storeIfDue();
-          });
+        target.storeIfDue();
+      });
     }
   }
 

@@ -170,10 +170,9 @@ final class Repairs {
     state.shared.acquire(task, state.shared);
     state
         .find(id)
-        .ifPresent(
-            it ->
-                state.tasks.replaceKept(
-                    it, noted(copiedTo(it, copy), "copied to task '" + copy + "' to run" + from)));
+        .ifPresent(it ->
+            state.tasks.replaceKept(
+                it, noted(copiedTo(it, copy), "copied to task '" + copy + "' to run" + from)));
   }
 
   private boolean isCareful() {
@@ -258,13 +257,11 @@ final class Repairs {
     state
         .attachments
         .chunksOf(id, task.kind())
-        .ifPresent(
-            it ->
-                it.rerun(
-                    cut.again(),
-                    step ->
-                        cut.history().has(step)
-                            || cut.history().has(EntryKind.FAILED.entry(step))));
+        .ifPresent(it ->
+            it.rerun(
+                cut.again(),
+                step ->
+                    cut.history().has(step) || cut.history().has(EntryKind.FAILED.entry(step))));
   }
 
   /** Returns a task that is stopping exactly if its history has its own cancel. */

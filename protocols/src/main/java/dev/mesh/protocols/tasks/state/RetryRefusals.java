@@ -75,19 +75,16 @@ public final class RetryRefusals {
   static Optional<Letter.Warn> warningFor(LedgerState state, Letter.Retry letter) {
     return state
         .find(letter.task())
-        .filter(
-            it ->
-                state.has(Behaviour.TRUE_ADVICE)
-                    && it.record().hasFailed()
-                    && OwnIds.isBehind(it.record(), letter.caller())
-                    && allowedBy(state, letter).isEmpty())
-        .map(
-            it ->
-                new Letter.Warn(
-                    letter.caller(),
-                    "task '%s' has %s, so no retry runs it; delete that task, and run its parent again from that child"
-                        .formatted(
-                            it.id(), it.hasPassed() ? "passed its key on" : "undone its work")));
+        .filter(it ->
+            state.has(Behaviour.TRUE_ADVICE)
+                && it.record().hasFailed()
+                && OwnIds.isBehind(it.record(), letter.caller())
+                && allowedBy(state, letter).isEmpty())
+        .map(it ->
+            new Letter.Warn(
+                letter.caller(),
+                "task '%s' has %s, so no retry runs it; delete that task, and run its parent again from that child"
+                    .formatted(it.id(), it.hasPassed() ? "passed its key on" : "undone its work")));
   }
 
   /** Returns the child that runs again with its proxy. */
@@ -112,14 +109,11 @@ public final class RetryRefusals {
     }
     return task.history()
         .find(EntryKind.ONCE)
-        .filter(
-            any ->
-                ChildProxies.blockingChildOf(task).isEmpty()
-                    && !ChildProxies.hasCompletedChild(task))
-        .map(
-            it ->
-                "would start a new child, and so repeat the step '%s', which starts at most once; if that is safe, run the parent again from this child"
-                    .formatted(it.result().asUtf8()));
+        .filter(any ->
+            ChildProxies.blockingChildOf(task).isEmpty() && !ChildProxies.hasCompletedChild(task))
+        .map(it ->
+            "would start a new child, and so repeat the step '%s', which starts at most once; if that is safe, run the parent again from this child"
+                .formatted(it.result().asUtf8()));
   }
 
   /**

@@ -113,10 +113,9 @@ record SignalRepair(LedgerState state, TaskRecord task, boolean isDrop, HistoryE
     return !task.history().has(EntryKind.UNREAD)
         || task.history().has(EntryKind.CLEANUP)
         || sent()
-            .filter(
-                it ->
-                    StartingSignals.unusedIds(task.history()).contains(it)
-                        && state.signals.knows(next, it))
+            .filter(it ->
+                StartingSignals.unusedIds(task.history()).contains(it)
+                    && state.signals.knows(next, it))
             .isPresent();
   }
 

@@ -100,13 +100,12 @@ final class SpaceInvariants {
     Map<Map.Entry<LargeValue, Account>, Integer> counted = new HashMap<>();
     attachments
         .values()
-        .forEach(
-            (value, account) -> {
-              count(account, value.length());
-              counted.put(
-                  Map.entry(value, account),
-                  account.isOfKind() ? attachments.values().users(value, account) : 0);
-            });
+        .forEach((value, account) -> {
+          count(account, value.length());
+          counted.put(
+              Map.entry(value, account),
+              account.isOfKind() ? attachments.values().users(value, account) : 0);
+        });
     counted.values().removeIf(it -> it == 0);
     Invariants.checkEqual("uses of large values", counted, uses);
   }

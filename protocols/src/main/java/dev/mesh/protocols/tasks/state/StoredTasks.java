@@ -53,9 +53,8 @@ final class StoredTasks implements TaskStore {
   /** Returns a task if it is open and still accepts a fencing token. */
   Optional<TaskRow> accepting(String id, long token) {
     return find(id)
-        .filter(
-            task ->
-                task.record().accepts(token) && !task.record().history().has(EntryKind.TERMINATED));
+        .filter(task ->
+            task.record().accepts(token) && !task.record().history().has(EntryKind.TERMINATED));
   }
 
   @Override

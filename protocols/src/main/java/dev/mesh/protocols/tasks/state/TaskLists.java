@@ -86,14 +86,13 @@ public final class TaskLists {
               call.number(), Answer.Reason.INVALID, "a list by tags must be in the order of time"));
     }
     TaskLists list = new TaskLists(state, filter);
-    list.addHeap(
-        task ->
-            (call.tags().isEmpty()
-                    || task.spec().tags().all().entrySet().containsAll(call.tags().entrySet()))
-                && (filter.phase().isEmpty()
-                    || filter.accepts(
-                        (task.record().isHeld() ? view.apply(task) : TaskView.of(task.record()))
-                            .phase())));
+    list.addHeap(task ->
+        (call.tags().isEmpty()
+                || task.spec().tags().all().entrySet().containsAll(call.tags().entrySet()))
+            && (filter.phase().isEmpty()
+                || filter.accepts(
+                    (task.record().isHeld() ? view.apply(task) : TaskView.of(task.record()))
+                        .phase())));
     if (call.tags().isEmpty()) {
       list.addAllRows();
     } else {

@@ -59,11 +59,10 @@ final class Terminations {
   private Optional<TaskRow> restOf(String id) {
     return state
         .find(id)
-        .or(
-            () ->
-                state
-                    .find(state.cleanups.findOpen(id).orElse(Cleanups.idFor(id)))
-                    .filter(it -> it.record().isCleanup()));
+        .or(() ->
+            state
+                .find(state.cleanups.findOpen(id).orElse(Cleanups.idFor(id)))
+                .filter(it -> it.record().isCleanup()));
   }
 
   /** Returns whether this ledger has another task than a proxy's child under an id. */
@@ -114,11 +113,10 @@ final class Terminations {
     int undo = Undos.startOfCurrent(history);
     return history.entries().stream()
         .filter(it -> Started.Child.isStoredIn(it) && Started.Child.of(it).isDetached())
-        .filter(
-            it ->
-                history.positionOf(it.name()) >= undo
-                    || (skipped.contains(Started.nameOf(it))
-                        && !history.hasOutcome(Started.nameOf(it))))
+        .filter(it ->
+            history.positionOf(it.name()) >= undo
+                || (skipped.contains(Started.nameOf(it))
+                    && !history.hasOutcome(Started.nameOf(it))))
         .map(it -> Started.Child.of(it).id())
         .toList();
   }

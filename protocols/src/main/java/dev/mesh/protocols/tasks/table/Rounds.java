@@ -154,10 +154,9 @@ public final class Rounds {
    */
   public boolean mayGoAhead(Line line, Tenant tenant, long rank, int ownRounds) {
     return Last.read(rows, keyOf(line, tenant.name()))
-        .filter(
-            it ->
-                it.tasks() - ownRounds > MANY_ROUNDS
-                    && rank < it.rank() - Place.MILLIS_PER_PRIORITY / 2)
+        .filter(it ->
+            it.tasks() - ownRounds > MANY_ROUNDS
+                && rank < it.rank() - Place.MILLIS_PER_PRIORITY / 2)
         .isPresent();
   }
 

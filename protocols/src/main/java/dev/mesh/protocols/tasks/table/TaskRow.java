@@ -429,10 +429,9 @@ public record TaskRow(
         && ((permit.isHeld() && limit().orElseThrow().isRate())
             || (seat.lane().shift() != 0
                 && IntStream.range(0, seat.permits().size())
-                    .anyMatch(
-                        i ->
-                            firstLimits().get(i).isRate()
-                                && !seat.permits().get(i).equals(Permit.USED))));
+                    .anyMatch(i ->
+                        firstLimits().get(i).isRate()
+                            && !seat.permits().get(i).equals(Permit.USED))));
   }
 
   // ---- when the task is due
@@ -481,11 +480,10 @@ public record TaskRow(
     if (spec.tenant().isEmpty()) {
       return own;
     }
-    return own.map(
-        it ->
-            seat.lane().stage() == LaneSeat.Stage.NONE
-                ? place(it.line().with(Line.Timing.FAIR), seat.round())
-                : it.inRound(seat.round()));
+    return own.map(it ->
+        seat.lane().stage() == LaneSeat.Stage.NONE
+            ? place(it.line().with(Line.Timing.FAIR), seat.round())
+            : it.inRound(seat.round()));
   }
 
   private boolean needsRound() {
@@ -571,13 +569,12 @@ public record TaskRow(
         lacksKey() ? !hasPassed() : needsRound() && seat.round() == 0 && !isBehindInLane();
     return ownTurn()
         .filter(any -> isEarly)
-        .map(
-            it ->
-                place(
-                    it.line().timing() == Line.Timing.WALL
-                        ? Line.REVISITS.with(Line.Timing.WALL)
-                        : Line.REVISITS,
-                    it.position().due()));
+        .map(it ->
+            place(
+                it.line().timing() == Line.Timing.WALL
+                    ? Line.REVISITS.with(Line.Timing.WALL)
+                    : Line.REVISITS,
+                it.position().due()));
   }
 
   /** Returns when a queued task gives up, because it may be part of a deadlock. */

@@ -149,14 +149,13 @@ public final class Chunks {
   /** A step that saves an unchanged checkpoint has got no further, and would repeat its text. */
   private void followCheckpoints(
       long token, Map<String, String> before, Map<String, String> after) {
-    after.forEach(
-        (step, checkpoint) -> {
-          if (!step.isEmpty() && !checkpoint.equals(before.get(step))) {
-            resetOtherRun(token, step);
-            Optional.ofNullable(unfinished.remove(step))
-                .ifPresent(it -> saved.putIfAbsent(step, it.from()));
-          }
-        });
+    after.forEach((step, checkpoint) -> {
+      if (!step.isEmpty() && !checkpoint.equals(before.get(step))) {
+        resetOtherRun(token, step);
+        Optional.ofNullable(unfinished.remove(step))
+            .ifPresent(it -> saved.putIfAbsent(step, it.from()));
+      }
+    });
   }
 
   private void emit(long token, long numberInRun, String step, Bytes data) {

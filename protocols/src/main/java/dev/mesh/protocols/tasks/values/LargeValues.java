@@ -149,10 +149,8 @@ public final class LargeValues {
         (key, row) ->
             Info.fromBytes(row)
                 .payers()
-                .forEach(
-                    it ->
-                        visitor.accept(
-                            LargeValue.named(key.endingAfter(table, 0)).orElseThrow(), it)));
+                .forEach(it ->
+                    visitor.accept(LargeValue.named(key.endingAfter(table, 0)).orElseThrow(), it)));
   }
 
   // ---- changing

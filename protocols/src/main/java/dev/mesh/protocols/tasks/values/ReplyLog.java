@@ -34,9 +34,8 @@ public final class ReplyLog {
     EntryKind kind = command.kind();
     if (ANSWERS.contains(kind) && !history.has(command.name())) {
       Requests.sentOf(history, kind.subjectOf(command.name()))
-          .ifPresent(
-              sent ->
-                  add(task, kind == EntryKind.REPLY ? sent : kind.entry(sent), command.value()));
+          .ifPresent(sent ->
+              add(task, kind == EntryKind.REPLY ? sent : kind.entry(sent), command.value()));
     }
   }
 
@@ -69,18 +68,16 @@ public final class ReplyLog {
   public Optional<Reply> find(String task, String sent) {
     return streams
         .find(task, Channel.REPLIES)
-        .flatMap(
-            log ->
-                log.latestOf(
-                    Set.of(
-                        sent,
-                        EntryKind.REJECTED.entry(sent),
-                        EntryKind.ASIDE.entry(sent),
-                        EntryKind.CLEARED.entry(sent))))
-        .map(
-            it ->
-                new Reply(
-                    it.step().equals(sent) ? EntryKind.REPLY : EntryKind.of(it.step()), it.data()))
+        .flatMap(log ->
+            log.latestOf(
+                Set.of(
+                    sent,
+                    EntryKind.REJECTED.entry(sent),
+                    EntryKind.ASIDE.entry(sent),
+                    EntryKind.CLEARED.entry(sent))))
+        .map(it ->
+            new Reply(
+                it.step().equals(sent) ? EntryKind.REPLY : EntryKind.of(it.step()), it.data()))
         .filter(it -> ANSWERS.contains(it.kind()));
   }
 }

@@ -51,13 +51,12 @@ public final class SignalIds {
   public Optional<Integer> find(String task, String sent) {
     return streams
         .find(task, Channel.IDS)
-        .flatMap(
-            table -> {
-              IdHash hash = IdHash.of(sent);
-              return read(table, bucketOf(hash)).stream()
-                  .filter(it -> it.hash() == hash.low())
-                  .findFirst();
-            })
+        .flatMap(table -> {
+          IdHash hash = IdHash.of(sent);
+          return read(table, bucketOf(hash)).stream()
+              .filter(it -> it.hash() == hash.low())
+              .findFirst();
+        })
         .map(Known::checksum);
   }
 

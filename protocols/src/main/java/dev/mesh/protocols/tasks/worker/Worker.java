@@ -293,11 +293,10 @@ public final class Worker {
     running.add(run);
     offer.poolOf(held.kindOf(run)).latestStartAt = now;
     find(run)
-        .ifPresent(
-            item -> {
-              item.startedAt = startedAt;
-              item.reported = false;
-            });
+        .ifPresent(item -> {
+          item.startedAt = startedAt;
+          item.reported = false;
+        });
   }
 
   /**
@@ -379,11 +378,10 @@ public final class Worker {
   /** Records the progress of a run. */
   public void progress(AwardId run, String text) {
     find(run)
-        .ifPresent(
-            item -> {
-              item.progress = Optional.of(text);
-              item.reported = false;
-            });
+        .ifPresent(item -> {
+          item.progress = Optional.of(text);
+          item.reported = false;
+        });
   }
 
   // ---- reports

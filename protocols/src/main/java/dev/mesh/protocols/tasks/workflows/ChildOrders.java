@@ -100,15 +100,9 @@ public final class ChildOrders {
       TaskRow parent, History history, EntryNames.Send to, StepCommand.Store command) {
     String id = CallName.hashOf(parent.record().seed().text() + " " + command.name());
     Children.startOf(history, to.child())
-        .map(
-            it ->
-                new Letter.Signal(
-                    it.id(),
-                    parent.id(),
-                    to.signal(),
-                    id,
-                    command.value(),
-                    parent.spec().headers()))
+        .map(it ->
+            new Letter.Signal(
+                it.id(), parent.id(), to.signal(), id, command.value(), parent.spec().headers()))
         .ifPresentOrElse(
             it -> send(it.task(), it),
             () -> warn(parent.id(), to.signal(), to.child(), "it was never started"));
@@ -161,12 +155,11 @@ public final class ChildOrders {
     Optional<TaskRow> child =
         tasks
             .find(letter.task())
-            .filter(
-                it ->
-                    it.isChildOf(letter.parent())
-                        || OwnIds.originOf(it.record())
-                            .map(from -> from.parent().equals(letter.parent()))
-                            .orElse(it.spec().serial().flatMap(Serial::caller).isPresent()));
+            .filter(it ->
+                it.isChildOf(letter.parent())
+                    || OwnIds.originOf(it.record())
+                        .map(from -> from.parent().equals(letter.parent()))
+                        .orElse(it.spec().serial().flatMap(Serial::caller).isPresent()));
     entry.charge((long) letter.bytes() + child.map(TaskRow::weight).orElse(0));
     Optional<String> keyed = child.map(TaskRow::record).flatMap(ChildProxies::childOf);
     if (keyed.isPresent()) {
@@ -241,12 +234,11 @@ public final class ChildOrders {
   public void copySignals(List<ChildOrders> sources) {
     List<Letter.Signal> signals = new ArrayList<>();
     for (ChildOrders source : sources) {
-      source.mail.forEach(
-          letter -> {
-            if (letter instanceof Letter.Signal it && entry.ledger().keeps(it.parent())) {
-              signals.add(it);
-            }
-          });
+      source.mail.forEach(letter -> {
+        if (letter instanceof Letter.Signal it && entry.ledger().keeps(it.parent())) {
+          signals.add(it);
+        }
+      });
     }
     signals.forEach(it -> send(it.task(), it));
   }

@@ -275,15 +275,13 @@ public final class ChildProxies {
     return proxy
         .history()
         .find(EntryKind.REPEATS)
-        .filter(
-            any ->
-                ownIdOf(TaskRow.of(proxy, 0)).isEmpty()
-                    && blockingChildOf(proxy).isEmpty()
-                    && !hasCompletedChild(proxy))
-        .map(
-            it ->
-                "a retry of '%s' starts a new child in place of task '%s', and repeats %s; take back by hand what must not count twice"
-                    .formatted(proxy.id(), childOf(proxy).orElseThrow(), it.result().asUtf8()));
+        .filter(any ->
+            ownIdOf(TaskRow.of(proxy, 0)).isEmpty()
+                && blockingChildOf(proxy).isEmpty()
+                && !hasCompletedChild(proxy))
+        .map(it ->
+            "a retry of '%s' starts a new child in place of task '%s', and repeats %s; take back by hand what must not count twice"
+                .formatted(proxy.id(), childOf(proxy).orElseThrow(), it.result().asUtf8()));
   }
 
   /** Returns whether a task is a proxy whose child has completed, perhaps after a retry. */
@@ -386,12 +384,11 @@ public final class ChildProxies {
     Optional<HistoryEntry> cause =
         letter
             .cause()
-            .map(
-                it ->
-                    letter.end().status() == Status.CANCELLED
-                        ? new HistoryEntry(EntryKind.SUPERSEDED, entry.wall(), it)
-                        : new HistoryEntry(
-                            EntryKind.FAILURE, entry.wall(), FailureNote.write(0, it.asUtf8())));
+            .map(it ->
+                letter.end().status() == Status.CANCELLED
+                    ? new HistoryEntry(EntryKind.SUPERSEDED, entry.wall(), it)
+                    : new HistoryEntry(
+                        EntryKind.FAILURE, entry.wall(), FailureNote.write(0, it.asUtf8())));
     return proxy.with(cause.map(history::plus).orElse(history)).at(Seat.Stage.RETURNED);
   }
 }

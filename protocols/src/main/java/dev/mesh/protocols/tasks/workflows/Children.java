@@ -118,12 +118,11 @@ public final class Children {
       rows.forEach(all, (key, row) -> ids.add(key.endingAfter(all, 0)));
     }
     return ids.stream()
-        .filter(
-            id ->
-                tasks
-                    .findBrief(id)
-                    .map(it -> parentOf(it).equals(Optional.of(parent.id())))
-                    .orElse(true))
+        .filter(id ->
+            tasks
+                .findBrief(id)
+                .map(it -> parentOf(it).equals(Optional.of(parent.id())))
+                .orElse(true))
         .toList();
   }
 
@@ -360,12 +359,11 @@ public final class Children {
             afterEach.run();
           }
         });
-    source.estates.forEach(
-        (parent, estate) -> {
-          if (entry.ledger().keeps(parent)) {
-            estates.put(parent, estate);
-          }
-        });
+    source.estates.forEach((parent, estate) -> {
+      if (entry.ledger().keeps(parent)) {
+        estates.put(parent, estate);
+      }
+    });
   }
 
   public void store() {

@@ -93,13 +93,12 @@ public final class Cleanups {
     return rules
         .holds
         .cleanupOf(stopped)
-        .or(
-            () ->
-                tasks
-                    .find(idFor(stopped)) // it is from level 1, or was retried
-                    .map(TaskRow::record)
-                    .filter(it -> it.isOpen() && isCleanupOf(stopped, it))
-                    .map(TaskRecord::id));
+        .or(() ->
+            tasks
+                .find(idFor(stopped)) // it is from level 1, or was retried
+                .map(TaskRow::record)
+                .filter(it -> it.isOpen() && isCleanupOf(stopped, it))
+                .map(TaskRecord::id));
   }
 
   /** Returns the clean-up of a task in any state, with as much history as the ledger has. */
@@ -200,10 +199,9 @@ public final class Cleanups {
   private History inherited(History stopped) {
     History own = Followers.withoutMarks(rules.workflows.noted(stopped)).without(EntryKind.HANDLED);
     return own.find(EntryKind.COPIED_TO)
-        .map(
-            it ->
-                "the clean-up may undo work that the copy '%s' rests on; look at that copy"
-                    .formatted(it.result().asUtf8()))
+        .map(it ->
+            "the clean-up may undo work that the copy '%s' rests on; look at that copy"
+                .formatted(it.result().asUtf8()))
         .map(it -> Notes.withWarning(own.without(EntryKind.COPIED_TO), it, entry.wall()))
         .orElse(own);
   }
@@ -234,11 +232,8 @@ public final class Cleanups {
     Optional<TaskRow> kept = tasks.find(id).filter(it -> hasSteps && hasToken(it.record(), token));
     kept.filter(it -> it.record().isOpen())
         .ifPresent(it -> tasks.replace(it, rules.workflows.begun(it, mark)));
-    kept.filter(
-            it ->
-                entry.has(Behaviour.CANCEL_OF_FAILED)
-                    && it.record().isFailedOrStuck()
-                    && !canUndo(it))
+    kept.filter(it ->
+            entry.has(Behaviour.CANCEL_OF_FAILED) && it.record().isFailedOrStuck() && !canUndo(it))
         .ifPresent(it -> tasks.replaceKept(it, rules.workflows.begun(it, mark)));
     Optional<TaskRecord> ended = endedTasks.find(id).filter(it -> hasToken(it, token));
     ended

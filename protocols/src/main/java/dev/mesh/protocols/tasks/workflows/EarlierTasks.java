@@ -65,18 +65,17 @@ public final class EarlierTasks {
     return kept.history()
         .find(EntryKind.KEPT_FROM)
         .filter(it -> it.result().asUtf8().equals(id))
-        .map(
-            any ->
-                new TaskRecord(
-                        id,
-                        kept.content(),
-                        kept.order(),
-                        kept.submittedAt(),
-                        kept.award(),
-                        kept.tries(),
-                        kept.history().without(EntryKind.KEPT_FROM),
-                        kept.end())
-                    .ended(kept.end().orElseThrow(), bounds));
+        .map(any ->
+            new TaskRecord(
+                    id,
+                    kept.content(),
+                    kept.order(),
+                    kept.submittedAt(),
+                    kept.award(),
+                    kept.tries(),
+                    kept.history().without(EntryKind.KEPT_FROM),
+                    kept.end())
+                .ended(kept.end().orElseThrow(), bounds));
   }
 
   /** Returns a record whose mark of this kind, if it has one, names another task. */

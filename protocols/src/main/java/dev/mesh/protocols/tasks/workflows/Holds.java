@@ -255,15 +255,14 @@ public final class Holds {
         .filter(it -> it.isOpen() && (isRerun ? !it.isHeld() : it.award().isEmpty()))
         .filter(it -> it.tries().notBefore() != start)
         .flatMap(it -> tasks.find(it.id()))
-        .ifPresent(
-            it -> {
-              entry.charge(it.weight());
-              tasks.replace(
-                  it,
-                  isRerun
-                      ? it.with(it.record().with(it.record().tries().startingAt(start)))
-                      : Cleanups.startingAt(it, start));
-            });
+        .ifPresent(it -> {
+          entry.charge(it.weight());
+          tasks.replace(
+              it,
+              isRerun
+                  ? it.with(it.record().with(it.record().tries().startingAt(start)))
+                  : Cleanups.startingAt(it, start));
+        });
   }
 
   private long startOf(String waiter, Tally tally) {
@@ -293,21 +292,19 @@ public final class Holds {
 
   /** Takes over the holds of another ledger's tasks that belong here, for a restore. */
   public void copy(Holds source, long offset, Runnable afterEach) {
-    source.tallies.forEach(
-        (waiter, row) -> {
-          Tally old = Tally.fromBytes(row);
-          if (entry.ledger().keeps(waiter) && old.cleanup().isPresent()) {
-            tallies.put(waiter, Tally.NONE.with(old.cleanup(), old.latest() + offset).toBytes());
-            afterEach.run();
-          }
-        });
-    source.holds.forEach(
-        (id, row) -> {
-          Hold old = Hold.fromBytes(row);
-          if (entry.ledger().keeps(id)) {
-            replace(id, Optional.of(new Hold(old.waiter(), old.token(), old.until() + offset)));
-            afterEach.run();
-          }
-        });
+    source.tallies.forEach((waiter, row) -> {
+      Tally old = Tally.fromBytes(row);
+      if (entry.ledger().keeps(waiter) && old.cleanup().isPresent()) {
+        tallies.put(waiter, Tally.NONE.with(old.cleanup(), old.latest() + offset).toBytes());
+        afterEach.run();
+      }
+    });
+    source.holds.forEach((id, row) -> {
+      Hold old = Hold.fromBytes(row);
+      if (entry.ledger().keeps(id)) {
+        replace(id, Optional.of(new Hold(old.waiter(), old.token(), old.until() + offset)));
+        afterEach.run();
+      }
+    });
   }
 }

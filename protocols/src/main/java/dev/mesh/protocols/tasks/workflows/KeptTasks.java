@@ -388,10 +388,9 @@ public final class KeptTasks {
       return otherKind;
     } else if (task.filter(TaskRecord::isOpen).isPresent()) {
       return task.filter(TaskRecord::isStopping)
-          .map(
-              it ->
-                  "task '%s' is stopping, and would leave the signal unread; send it again when the task has ended"
-                      .formatted(id));
+          .map(it ->
+              "task '%s' is stopping, and would leave the signal unread; send it again when the task has ended"
+                  .formatted(id));
     }
     return failureOf(id).or(() -> failureOf(Cleanups.idFor(id))).or(() -> obstacleToDelete(id));
   }
@@ -399,20 +398,18 @@ public final class KeptTasks {
   static Optional<String> otherKind(TaskRecord task, String wanted) {
     return Optional.of(task.content().readKind())
         .filter(it -> !it.equals(wanted))
-        .map(
-            it ->
-                "task '%s' is of the kind '%s', not '%s'; choose another id"
-                    .formatted(task.id(), it, wanted));
+        .map(it ->
+            "task '%s' is of the kind '%s', not '%s'; choose another id"
+                .formatted(task.id(), it, wanted));
   }
 
   Optional<String> failureOf(String id) {
     return tasks
         .findBrief(id)
         .filter(it -> it.record().isFailedOrStuck())
-        .map(
-            any ->
-                "task '%s' has failed, and a new start would lose its history; retry or delete it first"
-                    .formatted(id));
+        .map(any ->
+            "task '%s' has failed, and a new start would lose its history; retry or delete it first"
+                .formatted(id));
   }
 
   // ---- removing

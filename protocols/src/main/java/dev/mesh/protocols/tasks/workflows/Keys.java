@@ -147,11 +147,10 @@ public final class Keys {
           .delays()
           .firstBefore(task, entry.wall())
           .flatMap(tasks::find)
-          .ifPresent(
-              first -> {
-                entry.charge(first.weight());
-                tasks.replace(first, first);
-              });
+          .ifPresent(first -> {
+            entry.charge(first.weight());
+            tasks.replace(first, first);
+          });
     }
   }
 
@@ -352,13 +351,12 @@ public final class Keys {
   /** Notes that the run of a stopped task no longer works. */
   void runEnded(String id) {
     Serial.keyOf(id)
-        .ifPresent(
-            key -> {
-              KeyQueue row = keyRows.read(key);
-              if (row.phase() == KeyQueue.Phase.STOPPING && row.head().equals(id)) {
-                passOn(key);
-              }
-            });
+        .ifPresent(key -> {
+          KeyQueue row = keyRows.read(key);
+          if (row.phase() == KeyQueue.Phase.STOPPING && row.head().equals(id)) {
+            passOn(key);
+          }
+        });
   }
 
   // ---- blocked keys

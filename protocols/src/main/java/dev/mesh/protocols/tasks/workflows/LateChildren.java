@@ -143,12 +143,11 @@ public final class LateChildren {
         .filter(
             it -> !it.record().history().isExact() && rules.children.attachedTo(child).isPresent())
         .filter(it -> new Compensations(it.record().history()).isCompensating())
-        .map(
-            it ->
-                warned(
-                    child,
-                    "the child has completed after its parent '%s' had compensated and failed for good"
-                        .formatted(it.id())))
+        .map(it ->
+            warned(
+                child,
+                "the child has completed after its parent '%s' had compensated and failed for good"
+                    .formatted(it.id())))
         .orElse(child);
   }
 

@@ -208,12 +208,11 @@ public final class NextTasks {
 
   /** Takes over the due starts of another ledger that belong here, for a restore. */
   public void copy(NextTasks source) {
-    source.due.forEach(
-        (id, job) -> {
-          if (entry.ledger().keeps(id)) {
-            due.put(id, job);
-          }
-        });
+    source.due.forEach((id, job) -> {
+      if (entry.ledger().keeps(id)) {
+        due.put(id, job);
+      }
+    });
   }
 
   public void store() {

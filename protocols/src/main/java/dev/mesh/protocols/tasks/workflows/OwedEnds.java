@@ -98,11 +98,10 @@ public final class OwedEnds {
       return true;
     }
     Optional<TaskRow.Owner> owner = child.ties().owner().filter(it -> awaits(it, child.id()));
-    owner.ifPresent(
-        it ->
-            owed.put(
-                child.id(),
-                new Owed(it.parent(), it.step(), task.brief().ended(end), false).toBytes()));
+    owner.ifPresent(it ->
+        owed.put(
+            child.id(),
+            new Owed(it.parent(), it.step(), task.brief().ended(end), false).toBytes()));
     return owner.isPresent();
   }
 
@@ -173,12 +172,11 @@ public final class OwedEnds {
 
   /** Takes over the ends of another ledger's children that belong here, for a restore. */
   public void copy(OwedEnds source, Runnable afterEach) {
-    source.owed.forEach(
-        (child, row) -> {
-          if (entry.ledger().keeps(child)) {
-            owed.put(child, row);
-            afterEach.run();
-          }
-        });
+    source.owed.forEach((child, row) -> {
+      if (entry.ledger().keeps(child)) {
+        owed.put(child, row);
+        afterEach.run();
+      }
+    });
   }
 }

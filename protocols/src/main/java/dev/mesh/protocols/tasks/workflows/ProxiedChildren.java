@@ -151,11 +151,10 @@ public final class ProxiedChildren {
           .end()
           .flatMap(end -> answerOf(task.get(), end))
           .map(answer -> outran.map(it -> withEnd(answer, it)).orElse(answer))
-          .ifPresent(
-              answer -> {
-                sendMarks(task.get().history(), answer);
-                send(answer);
-              });
+          .ifPresent(answer -> {
+            sendMarks(task.get().history(), answer);
+            send(answer);
+          });
     }
   }
 
@@ -211,11 +210,10 @@ public final class ProxiedChildren {
   void ended(TaskRow task, End end) {
     if (task.spec().queueing().ownId().isPresent() && !rules.owedEnds.isOwed(task.id())) {
       answerOf(task.record(), end)
-          .ifPresent(
-              it -> {
-                sendMarks(task.record().history(), it);
-                send(it);
-              });
+          .ifPresent(it -> {
+            sendMarks(task.record().history(), it);
+            send(it);
+          });
     }
   }
 

@@ -136,10 +136,8 @@ public final class Release02 {
     }
     return tasks
         .findRecord(id)
-        .filter(
-            it ->
-                it.content().mayBeRepeatedBy(child.content())
-                    && !isOfEarlierTask(it, parent.record()))
+        .filter(it ->
+            it.content().mayBeRepeatedBy(child.content()) && !isOfEarlierTask(it, parent.record()))
         .isPresent();
   }
 

@@ -54,9 +54,8 @@ final class Release06Windows {
     List<HistoryEntry> since = history.entries().subList(start + 1, history.entries().size());
     return since.size() > MAX_SEARCHED
         || since.stream()
-            .anyMatch(
-                it ->
-                    it.kind().isActOfHandler()
-                        && !(kind.isChild() && it.kind().kindOfSubject(it.name()).isChild()));
+            .anyMatch(it ->
+                it.kind().isActOfHandler()
+                    && !(kind.isChild() && it.kind().kindOfSubject(it.name()).isChild()));
   }
 }

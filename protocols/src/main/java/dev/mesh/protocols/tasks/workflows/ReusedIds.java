@@ -132,9 +132,8 @@ public final class ReusedIds {
   private static Optional<String> ownedByMesh(TaskRecord task) {
     return Optional.of(task)
         .filter(it -> EarlierTasks.isEarlier(it) || it.isCleanup())
-        .map(
-            it ->
-                "task '%s' is an earlier task or a clean-up; choose another id".formatted(it.id()));
+        .map(it ->
+            "task '%s' is an earlier task or a clean-up; choose another id".formatted(it.id()));
   }
 
   private Optional<String> neededByParent(TaskRow failed) {
@@ -142,9 +141,8 @@ public final class ReusedIds {
         .children
         .parentOf(failed)
         .filter(it -> tasks.findBrief(it).isPresent())
-        .map(
-            it ->
-                "task '%s' is a failed child of task '%s', which may still need it; retry it, or choose another id"
-                    .formatted(failed.id(), it));
+        .map(it ->
+            "task '%s' is a failed child of task '%s', which may still need it; retry it, or choose another id"
+                .formatted(failed.id(), it));
   }
 }

@@ -45,13 +45,12 @@ final class Siblings {
       asked.computeIfAbsent(found, any -> new ArrayList<>()).add(other);
     }
     List<HistoryEntry> marks = new ArrayList<>();
-    asked.forEach(
-        (found, ids) -> {
-          if (!ids.equals(List.of(found))) {
-            Bytes value = Bytes.utf8(String.join(" ", ids));
-            marks.add(new HistoryEntry(EntryKind.SIBLING.entry(found), entry.wall(), value));
-          }
-        });
+    asked.forEach((found, ids) -> {
+      if (!ids.equals(List.of(found))) {
+        Bytes value = Bytes.utf8(String.join(" ", ids));
+        marks.add(new HistoryEntry(EntryKind.SIBLING.entry(found), entry.wall(), value));
+      }
+    });
     if (marks.isEmpty()) {
       return tasks.newTask(id, content);
     }
@@ -67,9 +66,8 @@ final class Siblings {
       return Optional.empty();
     }
     return Stream.of(EntryKind.CHILD, EntryKind.RUN)
-        .flatMap(
-            it ->
-                history.find(EntryKind.START.entry(it.entry(asked.substring(colon + 1)))).stream())
+        .flatMap(it ->
+            history.find(EntryKind.START.entry(it.entry(asked.substring(colon + 1)))).stream())
         .map(it -> Started.Child.of(it).id())
         .findFirst();
   }

@@ -145,11 +145,10 @@ public final class SignalWindows {
         || names.stream()
             .map(it -> EntryNames.signal(it, QueuedSignals.count(history, it) / 2 + 1))
             .anyMatch(it -> !history.has(it) || !SignalMarks.isWaiting(history, it))
-        || awaited.anyMatch(
-            it ->
-                EntryKind.SIGNAL.matches(it)
-                    && !history.has(it)
-                    && names.contains(EntryNames.signalOf(it)));
+        || awaited.anyMatch(it ->
+            EntryKind.SIGNAL.matches(it)
+                && !history.has(it)
+                && names.contains(EntryNames.signalOf(it)));
   }
 
   /** Returns a task's history with a window that has a signal, or without one all signals. */

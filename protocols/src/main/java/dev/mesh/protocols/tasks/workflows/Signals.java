@@ -118,16 +118,15 @@ public final class Signals {
             && tasks
                 .find(post.id())
                 .map(TaskRow::record)
-                .map(
-                    it ->
-                        isExact(it)
-                            || it.history()
-                                .hasRoom(
-                                    Author.SENDER,
-                                    0,
-                                    bounds.historyBytes() / 4 * 3
-                                        + SignalBacklog.of(it.history()).bytes(),
-                                    bounds))
+                .map(it ->
+                    isExact(it)
+                        || it.history()
+                            .hasRoom(
+                                Author.SENDER,
+                                0,
+                                bounds.historyBytes() / 4 * 3
+                                    + SignalBacklog.of(it.history()).bytes(),
+                                bounds))
                 .orElse(true);
     return takesThem
         ? new Change.Post(post.id(), post.signal(), post.signalId(), headers, post.start())
@@ -404,11 +403,8 @@ public final class Signals {
             : task.history()
                 .find(signal.name())
                 .map(known -> it -> it.result().equals(known.result()));
-    return isSame.map(
-        it ->
-            attachments.overflow().formsOf(signal).anyMatch(it)
-                ? Verdict.EXISTS
-                : Verdict.CONFLICT);
+    return isSame.map(it ->
+        attachments.overflow().formsOf(signal).anyMatch(it) ? Verdict.EXISTS : Verdict.CONFLICT);
   }
 
   /** Returns whether a task knows the id that has the entry {@code sent}. */

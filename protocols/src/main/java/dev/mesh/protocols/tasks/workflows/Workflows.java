@@ -349,25 +349,23 @@ public final class Workflows {
         .judgedBy(history, command)
         .flatMap(tasks::find)
         .filter(it -> rules.children.parentOf(it).equals(Optional.of(parent.id())))
-        .ifPresent(
-            child ->
-                tasks.replaceKept(
-                    child,
-                    command.isNote()
-                        ? child.with(child.record().history().without(EntryKind.HANDLED))
-                        : rules.children.handled(child, parent.id())));
+        .ifPresent(child ->
+            tasks.replaceKept(
+                child,
+                command.isNote()
+                    ? child.with(child.record().history().without(EntryKind.HANDLED))
+                    : rules.children.handled(child, parent.id())));
   }
 
   /** Lets the parent of a failed task that runs again wait for its new end. */
   public void reopened(TaskRow task) {
     task.ties()
         .owner()
-        .ifPresent(
-            it ->
-                tell(
-                    it,
-                    task.record(),
-                    history -> history.plus(Outcomes.failure(it.step(), entry.wall(), ""))));
+        .ifPresent(it ->
+            tell(
+                it,
+                task.record(),
+                history -> history.plus(Outcomes.failure(it.step(), entry.wall(), ""))));
     task.ties().owner().ifPresent(rules.childOrders::reopened);
   }
 
@@ -429,10 +427,9 @@ public final class Workflows {
     boolean hasFailedSteps =
         history.entries().stream()
             .map(HistoryEntry::name)
-            .anyMatch(
-                it ->
-                    EntryKind.START.kindOfSubject(it) == EntryKind.RETRY
-                        || EntryKind.UNSEEN.matches(it));
+            .anyMatch(it ->
+                EntryKind.START.kindOfSubject(it) == EntryKind.RETRY
+                    || EntryKind.UNSEEN.matches(it));
     HistoryEntry mark = new HistoryEntry(EntryKind.RETRIED, entry.wall(), Bytes.EMPTY);
     return task.with(hasFailedSteps ? history.without(EntryKind.RETRIED).plus(mark) : history);
   }

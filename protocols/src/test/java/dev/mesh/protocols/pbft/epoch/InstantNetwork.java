@@ -40,12 +40,11 @@ final class InstantNetwork {
   static Roster roster(String keys) {
     return new Roster(
         Stream.of((keys + " z").split(" "))
-            .map(
-                it ->
-                    new Roster.Entry(
-                        nameOf(it),
-                        Optional.of("host:1").filter(any -> !it.equals("z")),
-                        Bytes.utf8(it)))
+            .map(it ->
+                new Roster.Entry(
+                    nameOf(it),
+                    Optional.of("host:1").filter(any -> !it.equals("z")),
+                    Bytes.utf8(it)))
             .toList());
   }
 
@@ -196,11 +195,8 @@ final class InstantNetwork {
   /** Starts or restarts the owners of these keys. */
   void start(String keys) {
     Stream.of(keys.split(" "))
-        .forEach(
-            key ->
-                start(
-                    new Node(
-                        key, nodes.containsKey(key) ? node(key).disk : new HashMap<>(), false)));
+        .forEach(key ->
+            start(new Node(key, nodes.containsKey(key) ? node(key).disk : new HashMap<>(), false)));
   }
 
   private void start(Node node) {

@@ -165,23 +165,21 @@ final class Ledgers {
     }
     assertEquals(List.of(), desk.takeFaults());
     desk.takeRuns()
-        .forEach(
-            (peer, runs) -> {
-              reputation.observe(events.now(), peer, ReputationEvent.TASK_DONE, runs.successes());
-              reputation.observe(events.now(), peer, ReputationEvent.TASK_FAILED, runs.failures());
-            });
+        .forEach((peer, runs) -> {
+          reputation.observe(events.now(), peer, ReputationEvent.TASK_DONE, runs.successes());
+          reputation.observe(events.now(), peer, ReputationEvent.TASK_FAILED, runs.failures());
+        });
     Desk.Output output = desk.takeOutput();
     output
         .orders()
-        .forEach(
-            (peer, orders) ->
-                events.after(
-                    1,
-                    () -> {
-                      if (desk == desks.get(ledger)) {
-                        peers.get(peer).receive(ledger, orders);
-                      }
-                    }));
+        .forEach((peer, orders) ->
+            events.after(
+                1,
+                () -> {
+                  if (desk == desks.get(ledger)) {
+                    peers.get(peer).receive(ledger, orders);
+                  }
+                }));
     for (Answer answer : output.answers().getOrDefault(CALLER, List.of())) {
       Open call = open.remove(answer.call());
       events.after(1, () -> call.then().accept(answer));

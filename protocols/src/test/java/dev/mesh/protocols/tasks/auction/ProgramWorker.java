@@ -102,20 +102,16 @@ final class ProgramWorker {
   private void watch() {
     Map<Integer, WorkerId> watches = new TreeMap<>();
     IntStream.range(0, ledgers.count())
-        .forEach(
-            ledger ->
-                watches.put(
-                    ledger,
-                    claim(
-                        ledger, Optional.empty(), 0, WAIT_MILLIS, none -> woken(ledger, watches))));
+        .forEach(ledger ->
+            watches.put(
+                ledger,
+                claim(ledger, Optional.empty(), 0, WAIT_MILLIS, none -> woken(ledger, watches))));
   }
 
   private void woken(int ledger, Map<Integer, WorkerId> watches) {
     if (watches.remove(ledger) != null) {
-      watches.forEach(
-          (other, id) ->
-              ledgers.call(
-                  other, call -> new WorkerCall.Withdraw(call, id, List.of()), answer -> {}));
+      watches.forEach((other, id) ->
+          ledgers.call(other, call -> new WorkerCall.Withdraw(call, id, List.of()), answer -> {}));
       watches.clear();
       tryFrom(ledger, ledgers.count());
     }

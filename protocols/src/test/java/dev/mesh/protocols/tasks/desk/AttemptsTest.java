@@ -47,13 +47,10 @@ class AttemptsTest {
   }
 
   private void submit() {
-    apply(
-        it ->
-            it.add(
-                new Change.Submit(
-                    "t",
-                    TaskContent.of(DeskFixture.spec().build(), Bytes.EMPTY),
-                    Optional.empty())));
+    apply(it ->
+        it.add(
+            new Change.Submit(
+                "t", TaskContent.of(DeskFixture.spec().build(), Bytes.EMPTY), Optional.empty())));
   }
 
   private void award() {
@@ -74,11 +71,9 @@ class AttemptsTest {
   }
 
   private void failAndRetryByHand() {
-    apply(
-        it ->
-            it.add(
-                new Change.End(
-                    "t", token, new End(Status.FAILED, Bytes.utf8("never"), now, now + 1))));
+    apply(it ->
+        it.add(
+            new Change.End("t", token, new End(Status.FAILED, Bytes.utf8("never"), now, now + 1))));
     apply(
         it -> it.add(isFormat4 ? new Change.Release02Reopen("t", task()) : new Change.Reopen("t")));
   }

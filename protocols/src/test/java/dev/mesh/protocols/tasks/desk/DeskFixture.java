@@ -379,10 +379,9 @@ final class DeskFixture {
     }
     desk.takeFaults().stream()
         .findFirst()
-        .ifPresent(
-            fault -> {
-              throw fault;
-            });
+        .ifPresent(fault -> {
+          throw fault;
+        });
     Desk.Output turn = desk.takeOutput();
     turn.answers().values().forEach(answers::addAll);
     orders.putAll(turn.orders());

@@ -70,17 +70,16 @@ final class EndingMesh {
 
     boolean commit() {
       Optional<Bytes> entry = desk.takeEntry();
-      entry.ifPresent(
-          it -> {
-            LedgerEntry.apply(it, new ChangeCounter());
-            Bytes verdicts = state.apply(it, level, List.of());
-            log.entries().add(new LedgerLog.Entry(it, level, List.of(), verdicts));
-            state.checkInvariants();
-            state.mail().forEach(letter -> drawn.accept(letter.getClass()));
-            IntStream.range(0, verdicts.length())
-                .forEach(at -> drawn.accept(LedgerEntry.verdict(verdicts, at)));
-            desk.committed(verdicts);
-          });
+      entry.ifPresent(it -> {
+        LedgerEntry.apply(it, new ChangeCounter());
+        Bytes verdicts = state.apply(it, level, List.of());
+        log.entries().add(new LedgerLog.Entry(it, level, List.of(), verdicts));
+        state.checkInvariants();
+        state.mail().forEach(letter -> drawn.accept(letter.getClass()));
+        IntStream.range(0, verdicts.length())
+            .forEach(at -> drawn.accept(LedgerEntry.verdict(verdicts, at)));
+        desk.committed(verdicts);
+      });
       assertEquals(List.of(), desk.takeFaults());
       return entry.isPresent();
     }

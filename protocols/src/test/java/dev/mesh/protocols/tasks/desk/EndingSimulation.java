@@ -319,11 +319,10 @@ public final class EndingSimulation {
       history
           .find(EntryKind.NEXT_KEY_STATE)
           .filter(any -> task.isHead())
-          .ifPresent(
-              it ->
-                  assertEquals(
-                      it.result(),
-                      mesh.stateOf(task.id()).keys().state(Serial.keyOf(task.id()).orElseThrow())));
+          .ifPresent(it ->
+              assertEquals(
+                  it.result(),
+                  mesh.stateOf(task.id()).keys().state(Serial.keyOf(task.id()).orElseThrow())));
     }
   }
 

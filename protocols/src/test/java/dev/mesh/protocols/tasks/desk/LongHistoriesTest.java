@@ -84,11 +84,10 @@ class LongHistoriesTest {
 
   private long checkpointBytes() {
     AtomicLong bytes = new AtomicLong();
-    desk.state.checkpoint(
-        (key, value) -> {
-          bytes.addAndGet(value.map(Bytes::length).orElse(0));
-          desk.disk.write(key, value);
-        });
+    desk.state.checkpoint((key, value) -> {
+      bytes.addAndGet(value.map(Bytes::length).orElse(0));
+      desk.disk.write(key, value);
+    });
     desk.state.checkpointWritten();
     return bytes.get();
   }

@@ -86,19 +86,13 @@ final class MailDesk {
   /** Sends a signal whose user is its id. An id that begins with '~' is that of a delivery. */
   Answer post(String name, String signalId, String value, boolean starts) {
     boolean hasId = !signalId.startsWith("~");
-    return call(
-        it ->
-            new ContentCall.Post(
-                new ContentCall.Signal(
-                    it,
-                    id,
-                    name,
-                    Optional.of(signalId).filter(any -> hasId),
-                    Bytes.utf8(value),
-                    true),
-                hasId ? "" : signalId.substring(1),
-                starts ? Headers.NONE : user(signalId),
-                Optional.of(content(user(signalId))).filter(any -> starts)));
+    return call(it ->
+        new ContentCall.Post(
+            new ContentCall.Signal(
+                it, id, name, Optional.of(signalId).filter(any -> hasId), Bytes.utf8(value), true),
+            hasId ? "" : signalId.substring(1),
+            starts ? Headers.NONE : user(signalId),
+            Optional.of(content(user(signalId))).filter(any -> starts)));
   }
 
   Answer reply(String name, String signalId) {
@@ -128,10 +122,9 @@ final class MailDesk {
   }
 
   Answer report(Run run, Outcome outcome, Bytes output, List<StepCommand> commands) {
-    return call(
-        it ->
-            new WorkerCall.Finish(
-                it, new Result(id, run.award().token(), 0, outcome, output, commands)));
+    return call(it ->
+        new WorkerCall.Finish(
+            it, new Result(id, run.award().token(), 0, outcome, output, commands)));
   }
 
   Answer report(Run run, Outcome outcome, StepCommand... commands) {

@@ -108,15 +108,14 @@ class OwnSlotsTest {
   }
 
   private void deliver() {
-    desk.orders.forEach(
-        (peer, orders) -> {
-          Host host = hosts.get(peer);
-          host.worker().receive(0, orders, any -> false, 0);
-          for (AwardedTask award : host.worker().takeAwards()) {
-            host.held().add(award);
-            waiting.remove(award.id());
-          }
-        });
+    desk.orders.forEach((peer, orders) -> {
+      Host host = hosts.get(peer);
+      host.worker().receive(0, orders, any -> false, 0);
+      for (AwardedTask award : host.worker().takeAwards()) {
+        host.held().add(award);
+        waiting.remove(award.id());
+      }
+    });
   }
 
   /** The tasks are slow, so only the shared slots have a queue, which is no longer than they. */

@@ -89,10 +89,8 @@ final class ReferenceScheduler {
     open.values().forEach(it -> heads.putIfAbsent(it.key, it));
     return open.values().stream()
         .filter(it -> it.phase == Phase.READY && (it.key.isEmpty() || heads.get(it.key) == it))
-        .filter(
-            it ->
-                it.caps.stream()
-                    .allMatch(cap -> room.computeIfAbsent(cap, any -> hasRoom(cap, now))))
+        .filter(it ->
+            it.caps.stream().allMatch(cap -> room.computeIfAbsent(cap, any -> hasRoom(cap, now))))
         .toList();
   }
 
@@ -116,10 +114,9 @@ final class ReferenceScheduler {
         .filter(
             it -> it.party.equals(job.party) && it.caps.equals(job.caps) && it.rank() < job.rank())
         .min(Comparator.comparingLong(Job::rank))
-        .ifPresent(
-            best ->
-                assertTrue(
-                    ++best.passes <= boundInLane(best), () -> best + " loses its place to " + job));
+        .ifPresent(best ->
+            assertTrue(
+                ++best.passes <= boundInLane(best), () -> best + " loses its place to " + job));
     job.passes = 0;
     if (job.party.weight() > 1) { // the tasks behind this one may have moved to another round
       all.stream()

@@ -208,14 +208,13 @@ class SignalBacklogTest {
   void aNextTaskThatWaitsForSuccessorsGetsTheBacklog() {
     Run run = secondRun(true);
     IntStream.range(0, 1_200)
-        .forEach(
-            it ->
-                desk.receive(
-                    new Call.Submit(
-                        desk.nextCall(),
-                        "s" + it,
-                        TaskContent.of(DeskFixture.spec().after("t").build(), Bytes.EMPTY),
-                        false)));
+        .forEach(it ->
+            desk.receive(
+                new Call.Submit(
+                    desk.nextCall(),
+                    "s" + it,
+                    TaskContent.of(DeskFixture.spec().after("t").build(), Bytes.EMPTY),
+                    false)));
     desk.turn();
     desk.entriesPerTurn = 1;
     takeOne(run, true);

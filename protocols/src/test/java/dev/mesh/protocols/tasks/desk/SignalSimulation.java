@@ -368,10 +368,9 @@ public final class SignalSimulation {
       assertTrue(
           (item.reason().isPresent() ? aside : untaken)
               .stream()
-                  .anyMatch(
-                      it ->
-                          it.name().equals(item.name())
-                              && item.id().map(it.id()::equals).orElse(it.id().startsWith("~"))),
+                  .anyMatch(it ->
+                      it.name().equals(item.name())
+                          && item.id().map(it.id()::equals).orElse(it.id().startsWith("~"))),
           item::toString);
     }
   }

@@ -188,12 +188,11 @@ class Level1Test {
   private static long digest(MemoryRows disk, List<Integer> taskRowBytes) {
     CRC32 sum = new CRC32();
     Deque<Integer> lengths = new ArrayDeque<>(taskRowBytes);
-    disk.rows.forEach(
-        (key, value) -> {
-          int length = isTaskRow(key) && !lengths.isEmpty() ? lengths.remove() : value.length();
-          sum.update(key.array());
-          sum.update(value.slice(0, Math.min(length, value.length())).buffer());
-        });
+    disk.rows.forEach((key, value) -> {
+      int length = isTaskRow(key) && !lengths.isEmpty() ? lengths.remove() : value.length();
+      sum.update(key.array());
+      sum.update(value.slice(0, Math.min(length, value.length())).buffer());
+    });
     return sum.getValue();
   }
 }

@@ -80,11 +80,10 @@ record Recording(List<LedgerLog> logs, List<List<Long>> digests) {
           build.apply(disk, log.bounds(), entries),
           "the verdicts from entry " + from);
       CRC32 sum = new CRC32();
-      disk.rows.forEach(
-          (key, value) -> {
-            sum.update(key.array());
-            sum.update(value.buffer());
-          });
+      disk.rows.forEach((key, value) -> {
+        sum.update(key.array());
+        sum.update(value.buffer());
+      });
       digests.add(sum.getValue());
     }
     return digests;

@@ -79,11 +79,10 @@ class Release02Test {
         Bytes bytes =
             isOld ? entry.toUnstampedBytes(now) : entry.toBytes(new Stamp(now, now), LedgerId.ONLY);
         sum.update(ledger.apply(disk, List.of(bytes)).get(0).buffer());
-        disk.rows.forEach(
-            (key, value) -> {
-              sum.update(key.array());
-              sum.update(value.buffer());
-            });
+        disk.rows.forEach((key, value) -> {
+          sum.update(key.array());
+          sum.update(value.buffer());
+        });
       }
     }
     return sum.getValue();

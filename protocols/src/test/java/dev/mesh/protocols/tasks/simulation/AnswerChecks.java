@@ -123,10 +123,8 @@ final class AnswerChecks {
       lists.checkList(call, it);
     } else if (answer instanceof Answer.Ready it) {
       it.ready()
-          .forEach(
-              task ->
-                  assertEquals(
-                      Phase.QUEUED, ListChecks.phaseOf(model.find(task.id()).orElseThrow())));
+          .forEach(task ->
+              assertEquals(Phase.QUEUED, ListChecks.phaseOf(model.find(task.id()).orElseThrow())));
       it.held().forEach(task -> assertTrue(model.find(task.id()).orElseThrow().isHeld));
     }
   }

@@ -155,13 +155,12 @@ final class Callers {
   /** Returns whether a signal, a cancel, a retry or a skip of a task is under way. */
   boolean isChanging(String id) {
     return unanswered()
-        .filter(
-            it ->
-                it instanceof ContentCall.Signal
-                    || it instanceof Call.Cancel
-                    || it instanceof Call.CancelIfOpen
-                    || it instanceof Call.Retry
-                    || it instanceof KeyCall.Skip)
+        .filter(it ->
+            it instanceof ContentCall.Signal
+                || it instanceof Call.Cancel
+                || it instanceof Call.CancelIfOpen
+                || it instanceof Call.Retry
+                || it instanceof KeyCall.Skip)
         .anyMatch(it -> idIn(it).orElseThrow().equals(id));
   }
 }

@@ -62,16 +62,14 @@ final class ColdReplica implements Rows {
     rows = 0;
     bytes = 0;
     entry.applyTo(state);
-    state.checkpoint(
-        (key, value) -> {
-          count(value.orElse(Bytes.EMPTY));
-          disk.write(key, value);
-        });
-    after.forEachTask(
-        task -> {
-          largestTask = Math.max(largestTask, task.record().bytes());
-          longestHistory = Math.max(longestHistory, task.record().history().entries().size());
-        });
+    state.checkpoint((key, value) -> {
+      count(value.orElse(Bytes.EMPTY));
+      disk.write(key, value);
+    });
+    after.forEachTask(task -> {
+      largestTask = Math.max(largestTask, task.record().bytes());
+      longestHistory = Math.max(longestHistory, task.record().history().entries().size());
+    });
     after.ended().archive().forEach(it -> largestTask = Math.max(largestTask, it.bytes()));
     if (world.scenario.level2At() == 0) {
       checkWork();
@@ -124,11 +122,10 @@ final class ColdReplica implements Rows {
 
   private long countResultBytes(Table table) {
     return disk.rows.subMap(table.key(), table.key().end()).values().stream()
-        .mapToLong(
-            row ->
-                IntStream.range(0, row.length())
-                    .filter(i -> row.at(i) == Handler.RESULT_PADDING)
-                    .count())
+        .mapToLong(row ->
+            IntStream.range(0, row.length())
+                .filter(i -> row.at(i) == Handler.RESULT_PADDING)
+                .count())
         .map(count -> count < LEAST_PADDING ? 0 : count)
         .sum();
   }

@@ -37,12 +37,11 @@ final class EarlierChecks {
             world.model.find(id).stream(),
             companionsOf(id).filter(it -> ledger.find(it.id).isEmpty()))
         .toList()
-        .forEach(
-            old -> {
-              assertFalse(old.isOpen(), () -> old + " is moved");
-              kept(old, old.tags, true);
-              old.isDeleted = true;
-            });
+        .forEach(old -> {
+          assertFalse(old.isOpen(), () -> old + " is moved");
+          kept(old, old.tags, true);
+          old.isDeleted = true;
+        });
   }
 
   /** Follows a rerun, before the task changes. The discarded run has no tags. */
@@ -56,36 +55,33 @@ final class EarlierChecks {
   private void kept(ModelTask old, Map<String, String> tags, boolean isPromised) {
     Optional<TaskRecord> kept =
         ledger.findEarlier(old.id).stream()
-            .filter(
-                it ->
-                    it.submittedAt() == old.submittedAt
-                        && world
-                            .model
-                            .latest(it.id())
-                            .filter(
-                                known -> known.submittedAt == old.submittedAt && !known.isDropped)
-                            .isEmpty())
+            .filter(it ->
+                it.submittedAt() == old.submittedAt
+                    && world
+                        .model
+                        .latest(it.id())
+                        .filter(known -> known.submittedAt == old.submittedAt && !known.isDropped)
+                        .isEmpty())
             .findFirst();
     assertTrue(
         kept.isPresent() || !isPromised || ledger.checks.retentions.mayBeGone(old),
         () -> old + " is erased");
-    kept.ifPresent(
-        it -> {
-          world.coverage.add(Situation.EARLIER_TASK);
-          ModelTask moved = new ModelTask(it.id(), old.plan, old.content, old.acceptedAt);
-          moved.end =
-              old.isOpen() || old.end.status == Status.FAILED
-                  ? new ModelTask.Ending(Status.CANCELLED, Bytes.EMPTY)
-                  : old.end;
-          assertEquals(moved.end.status, it.end().orElseThrow().status());
-          assertEquals(moved.end.output, it.end().orElseThrow().output());
-          moved.tags.clear();
-          moved.tags.putAll(tags);
-          moved.state = old.state;
-          moved.submittedAt = old.submittedAt;
-          moved.isUngrouped = it.content().readGroup().isEmpty();
-          ledger.checks.retentions.moved(old, moved);
-          world.model.addEarlier(moved);
-        });
+    kept.ifPresent(it -> {
+      world.coverage.add(Situation.EARLIER_TASK);
+      ModelTask moved = new ModelTask(it.id(), old.plan, old.content, old.acceptedAt);
+      moved.end =
+          old.isOpen() || old.end.status == Status.FAILED
+              ? new ModelTask.Ending(Status.CANCELLED, Bytes.EMPTY)
+              : old.end;
+      assertEquals(moved.end.status, it.end().orElseThrow().status());
+      assertEquals(moved.end.output, it.end().orElseThrow().output());
+      moved.tags.clear();
+      moved.tags.putAll(tags);
+      moved.state = old.state;
+      moved.submittedAt = old.submittedAt;
+      moved.isUngrouped = it.content().readGroup().isEmpty();
+      ledger.checks.retentions.moved(old, moved);
+      world.model.addEarlier(moved);
+    });
   }
 }

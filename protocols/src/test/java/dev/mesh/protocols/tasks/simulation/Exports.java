@@ -65,13 +65,12 @@ final class Exports {
     ledger
         .tasks()
         .filter(it -> ledger.isAtLevel5() && !it.isOpen() && !it.isDeleted && !it.isExported)
-        .forEach(
-            it -> {
-              Optional<TaskRecord> kept = ledger.find(it.id);
-              assertTrue(
-                  kept.map(TaskRecord::isStuck)
-                      .orElse(!it.hasEndedAtLevel5 || toldAsDeleted.contains(it.kind)),
-                  () -> "no export has " + it + ", or says that it is deleted");
-            });
+        .forEach(it -> {
+          Optional<TaskRecord> kept = ledger.find(it.id);
+          assertTrue(
+              kept.map(TaskRecord::isStuck)
+                  .orElse(!it.hasEndedAtLevel5 || toldAsDeleted.contains(it.kind)),
+              () -> "no export has " + it + ", or says that it is deleted");
+        });
   }
 }

@@ -42,11 +42,10 @@ final class Faults {
 
   private void add(Feature feature, Runnable fault) {
     if (world.scenario.has(feature)) {
-      possible.add(
-          () -> {
-            world.log(() -> "fault: " + feature);
-            fault.run();
-          });
+      possible.add(() -> {
+        world.log(() -> "fault: " + feature);
+        fault.run();
+      });
     }
   }
 

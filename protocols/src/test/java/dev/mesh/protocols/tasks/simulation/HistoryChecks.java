@@ -79,13 +79,12 @@ final class HistoryChecks {
   private void checkSteps() {
     award.generation.stored.entrySet().stream()
         .limit(award.storedEntries)
-        .forEach(
-            step -> {
-              Bytes seen = history.get(step.getKey());
-              boolean isStart = EntryKind.START.matches(step.getKey());
-              require(seen != null, step.getKey(), "is missing");
-              require(isStart || seen.equals(step.getValue()), step.getKey(), "has changed");
-            });
+        .forEach(step -> {
+          Bytes seen = history.get(step.getKey());
+          boolean isStart = EntryKind.START.matches(step.getKey());
+          require(seen != null, step.getKey(), "is missing");
+          require(isStart || seen.equals(step.getValue()), step.getKey(), "has changed");
+        });
     require(
         award.state.equals(history.getOrDefault(EntryKind.STATE.entry(), Bytes.EMPTY)),
         "the state",
@@ -160,11 +159,10 @@ final class HistoryChecks {
       return false;
     }
     return namesake.endings.stream()
-        .anyMatch(
-            it ->
-                history.containsKey(entry)
-                    ? it.status == Status.COMPLETED && it.output.equals(history.get(entry))
-                    : it.status == Status.FAILED && it.until < Long.MAX_VALUE);
+        .anyMatch(it ->
+            history.containsKey(entry)
+                ? it.status == Status.COMPLETED && it.output.equals(history.get(entry))
+                : it.status == Status.FAILED && it.until < Long.MAX_VALUE);
   }
 
   private void checkPredecessor(String id, String asked) {

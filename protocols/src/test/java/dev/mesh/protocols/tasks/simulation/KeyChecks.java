@@ -174,13 +174,12 @@ final class KeyChecks {
         && one.spec.after().equals(other.spec.after())
         && (one.spec.after().anyEnd() || model.countFailedPredecessors(one) == 0)
         && Stream.of(one, other)
-            .allMatch(
-                it ->
-                    it.spec.notBefore() == 0
-                        && it.award == null
-                        && it.endings.isEmpty()
-                        && isWanted(it)
-                        && !it.wasInDeadlock);
+            .allMatch(it ->
+                it.spec.notBefore() == 0
+                    && it.award == null
+                    && it.endings.isEmpty()
+                    && isWanted(it)
+                    && !it.wasInDeadlock);
   }
 
   /** The model learns of a child with a key only at the end of an entry. */
@@ -198,12 +197,11 @@ final class KeyChecks {
     return task.wasInDeadlock
         || task.spec
             .serial()
-            .filter(
-                it ->
-                    !it.heldKeys().isEmpty()
-                        && (it.waitMillis() != 60_000
-                            || !world.scenario.isOfLevel3()
-                            || model.kindsOnceOf04.contains(task.kind)))
+            .filter(it ->
+                !it.heldKeys().isEmpty()
+                    && (it.waitMillis() != 60_000
+                        || !world.scenario.isOfLevel3()
+                        || model.kindsOnceOf04.contains(task.kind)))
             .isPresent();
   }
 
@@ -253,13 +251,12 @@ final class KeyChecks {
   void continued(ModelTask task, long now) {
     task.queuedAt = model.time;
     keyHeldBy(task)
-        .ifPresent(
-            key -> {
-              world.coverage.add(Situation.CONTINUED_HEAD);
-              task.award.nextKeyState.ifPresent(key::store);
-              key.head = null;
-              key.usedAt = now;
-            });
+        .ifPresent(key -> {
+          world.coverage.add(Situation.CONTINUED_HEAD);
+          task.award.nextKeyState.ifPresent(key::store);
+          key.head = null;
+          key.usedAt = now;
+        });
   }
 
   void ended(ModelTask task, End end, long now) {
@@ -339,15 +336,14 @@ final class KeyChecks {
       key.store(next);
     } else if (hasMissedCancel) {
       Map<String, Bytes> seen = head.award.history;
-      head.generation.children.forEach(
-          (entry, child) -> {
-            if (child.isProxy() && seen.containsKey(entry) && key.state.equals(seen.get("key:"))) {
+      head.generation.children.forEach((entry, child) -> {
+        if (child.isProxy() && seen.containsKey(entry) && key.state.equals(seen.get("key:"))) {
 
-              key.store(next);
-            } else if (child.isProxy()) {
-              key.otherState = next; // the result may have come during the run
-            }
-          });
+          key.store(next);
+        } else if (child.isProxy()) {
+          key.otherState = next; // the result may have come during the run
+        }
+      });
     }
   }
 
@@ -511,16 +507,15 @@ final class KeyChecks {
     ledger
         .openTasks()
         .filter(it -> it.key().isPresent() && isWanted(it) && it.endings.isEmpty())
-        .forEach(
-            task -> {
-              Serial.Mode mode = task.spec.serial().orElseThrow().mode();
-              boolean counts =
-                  mode == Serial.Mode.SINGLETON
-                      || (mode == Serial.Mode.DEBOUNCE
-                          && task.award == null
-                          && !(task.hasReplacedRival && ledger.isAtLevel3()));
-              assertTrue(!counts || rivalries.add(rivalryOf(task)), () -> task + " has a rival");
-            });
+        .forEach(task -> {
+          Serial.Mode mode = task.spec.serial().orElseThrow().mode();
+          boolean counts =
+              mode == Serial.Mode.SINGLETON
+                  || (mode == Serial.Mode.DEBOUNCE
+                      && task.award == null
+                      && !(task.hasReplacedRival && ledger.isAtLevel3()));
+          assertTrue(!counts || rivalries.add(rivalryOf(task)), () -> task + " has a rival");
+        });
   }
 
   /** Counts the keys of a ledger whose states stay for ever. */

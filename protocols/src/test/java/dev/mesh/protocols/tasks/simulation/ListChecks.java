@@ -68,10 +68,8 @@ final class ListChecks {
               .toList();
       long own =
           ended.stream()
-              .filter(
-                  it ->
-                      ledger.id.keeps(it.id)
-                          && (!isRestored || (isKept(it) && !it.hasOwnRetention)))
+              .filter(it ->
+                  ledger.id.keeps(it.id) && (!isRestored || (isKept(it) && !it.hasOwnRetention)))
               .count();
       long least = ledger.checks.idleGroups.contains(name) ? 0 : own;
       long most = isRestored ? ended.size() : own;
@@ -123,12 +121,11 @@ final class ListChecks {
     Map<String, Long> expected = new TreeMap<>();
     ledger
         .openTasks()
-        .forEach(
-            task ->
-                task.spec
-                    .tenant()
-                    .filter(it -> it.name().startsWith(prefix))
-                    .ifPresent(it -> expected.merge(task.kind + " " + it.name(), 1L, Long::sum)));
+        .forEach(task ->
+            task.spec
+                .tenant()
+                .filter(it -> it.name().startsWith(prefix))
+                .ifPresent(it -> expected.merge(task.kind + " " + it.name(), 1L, Long::sum)));
     Map<String, Long> shown = new TreeMap<>();
     answer.tenants().forEach(it -> shown.put(it.kind() + " " + it.tenant(), it.tasks()));
     assertEquals(expected, shown, "the open tasks of the tenants");
@@ -142,10 +139,8 @@ final class ListChecks {
       Stream<ModelTask> held =
           ledger
               .tasks()
-              .filter(
-                  task ->
-                      task.isHeld
-                          && it.sessions().contains(task.award.worker.session().orElse("")));
+              .filter(task ->
+                  task.isHeld && it.sessions().contains(task.award.worker.session().orElse("")));
       assertEquals(held.map(task -> task.id).collect(Collectors.toSet()), Set.copyOf(shown));
     } else if (call instanceof ListCall.ListTasks it && !answer.isCut()) {
       checkSelection(it.filter(), Map.of(), shown);
@@ -186,11 +181,10 @@ final class ListChecks {
     boolean isInRange =
         filter
             .byTime()
-            .map(
-                it ->
-                    it.kind().orElse(task.kind).equals(task.kind)
-                        && task.submittedAt >= it.since()
-                        && task.submittedAt < it.until())
+            .map(it ->
+                it.kind().orElse(task.kind).equals(task.kind)
+                    && task.submittedAt >= it.since()
+                    && task.submittedAt < it.until())
             .orElse(task.id.compareTo(filter.after().orElse("")) > 0);
     return isInRange
         && task.id.startsWith(filter.idPrefix())

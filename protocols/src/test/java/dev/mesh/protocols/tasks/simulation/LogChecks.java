@@ -245,21 +245,20 @@ final class LogChecks implements LedgerEntry.Applier {
       world.coverage.addIf(task.isPresent(), Situation.DISCARDED_SUBMISSION);
       task.ifPresent(it -> world.keys.discardedAfterForgetting(id));
     }
-    task.ifPresent(
-        it -> {
-          world.coverage.add(Situation.DISCARD);
-          repairs.strip(it);
-          if (it.isOpen()) {
-            runs.ended(
-                it,
-                new End(
-                    Status.FAILED,
-                    ledger.find(id).orElseThrow().end().orElseThrow().output(),
-                    0,
-                    0,
-                    true));
-          }
-        });
+    task.ifPresent(it -> {
+      world.coverage.add(Situation.DISCARD);
+      repairs.strip(it);
+      if (it.isOpen()) {
+        runs.ended(
+            it,
+            new End(
+                Status.FAILED,
+                ledger.find(id).orElseThrow().end().orElseThrow().output(),
+                0,
+                0,
+                true));
+      }
+    });
   }
 
   @Override

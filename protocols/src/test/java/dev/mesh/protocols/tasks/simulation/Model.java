@@ -111,11 +111,10 @@ final class Model {
   void delete(String id) {
     Stream.of(id, id + ":cleanup", id + ":" + Plan.NOTIFY)
         .flatMap(it -> find(it).stream())
-        .forEach(
-            task -> {
-              assertFalse(task.isOpen(), () -> task + " is deleted");
-              task.isDeleted = true;
-            });
+        .forEach(task -> {
+          assertFalse(task.isOpen(), () -> task + " is deleted");
+          task.isDeleted = true;
+        });
   }
 
   /** Counts the predecessors that a task may have seen end without completing. */

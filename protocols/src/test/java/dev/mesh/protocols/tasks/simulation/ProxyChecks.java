@@ -67,12 +67,11 @@ final class ProxyChecks {
     found
         .history()
         .find("call:")
-        .ifPresent(
-            call -> {
-              ModelTask proxy = model.find(found.id()).orElseThrow();
-              proxy.calledId = call.result().asUtf8();
-              model.proxies.put(proxy.calledId, proxy);
-            });
+        .ifPresent(call -> {
+          ModelTask proxy = model.find(found.id()).orElseThrow();
+          proxy.calledId = call.result().asUtf8();
+          model.proxies.put(proxy.calledId, proxy);
+        });
   }
 
   /** Adds a task that the ledger has started to the model, if a proxy has asked for that task. */
@@ -110,13 +109,12 @@ final class ProxyChecks {
     // A cancel that the child has outrun must not reach the parent, which would compensate.
     boolean isOfChild =
         child.stream()
-            .flatMap(
-                it ->
-                    it.endOfCleanup == null
-                        ? it.endings.stream()
-                        : Stream.concat(
-                            it.endings.stream().filter(one -> one.status == Status.FAILED),
-                            Stream.of(it.endOfCleanup)))
+            .flatMap(it ->
+                it.endOfCleanup == null
+                    ? it.endings.stream()
+                    : Stream.concat(
+                        it.endings.stream().filter(one -> one.status == Status.FAILED),
+                        Stream.of(it.endOfCleanup)))
             .anyMatch(it -> it.status == end.status() && it.output.equals(end.output()));
     assertTrue(
         isOfChild || hasNoChild(proxy, end),

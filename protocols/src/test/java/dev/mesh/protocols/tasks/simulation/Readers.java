@@ -137,10 +137,9 @@ final class Readers {
     private boolean mayGetReply(ModelTask task) {
       return (task.isOpen() || (task.cleansUpAfter != null && task.isFailed()))
           && task.generation.signalEntries().entrySet().stream()
-              .anyMatch(
-                  it ->
-                      isRequest(it.getValue())
-                          && !task.generation.stored.containsKey("reply:" + it.getKey()));
+              .anyMatch(it ->
+                  isRequest(it.getValue())
+                      && !task.generation.stored.containsKey("reply:" + it.getKey()));
     }
 
     private Optional<ModelTask> cleanupOf(ModelTask task) {

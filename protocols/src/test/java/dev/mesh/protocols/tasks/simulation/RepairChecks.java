@@ -75,11 +75,10 @@ final class RepairChecks {
     ledger
         .find(id)
         .filter(it -> it.isOpen() && it.tries().notes().size() < 2)
-        .ifPresent(
-            found ->
-                assertTrue(
-                    found.tries().notes().stream().anyMatch(it -> it.text().endsWith(author)),
-                    () -> id + " has no note of " + author));
+        .ifPresent(found ->
+            assertTrue(
+                found.tries().notes().stream().anyMatch(it -> it.text().endsWith(author)),
+                () -> id + " has no note of " + author));
   }
 
   /** Takes a task from its worker, whose reports count no more. */

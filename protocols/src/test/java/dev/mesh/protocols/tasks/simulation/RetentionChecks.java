@@ -164,10 +164,9 @@ final class RetentionChecks {
   void checkGone(long steadyNow) {
     ledger
         .tasks()
-        .filter(
-            it ->
-                it.hasOwnRetention
-                    && Math.max(it.endedAt, it.movedAt) + retentionOf(it.kind) < steadyNow)
+        .filter(it ->
+            it.hasOwnRetention
+                && Math.max(it.endedAt, it.movedAt) + retentionOf(it.kind) < steadyNow)
         .forEach(
             it -> assertTrue(ledger.find(it.id).isEmpty(), () -> it + " outlives its retention"));
   }

@@ -250,12 +250,11 @@ final class RunChecks {
     Optional<ModelTask> failed =
         model
             .find(id)
-            .filter(
-                it ->
-                    it.isFailed()
-                        && it.cleansUpAfter == null
-                        && !it.isDiscarded
-                        && !it.restsOnOriginal);
+            .filter(it ->
+                it.isFailed()
+                    && it.cleansUpAfter == null
+                    && !it.isDiscarded
+                    && !it.restsOnOriginal);
     // The model does not know the marks of late reports.
     boolean isWorkflow =
         failed.filter(it -> it.hasBegunWithSteps() || log.verdict == Verdict.DONE).isPresent();

@@ -154,37 +154,33 @@ final class SignalChecks {
       world.model.delete(id);
     }
     ModelTask task = tasks.accept(id, content);
-    old.ifPresent(
-        ended -> {
-          world.coverage.add(Situation.START_AFTER_END);
-          // Only the ledger knows which ids it still had of a task that it need not keep.
-          Stream.concat(
-                  ended.received.stream(),
-                  cleanupOf(ended).stream().flatMap(it -> it.received.stream()))
-              .distinct()
-              .filter(
-                  it ->
-                      it.id().isPresent()
-                          && first.stream()
-                              .noneMatch(
-                                  own -> it.id().equals(own.id()) && it.name().equals(own.name())))
-              .filter(
-                  it ->
-                      (isWhole && ended.received.contains(it) && !unusedOf(ended).contains(it))
-                          || ledger.knowsSignal(id, "sent:" + it.name() + ":" + it.id().get()))
-              .forEach(task.received::add);
-          if (isWhole) {
-            task.requests.putAll(ended.requests);
-          }
-          if (first.isEmpty()) {
-            task.stream.replies.addAll(ended.stream.replies);
-            return;
-          }
-          task.stream = ended.stream;
-          task.stream.startAfresh(
-              ended.award == null ? 0 : ended.award.token,
-              ended.award != null && ledger.hasRulesOf05(ended));
-        });
+    old.ifPresent(ended -> {
+      world.coverage.add(Situation.START_AFTER_END);
+      // Only the ledger knows which ids it still had of a task that it need not keep.
+      Stream.concat(
+              ended.received.stream(),
+              cleanupOf(ended).stream().flatMap(it -> it.received.stream()))
+          .distinct()
+          .filter(it ->
+              it.id().isPresent()
+                  && first.stream()
+                      .noneMatch(own -> it.id().equals(own.id()) && it.name().equals(own.name())))
+          .filter(it ->
+              (isWhole && ended.received.contains(it) && !unusedOf(ended).contains(it))
+                  || ledger.knowsSignal(id, "sent:" + it.name() + ":" + it.id().get()))
+          .forEach(task.received::add);
+      if (isWhole) {
+        task.requests.putAll(ended.requests);
+      }
+      if (first.isEmpty()) {
+        task.stream.replies.addAll(ended.stream.replies);
+        return;
+      }
+      task.stream = ended.stream;
+      task.stream.startAfresh(
+          ended.award == null ? 0 : ended.award.token,
+          ended.award != null && ledger.hasRulesOf05(ended));
+    });
     first.forEach(it -> queue(task, it));
     if (ledger.isAtLevel3()) {
       task.starting.addAll(first);
@@ -196,10 +192,9 @@ final class SignalChecks {
   /** A copy knows only the ids in its history, and passes no signal on. */
   void copied(ModelTask original, ModelTask copy) {
     original.received.stream()
-        .filter(
-            it ->
-                it.id().isEmpty()
-                    || ledger.knowsSignal(copy.id, "sent:" + it.name() + ":" + it.id().get()))
+        .filter(it ->
+            it.id().isEmpty()
+                || ledger.knowsSignal(copy.id, "sent:" + it.name() + ":" + it.id().get()))
         .forEach(copy.received::add);
   }
 
@@ -276,12 +271,11 @@ final class SignalChecks {
   /** Follows a start that the verdict on a later change of the same entry shows. */
   void before(Change change, Verdict verdict) {
     List.copyOf(due).stream()
-        .filter(
-            it ->
-                it.id.equals(change.task())
-                    && verdict != Verdict.STALE
-                    && verdict != Verdict.ENDED
-                    && hasNext(it))
+        .filter(it ->
+            it.id.equals(change.task())
+                && verdict != Verdict.STALE
+                && verdict != Verdict.ENDED
+                && hasNext(it))
         .forEach(this::startNext);
   }
 

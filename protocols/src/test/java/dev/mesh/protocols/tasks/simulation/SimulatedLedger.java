@@ -168,12 +168,8 @@ final class SimulatedLedger {
   List<TaskRecord> findEarlier(String formerId) {
     List<TaskRecord> found = new ArrayList<>();
     observer.ended().archive().forEach(it -> found.add(it.record()));
-    found.removeIf(
-        it ->
-            it.history()
-                .find("was:")
-                .filter(was -> was.result().asUtf8().equals(formerId))
-                .isEmpty());
+    found.removeIf(it ->
+        it.history().find("was:").filter(was -> was.result().asUtf8().equals(formerId)).isEmpty());
     found.sort(Comparator.comparingLong(TaskRecord::order));
     return found;
   }
@@ -414,10 +410,9 @@ final class SimulatedLedger {
   }
 
   private Bytes commit(Proposal proposal, List<String> discarded) {
-    world.log(
-        () ->
-            "ledger %d commits entry %d at level %d"
-                .formatted(id.number(), entries.size(), proposal.level()));
+    world.log(() ->
+        "ledger %d commits entry %d at level %d"
+            .formatted(id.number(), entries.size(), proposal.level()));
     world.coverage.addIf(proposal.level() < highestLevel, Coverage.Situation.LEVEL_1_AFTER_LEVEL_2);
     highestLevel = Math.max(highestLevel, proposal.level());
     Bytes verdicts = observer.apply(proposal.entry(), proposal.level(), discarded);
@@ -437,10 +432,8 @@ final class SimulatedLedger {
     leader.replicaOf(this).state().checkInvariants();
     world
         .livePeers()
-        .forEach(
-            it ->
-                assertEquals(
-                    rows, it.replicaOf(this).storedDisk().rows, "the rows of two replicas"));
+        .forEach(it ->
+            assertEquals(rows, it.replicaOf(this).storedDisk().rows, "the rows of two replicas"));
     cold.filter(any -> !entries.isEmpty())
         .ifPresent(it -> assertEquals(rows, it.rows(), "the rows of a cold replica"));
     return rows;

@@ -67,39 +67,34 @@ final class StaleReports {
 
   void call(SimulatedLedger ledger) {
     draw(ledger, 100)
-        .ifPresent(
-            award -> {
-              String id = award.task.id;
-              Result result = result(award);
-              List<LongFunction<Call>> calls =
-                  List.of(
-                      number -> new WorkerCall.Finish(number, result),
-                      number -> new WorkerCall.ReadSteps(number, id, award.token, 0),
-                      number ->
-                          new WorkerCall.Progress(number, id, award.token, Optional.of("stale")));
-              world.callers.call(
-                  ledger,
-                  world.draws.pick(calls),
-                  answer -> assertFalse(answer instanceof Answer.Taken, "a stale report is taken"));
-            });
+        .ifPresent(award -> {
+          String id = award.task.id;
+          Result result = result(award);
+          List<LongFunction<Call>> calls =
+              List.of(
+                  number -> new WorkerCall.Finish(number, result),
+                  number -> new WorkerCall.ReadSteps(number, id, award.token, 0),
+                  number -> new WorkerCall.Progress(number, id, award.token, Optional.of("stale")));
+          world.callers.call(
+              ledger,
+              world.draws.pick(calls),
+              answer -> assertFalse(answer instanceof Answer.Taken, "a stale report is taken"));
+        });
   }
 
   WorkerReport addTo(WorkerReport report, SimulatedLedger ledger) {
     return draw(ledger, 10)
-        .map(
-            it ->
-                new WorkerReport(
-                    report.worker(),
-                    report.bid(),
-                    report.held(),
-                    report.awardsSeen(),
-                    plus(report.results(), result(it)),
-                    plus(
-                        report.running(),
-                        new WorkerReport.Running(it.task.id, it.token, 1, Optional.empty())),
-                    plus(
-                        report.returned(),
-                        new WorkerReport.Returned(it.task.id, it.token, "stale"))))
+        .map(it ->
+            new WorkerReport(
+                report.worker(),
+                report.bid(),
+                report.held(),
+                report.awardsSeen(),
+                plus(report.results(), result(it)),
+                plus(
+                    report.running(),
+                    new WorkerReport.Running(it.task.id, it.token, 1, Optional.empty())),
+                plus(report.returned(), new WorkerReport.Returned(it.task.id, it.token, "stale"))))
         .orElse(report);
   }
 

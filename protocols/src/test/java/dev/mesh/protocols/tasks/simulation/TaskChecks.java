@@ -99,12 +99,11 @@ final class TaskChecks {
             .filter(it -> it.kind.equals(task.kind))
             .filter(it -> it.endings.isEmpty() && it.isAdmitted)
             .filter(it -> isChild || !it.id.contains(":"))
-            .mapToLong(
-                it ->
-                    TASK_BYTES
-                        + it.id.length()
-                        + it.content.spec().length()
-                        + it.generation.payload.length())
+            .mapToLong(it ->
+                TASK_BYTES
+                    + it.id.length()
+                    + it.content.spec().length()
+                    + it.generation.payload.length())
             .sum();
     long bound = isChild ? capacity * 3 / 2 + 3 * MAX_TASK_BYTES : capacity * 9 / 10;
     assertTrue(

@@ -82,15 +82,13 @@ class TaskSimulationTest {
         .parallel()
         .forEach(seed -> assertDoesNotThrow(() -> run(seed, coverage), "seed " + seed));
     LongStream.rangeClosed(1, seeds / 10)
-        .forEach(
-            seed ->
-                assertDoesNotThrow(
-                    () -> new EndingSimulation(seed, coverage::add).run(), "ending " + seed));
+        .forEach(seed ->
+            assertDoesNotThrow(
+                () -> new EndingSimulation(seed, coverage::add).run(), "ending " + seed));
     LongStream.rangeClosed(1, seeds / 50)
-        .forEach(
-            seed ->
-                assertDoesNotThrow(
-                    () -> new SignalSimulation(seed, coverage::add).run(), "signals " + seed));
+        .forEach(seed ->
+            assertDoesNotThrow(
+                () -> new SignalSimulation(seed, coverage::add).run(), "signals " + seed));
     return coverage;
   }
 

@@ -277,9 +277,8 @@ final class WorkflowChecks {
       assertTrue(
           isImpossible
               || asked.after().tasks().stream()
-                  .anyMatch(
-                      it ->
-                          tasks.mayBeUnknown(meantBy(parent, it)) || isRefusedSibling(parent, it)),
+                  .anyMatch(it ->
+                      tasks.mayBeUnknown(meantBy(parent, it)) || isRefusedSibling(parent, it)),
           () -> parent + " lacks its child " + command.name());
       return;
     }
@@ -346,10 +345,8 @@ final class WorkflowChecks {
 
   private Optional<TaskRecord> findNew(ModelTask parent, TaskContent content) {
     return listed.stream()
-        .filter(
-            it ->
-                it.id().startsWith(parent.id + ":")
-                    && it.content().payload().equals(content.payload()))
+        .filter(it ->
+            it.id().startsWith(parent.id + ":") && it.content().payload().equals(content.payload()))
         .findFirst();
   }
 

@@ -59,12 +59,11 @@ final class Workload {
 
   private void add(Feature feature, Runnable action) {
     if (world.scenario.has(feature)) {
-      possible.add(
-          () -> {
-            if (world.offers(feature)) {
-              action.run();
-            }
-          });
+      possible.add(() -> {
+        if (world.offers(feature)) {
+          action.run();
+        }
+      });
     }
   }
 

@@ -39,9 +39,8 @@ class BystandersTest {
   }
 
   private void continueAsNew(long token) {
-    ledger.apply(
-        it ->
-            it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
+    ledger.apply(it ->
+        it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
   }
 
   @ParameterizedTest
@@ -52,11 +51,10 @@ class BystandersTest {
     ledger.record("p", token, child("c", false, Optional.empty()));
     ledger.end("p:c", 0, Status.CANCELLED);
     int page = ledger.state.ended.number();
-    ledger.apply(
-        it -> {
-          it.add(new Change.EndPage(page));
-          it.add(new Change.Forget(page + 1, page + 1));
-        });
+    ledger.apply(it -> {
+      it.add(new Change.EndPage(page));
+      it.add(new Change.Forget(page + 1, page + 1));
+    });
     assertEquals(Verdict.DONE, ledger.submit("p:c"));
 
     ledger.end("p", 0, Status.CANCELLED);
@@ -164,13 +162,12 @@ class BystandersTest {
             .filter(it -> !ledger.ledger.keeps(it))
             .toList();
     long token = ledger.start("before");
-    ledger.apply(
-        it ->
-            it.add(
-                new Change.End(
-                    "before",
-                    token,
-                    new End(Status.COMPLETED, Bytes.wrap(new byte[9_000]), 0, ledger.wall()))));
+    ledger.apply(it ->
+        it.add(
+            new Change.End(
+                "before",
+                token,
+                new End(Status.COMPLETED, Bytes.wrap(new byte[9_000]), 0, ledger.wall()))));
     Set<String> told = new HashSet<>();
 
     for (int round = 0; round < 3 * watchers.size(); round++) {

@@ -38,9 +38,8 @@ class ChildrenTest {
   }
 
   private void continueAsNew(long token) {
-    ledger.apply(
-        it ->
-            it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
+    ledger.apply(it ->
+        it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
   }
 
   private List<String> abandoned() {
@@ -163,9 +162,8 @@ class ChildrenTest {
     assertEquals(
         List.of("cannot wait for task 'unknown'", "accepted: no", "too long"),
         ledger.history("p", "ended:").stream()
-            .map(
-                it ->
-                    it.replaceAll(".*(cannot wait for task '\\w+'|accepted: no|too long).*", "$1"))
+            .map(it ->
+                it.replaceAll(".*(cannot wait for task '\\w+'|accepted: no|too long).*", "$1"))
             .toList());
   }
 }

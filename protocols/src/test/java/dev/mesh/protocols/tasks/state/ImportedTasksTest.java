@@ -28,11 +28,9 @@ class ImportedTasksTest {
   private final StateFixture ledger = new StateFixture(StateFixture.SMALL);
 
   private void submitOld(String id, String... after) {
-    ledger.applyUnstamped(
-        it ->
-            it.add(
-                new Change.Submit(
-                    id, StateFixture.task(Optional.empty(), after), Optional.empty())));
+    ledger.applyUnstamped(it ->
+        it.add(
+            new Change.Submit(id, StateFixture.task(Optional.empty(), after), Optional.empty())));
   }
 
   private void endOld(String id, Status how) {
@@ -95,10 +93,8 @@ class ImportedTasksTest {
     long token = ledger.start("done");
     ledger.start("held");
     ledger.submit("t", "done", "held");
-    ledger.apply(
-        it ->
-            it.add(
-                new Change.End("done", token, new End(Status.COMPLETED, large, 0, ledger.wall()))));
+    ledger.apply(it ->
+        it.add(new Change.End("done", token, new End(Status.COMPLETED, large, 0, ledger.wall()))));
     ledger.end("failed", ledger.start("failed"), Status.FAILED);
     TaskGroup group = ledger.state.group("g").orElseThrow().endingOn(0);
 

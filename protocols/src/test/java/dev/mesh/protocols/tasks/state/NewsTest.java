@@ -37,11 +37,10 @@ class NewsTest {
 
   private void forgetAll() {
     int page = ledger.state.ended.number();
-    ledger.apply(
-        it -> {
-          it.add(new Change.EndPage(page));
-          it.add(new Change.Forget(page + 1, page + 1));
-        });
+    ledger.apply(it -> {
+      it.add(new Change.EndPage(page));
+      it.add(new Change.Forget(page + 1, page + 1));
+    });
   }
 
   private List<String> resultsFor(String id) {
@@ -110,9 +109,8 @@ class NewsTest {
         new StepCommand.StartChild("child:c", "work", false, content, Optional.empty());
     long token = ledger.start("p");
     ledger.record("p", token, child);
-    ledger.apply(
-        it ->
-            it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
+    ledger.apply(it ->
+        it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
     ledger.record("p", ledger.award("p"), child);
 
     complete("p:c", "earlier");

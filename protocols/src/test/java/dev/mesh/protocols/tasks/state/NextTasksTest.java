@@ -117,11 +117,8 @@ class NextTasksTest {
     TaskSpec spec = StateFixture.task(Optional.empty()).readSpec();
     TaskSpec late =
         new TaskSpec(spec.requirement(), 0, 0, 0, 1, spec.after(), spec.limit(), spec.group());
-    ledger.apply(
-        it ->
-            it.add(
-                new Change.SignalOrStart(
-                    "t", TaskContent.of(late, Bytes.EMPTY), signal("b"), "b")));
+    ledger.apply(it ->
+        it.add(new Change.SignalOrStart("t", TaskContent.of(late, Bytes.EMPTY), signal("b"), "b")));
     completeAfter("signal:go");
     assertEquals(Long.MAX_VALUE, ledger.row("t").spec().deadline());
   }

@@ -50,11 +50,10 @@ class PermitsTest {
 
   private static void post(StateFixture from, StateFixture to) {
     to.apply(it -> it.add(new Change.Deliver(letters(from, to))));
-    from.apply(
-        it ->
-            it.add(
-                new Change.Delivered(
-                    to.ledger.number(), to.state.mail.lastReceived(from.ledger.number()))));
+    from.apply(it ->
+        it.add(
+            new Change.Delivered(
+                to.ledger.number(), to.state.mail.lastReceived(from.ledger.number()))));
   }
 
   private Verdict grant(long ticket) {
@@ -163,11 +162,10 @@ class PermitsTest {
     long startedAt = ledger.wall() + startedAfter;
     long token = ledger.award("a");
     ledger.now += 400;
-    ledger.apply(
-        it ->
-            it.add(
-                new Change.End(
-                    "a", token, new End(Status.COMPLETED, Bytes.EMPTY, startedAt, ledger.wall()))));
+    ledger.apply(it ->
+        it.add(
+            new Change.End(
+                "a", token, new End(Status.COMPLETED, Bytes.EMPTY, startedAt, ledger.wall()))));
 
     Set<Place> shown = new LimitKey(ledger.state.rows, "key").shown();
     assertTrue(

@@ -62,10 +62,8 @@ class RedistributionTest {
             new Predecessors(after, false),
             limit,
             Optional.of("g"));
-    apply(
-        entry ->
-            entry.add(
-                new Change.Submit(id, TaskContent.of(spec, Bytes.utf8(id)), Optional.empty())));
+    apply(entry ->
+        entry.add(new Change.Submit(id, TaskContent.of(spec, Bytes.utf8(id)), Optional.empty())));
   }
 
   private void submitAndEnd(String id, Status how) {
@@ -100,10 +98,9 @@ class RedistributionTest {
       String held = "held" + i;
       apply(entry -> entry.add(new Change.Award(held, WORKER)));
     }
-    apply(
-        entry ->
-            entry.add(
-                new Change.Suspend("held0", 1, Wait.forTime("sleep:1", 500), NOW.steady() + 500)));
+    apply(entry ->
+        entry.add(
+            new Change.Suspend("held0", 1, Wait.forTime("sleep:1", 500), NOW.steady() + 500)));
     apply(entry -> entry.add(new Change.Pause("mail", true)));
 
     List<LedgerState> three = copy(List.of(old), 3);
@@ -130,21 +127,18 @@ class RedistributionTest {
     List.of("first", "parent").forEach(id -> submit(id, List.of(), Optional.empty()));
     submit("next", List.of("first"), Optional.empty());
     TaskContent child = old.find("first").orElseThrow().record().content();
-    apply(
-        entry -> {
-          entry.add(new Change.End("first", 0, new End(Status.COMPLETED, result, 0, NOW.wall())));
-          entry.add(new Change.Award("parent", WORKER));
-          entry.add(
-              new Change.CarryOut(
-                  "parent",
-                  1,
-                  List.of(
-                      new StepCommand.StartChild(
-                          "child:c", "work", false, child, Optional.empty()))));
-          entry.add(
-              new Change.ContinueAsNew("parent", 1, new Continuation(Bytes.EMPTY, List.of())));
-          entry.add(new Change.CancelGroup("g"));
-        });
+    apply(entry -> {
+      entry.add(new Change.End("first", 0, new End(Status.COMPLETED, result, 0, NOW.wall())));
+      entry.add(new Change.Award("parent", WORKER));
+      entry.add(
+          new Change.CarryOut(
+              "parent",
+              1,
+              List.of(
+                  new StepCommand.StartChild("child:c", "work", false, child, Optional.empty()))));
+      entry.add(new Change.ContinueAsNew("parent", 1, new Continuation(Bytes.EMPTY, List.of())));
+      entry.add(new Change.CancelGroup("g"));
+    });
 
     LedgerState back = copy(copy(List.of(old), 3), 1).get(0);
     LedgerEntry cancel = new LedgerEntry(0);
@@ -193,11 +187,9 @@ class RedistributionTest {
 
   @Test
   void onlyItsOwnLedgerKnowsAnArchivedTask() {
-    apply(
-        it ->
-            it.add(
-                new Change.SetRetention(
-                    new KindRetention("work", KindRetention.Source.CODE, 1_000))));
+    apply(it ->
+        it.add(
+            new Change.SetRetention(new KindRetention("work", KindRetention.Source.CODE, 1_000))));
     for (int i = 0; i < TASKS; i++) {
       submitAndEnd("t" + i, Status.COMPLETED);
     }
@@ -215,11 +207,9 @@ class RedistributionTest {
 
   @Test
   void anIdStaysKnownAfterTheRetentionOfItsKind() {
-    apply(
-        it ->
-            it.add(
-                new Change.SetRetention(
-                    new KindRetention("work", KindRetention.Source.CODE, 1_000))));
+    apply(it ->
+        it.add(
+            new Change.SetRetention(new KindRetention("work", KindRetention.Source.CODE, 1_000))));
     submitAndEnd("t", Status.COMPLETED);
     apply(it -> it.add(new Change.DropArchived("t", 0)));
 

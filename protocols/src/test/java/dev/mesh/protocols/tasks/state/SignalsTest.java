@@ -74,10 +74,9 @@ class SignalsTest {
   @Test
   void aFreshStartKeepsTheIdsOfTheLastThousandTakenSignals() {
     long token = ledger.start("t");
-    ledger.apply(
-        it ->
-            IntStream.rangeClosed(1, 1_005)
-                .forEach(i -> it.add(new Change.QueueSignal("t", signal("a", ""), "" + i))));
+    ledger.apply(it ->
+        IntStream.rangeClosed(1, 1_005)
+            .forEach(i -> it.add(new Change.QueueSignal("t", signal("a", ""), "" + i))));
 
     continueAfter(token, "signal:a:1003");
 

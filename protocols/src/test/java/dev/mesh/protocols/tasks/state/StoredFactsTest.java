@@ -88,16 +88,12 @@ class StoredFactsTest {
       ledger.submit("a" + i, "a");
       ledger.submit("b" + i, "b");
     }
-    ledger.apply(
-        it ->
-            List.of("a", "b")
-                .forEach(
-                    id ->
-                        it.add(
-                            new Change.End(
-                                id,
-                                0,
-                                new End(Status.COMPLETED, Bytes.utf8(id), 0, ledger.wall())))));
+    ledger.apply(it ->
+        List.of("a", "b")
+            .forEach(id ->
+                it.add(
+                    new Change.End(
+                        id, 0, new End(Status.COMPLETED, Bytes.utf8(id), 0, ledger.wall())))));
 
     for (int entry = 0; entry < 3; entry++) {
       ledger.restart();
@@ -135,10 +131,8 @@ class StoredFactsTest {
     ledger.submit("waiting");
     ledger.now += 50;
     long continuedAt = ledger.wall();
-    ledger.apply(
-        it ->
-            it.add(
-                new Change.ContinueAsNew("held", token, new Continuation(Bytes.EMPTY, List.of()))));
+    ledger.apply(it ->
+        it.add(new Change.ContinueAsNew("held", token, new Continuation(Bytes.EMPTY, List.of()))));
     ledger.end("done", ledger.start("done"), Status.COMPLETED);
 
     ledger.restore();
@@ -158,9 +152,8 @@ class StoredFactsTest {
   @Test
   void eachRestoredLedgerCountsTheEndedTasksThatItKeeps() {
     List<String> ids = IntStream.range(0, 12).mapToObj(i -> "t" + i).toList();
-    ids.forEach(
-        it ->
-            ledger.end(it, ledger.start(it), it.length() == 2 ? Status.COMPLETED : Status.FAILED));
+    ids.forEach(it ->
+        ledger.end(it, ledger.start(it), it.length() == 2 ? Status.COMPLETED : Status.FAILED));
 
     for (LedgerId part : List.of(new LedgerId(0, 2), new LedgerId(1, 2))) {
       LedgerState copy = new LedgerState(new MemoryRows(), StateFixture.SMALL);
@@ -232,22 +225,20 @@ class StoredFactsTest {
 
   @Test
   void format4ForgetsItsFailedTasksWithTheirPage() {
-    ledger.applyUnstamped(
-        it -> {
-          it.add(new Change.Submit("t", StateFixture.task(Optional.empty()), Optional.empty()));
-          it.add(new Change.End("t", 0, new End(Status.FAILED, Bytes.EMPTY, 0, ledger.wall())));
-        });
+    ledger.applyUnstamped(it -> {
+      it.add(new Change.Submit("t", StateFixture.task(Optional.empty()), Optional.empty()));
+      it.add(new Change.End("t", 0, new End(Status.FAILED, Bytes.EMPTY, 0, ledger.wall())));
+    });
     int page = ledger.state.ended.number();
     assertEquals(ledger.wall(), ledger.state.stamp().wall());
     assertTrue(ledger.row("t").record().content().hasPayload());
 
     ledger.applyUnstamped(it -> it.add(new Change.Forget(page, 1)));
     assertTrue(ledger.state.find("t").isPresent());
-    ledger.applyUnstamped(
-        it -> {
-          it.add(new Change.EndPage(page));
-          it.add(new Change.Forget(page + 1, 1));
-        });
+    ledger.applyUnstamped(it -> {
+      it.add(new Change.EndPage(page));
+      it.add(new Change.Forget(page + 1, 1));
+    });
 
     assertEquals(Optional.empty(), ledger.state.find("t"));
   }

@@ -46,11 +46,10 @@ public enum Backlog {
       boolean waits = added.incrementAndGet() % 20 == 0;
       return tasks
           .enqueue(task)
-          .thenCompose(
-              done ->
-                  waits
-                      ? tasks.submit(Task.of(KIND)).thenApply(ran -> 1L)
-                      : CompletableFuture.completedStage(1L));
+          .thenCompose(done ->
+              waits
+                  ? tasks.submit(Task.of(KIND)).thenApply(ran -> 1L)
+                  : CompletableFuture.completedStage(1L));
     };
   }
 }

@@ -127,16 +127,15 @@ final class BenchAuctionCommand implements Callable<Integer> {
   private ObjectNode json(Map<Row, Figures> rows, Optional<Duration> healing) {
     ObjectNode all = Console.MAPPER.createObjectNode().put("bench", "auction");
     ArrayNode list = all.put("rounds", rounds).put("seconds", seconds).putArray("rows");
-    rows.forEach(
-        (row, figures) ->
-            list.addObject()
-                .put("oneBroken", row.isOneBroken())
-                .put("learning", row.isLearning())
-                .put("tasks", figures.tasks())
-                .put("failedTasks", figures.failedTasks())
-                .put("failedTries", figures.failedTries())
-                .put("perSecond", figures.perSecond())
-                .put("p99Millis", figures.latencies().percentileMillis(0.99)));
+    rows.forEach((row, figures) ->
+        list.addObject()
+            .put("oneBroken", row.isOneBroken())
+            .put("learning", row.isLearning())
+            .put("tasks", figures.tasks())
+            .put("failedTasks", figures.failedTasks())
+            .put("failedTries", figures.failedTries())
+            .put("perSecond", figures.perSecond())
+            .put("p99Millis", figures.latencies().percentileMillis(0.99)));
     return all.put("brokenSeconds", brokenSeconds)
         .put("secondsUntilShare", healing.map(Duration::toSeconds).orElse(null));
   }
@@ -151,16 +150,15 @@ final class BenchAuctionCommand implements Callable<Integer> {
             "failed tries",
             "completed/s",
             "p99 ms");
-    rows.forEach(
-        (row, figures) ->
-            table.row(
-                row.isOneBroken() ? "one broken" : "all healthy",
-                row.isLearning() ? "on" : "off",
-                figures.tasks(),
-                figures.failedTasks(),
-                figures.failedTries(),
-                Math.round(figures.perSecond()),
-                String.format(Locale.ROOT, "%.1f", figures.latencies().percentileMillis(0.99))));
+    rows.forEach((row, figures) ->
+        table.row(
+            row.isOneBroken() ? "one broken" : "all healthy",
+            row.isLearning() ? "on" : "off",
+            figures.tasks(),
+            figures.failedTasks(),
+            figures.failedTries(),
+            Math.round(figures.perSecond()),
+            String.format(Locale.ROOT, "%.1f", figures.latencies().percentileMillis(0.99))));
     table.lines().forEach(console::print);
     console.print(
         "With learning, a worker that was broken for %d s %s %d s after it has healed."

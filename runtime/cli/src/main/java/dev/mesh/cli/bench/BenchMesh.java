@@ -130,9 +130,8 @@ final class BenchMesh implements AutoCloseable {
   /** Waits until the server of a peer runs, and returns its port. */
   int awaitPort(int peer) {
     return Pause.untilFound(READY_TIMEOUT, POLL_MILLIS, () -> port(peer))
-        .orElseThrow(
-            () ->
-                CliException.timedOut(mesh.name(peer) + " did not serve within " + READY_TIMEOUT));
+        .orElseThrow(() ->
+            CliException.timedOut(mesh.name(peer) + " did not serve within " + READY_TIMEOUT));
   }
 
   /** Returns the ports of all peers, beginning with a peer that carries out requests. */

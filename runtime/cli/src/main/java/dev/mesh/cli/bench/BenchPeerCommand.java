@@ -98,21 +98,19 @@ final class BenchPeerCommand extends UpCommand {
     Store store = StoreExtension.get(mesh.system()).store();
     mesh.ready()
         .thenCompose(ready -> ready.replicate(GROUP, BenchCounter::new, protocol))
-        .whenCompleteAsync(
-            (counter, failure) -> {
-              if (failure == null) {
-                LongSupplier syncs = () -> store.stats().syncs();
-                backlog.ifPresent(
-                    it ->
-                        writePort(
-                            name() + Backlog.PORT_SUFFIX,
-                            new BenchServer(counter.loop(), it.service(mesh.tasks()), syncs)));
-                writePort(name(), new BenchServer(counter.loop(), service(mesh, counter), syncs));
-              } else {
-                Console.of(spec())
-                    .report("mesh: cannot replicate the counter: " + Failures.describe(failure));
-              }
-            });
+        .whenCompleteAsync((counter, failure) -> {
+          if (failure == null) {
+            LongSupplier syncs = () -> store.stats().syncs();
+            backlog.ifPresent(it ->
+                writePort(
+                    name() + Backlog.PORT_SUFFIX,
+                    new BenchServer(counter.loop(), it.service(mesh.tasks()), syncs)));
+            writePort(name(), new BenchServer(counter.loop(), service(mesh, counter), syncs));
+          } else {
+            Console.of(spec())
+                .report("mesh: cannot replicate the counter: " + Failures.describe(failure));
+          }
+        });
   }
 
   private BenchServer.Service service(Mesh mesh, Replicated counter) {
@@ -144,13 +142,12 @@ final class BenchPeerCommand extends UpCommand {
     return Optional.ofNullable(idle.poll())
         .map(CompletableFuture::completedStage)
         .orElseGet(() -> mesh.openSession(GROUP, timeout))
-        .thenCompose(
-            session ->
-                session
-                    .lock(locks == LockUse.CONTENDED ? GROUP : session.id())
-                    .acquire(timeout)
-                    .thenCompose(lease -> lease.release().thenApply(done -> lease.token()))
-                    .whenComplete((token, failure) -> idle.add(session)));
+        .thenCompose(session ->
+            session
+                .lock(locks == LockUse.CONTENDED ? GROUP : session.id())
+                .acquire(timeout)
+                .thenCompose(lease -> lease.release().thenApply(done -> lease.token()))
+                .whenComplete((token, failure) -> idle.add(session)));
   }
 
   private static BenchServer.Service commands(Replicated counter) {

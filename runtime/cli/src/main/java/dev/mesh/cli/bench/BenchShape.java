@@ -127,10 +127,9 @@ enum BenchShape {
     return Stream.of(values())
         .filter(it -> it.toString().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                CliException.wrongUsage(
-                    "'%s' is no shape; choose from %s".formatted(name, List.of(values()))));
+        .orElseThrow(() ->
+            CliException.wrongUsage(
+                "'%s' is no shape; choose from %s".formatted(name, List.of(values()))));
   }
 
   abstract void run(Steps steps) throws Exception;

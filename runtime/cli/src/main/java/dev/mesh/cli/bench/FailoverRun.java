@@ -134,18 +134,14 @@ final class FailoverRun {
         .stream()
         .map(task -> task.history().get(task.history().size() - 1).time())
         .max(Instant::compareTo)
-        .orElseThrow(
-            () ->
-                new CliException(
-                    ExitCode.FAILED, "peer %s had no task to move".formatted(victimId)));
+        .orElseThrow(() ->
+            new CliException(ExitCode.FAILED, "peer %s had no task to move".formatted(victimId)));
   }
 
   private long acceptedTwice(List<String> ids) {
     return awaitEach(ids, task -> task.status().terminal()).stream()
-        .filter(
-            task ->
-                task.history().stream().filter(it -> it.status() == TaskStatus.COMPLETED).count()
-                    > 1)
+        .filter(task ->
+            task.history().stream().filter(it -> it.status() == TaskStatus.COMPLETED).count() > 1)
         .count();
   }
 

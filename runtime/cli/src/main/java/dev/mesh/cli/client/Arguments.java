@@ -66,10 +66,9 @@ public final class Arguments {
 
   private static String decode(String bytes, String damaged) {
     return InputLine.decode(bytes)
-        .orElseThrow(
-            () ->
-                CliException.wrongUsage(
-                    "the argument '%.100s' is not UTF-8; convert it, or pass its bytes in a file"
-                        .formatted(damaged)));
+        .orElseThrow(() ->
+            CliException.wrongUsage(
+                "the argument '%.100s' is not UTF-8; convert it, or pass its bytes in a file"
+                    .formatted(damaged)));
   }
 }

@@ -40,10 +40,7 @@ public final class Hints {
     String typed = String.join("\n", command.commandLine().getParseResult().originalArgs());
     return COMMAND
         .matcher(message)
-        .replaceAll(
-            it ->
-                typed.contains(it.group())
-                    ? "$0"
-                    : "$0" + Matcher.quoteReplacement(address(command)));
+        .replaceAll(it ->
+            typed.contains(it.group()) ? "$0" : "$0" + Matcher.quoteReplacement(address(command)));
   }
 }

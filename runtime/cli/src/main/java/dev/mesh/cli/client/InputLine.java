@@ -25,9 +25,8 @@ public record InputLine(long number, Optional<String> text) {
     AtomicLong count = new AtomicLong();
     return new BufferedReader(new InputStreamReader(in, ISO_8859_1))
         .lines()
-        .map(
-            bytes ->
-                new InputLine(count.incrementAndGet(), decode(bytes).map(TextFile::withoutMark)));
+        .map(bytes ->
+            new InputLine(count.incrementAndGet(), decode(bytes).map(TextFile::withoutMark)));
   }
 
   /** Decodes UTF-8 from a text that has one character for each byte. */

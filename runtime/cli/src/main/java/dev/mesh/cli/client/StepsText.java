@@ -116,12 +116,11 @@ final class StepsText {
 
   private List<String> retries() {
     return pauses.entrySet().stream()
-        .map(
-            it ->
-                "%s (%s)"
-                    .formatted(
-                        CallName.show(it.getKey()),
-                        Plural.of(it.getValue().size(), "retry", "retries")))
+        .map(it ->
+            "%s (%s)"
+                .formatted(
+                    CallName.show(it.getKey()),
+                    Plural.of(it.getValue().size(), "retry", "retries")))
         .toList();
   }
 

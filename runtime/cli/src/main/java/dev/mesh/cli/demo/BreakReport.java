@@ -48,11 +48,10 @@ record BreakReport(String peer, List<Kind> kinds, List<Share> shares) {
                 .sorted(Comparator.comparing(Kind::kind))
                 .toList();
     List<Share> shares = new ArrayList<>();
-    total.forEach(
-        (id, count) -> {
-          int early = before.getOrDefault(id, 0);
-          shares.add(new Share(id, early, count - early));
-        });
+    total.forEach((id, count) -> {
+      int early = before.getOrDefault(id, 0);
+      shares.add(new Share(id, early, count - early));
+    });
     return new BreakReport(peer, kinds, shares);
   }
 

@@ -209,7 +209,8 @@ public final class DemoCommand implements Callable<Integer> {
           """
 
           A pretend shop now runs on the peers. Some of its tasks fail on purpose.
-          Watch it at %s/; Ctrl-C stops the shop and the peers"""
+          Watch it at %s/; Ctrl-C stops the shop and the peers\
+          """
               .formatted(mesh.urls().get(0)));
       Thread.currentThread().join();
     }

@@ -141,11 +141,10 @@ final class DemoPeer extends UpCommand {
       throw new UncheckedIOException(e);
     }
     CompletableFuture<Void> installed = new CompletableFuture<>();
-    node.forEachSystem(
-        mesh -> {
-          deploy.install(mesh.workflows(), name());
-          installed.complete(null);
-        });
+    node.forEachSystem(mesh -> {
+      deploy.install(mesh.workflows(), name());
+      installed.complete(null);
+    });
     installed.join();
     Folders.delete(marker);
   }

@@ -96,12 +96,9 @@ record DemoSummary(
 
   private void printShares(Console console) {
     Table peers = new Table("peer", "completed", "share");
-    shares.forEach(
-        (id, count) ->
-            peers.row(
-                id,
-                count,
-                String.format(Locale.ROOT, "%.0f%%", 100.0 * count / counts.completed())));
+    shares.forEach((id, count) ->
+        peers.row(
+            id, count, String.format(Locale.ROOT, "%.0f%%", 100.0 * count / counts.completed())));
     peers.lines().forEach(console::print);
   }
 }

@@ -93,7 +93,8 @@ final class LieScene implements Scene {
     story.tell(
         """
         The peers form a pBFT group, whose primary %s orders all requests. They must decide: %s
-        An intruder kills %s, and speaks with its key. The other three vote no."""
+        An intruder kills %s, and speaks with its key. The other three vote no.\
+        """
             .formatted(name, QUESTION, name));
     honest.remove(name);
     mesh.kill(names.indexOf(name));
@@ -113,7 +114,8 @@ final class LieScene implements Scene {
     story.tell(
         """
         The liar replies "approved by all" to each vote that it gets, and gives the replicas contradictory orders.
-        A peer believes only an answer that two replicas give:""");
+        A peer believes only an answer that two replicas give:\
+        """);
     story.show(answers);
 
     List<GroupInfo.Evidence> evidence = List.of();

@@ -66,7 +66,8 @@ final class MoveScene implements Scene {
     story.tell(
         """
         With hash placement, a task's id picks one of %d shards, and the task runs at that shard's host.
-        One task goes to each shard."""
+        One task goes to each shard.\
+        """
             .formatted(SHARDS));
     List<TaskResult> before = runAtHosts(remote, PEERS);
     story.tell("Now %s stops, and Cluster Sharding moves its shards.".formatted(leaver));

@@ -65,7 +65,8 @@ final class StealScene implements Scene {
     story.tell(
         """
         %d tasks square a number each. A peer runs %d tasks at once, and queues a few more.
-        The handlers of %s hang, so the tasks in its queue cannot start."""
+        The handlers of %s hang, so the tasks in its queue cannot start.\
+        """
             .formatted(TASKS, SLOTS, busy));
     List<String> ids = submitAtOnce(remote);
     await(
@@ -87,7 +88,8 @@ final class StealScene implements Scene {
     story.tell(
         """
         Then the handlers of %s go on. Its metric %s is %d.
-        All %d results are right, and the peers' logs show that each task started exactly once."""
+        All %d results are right, and the peers' logs show that each task started exactly once.\
+        """
             .formatted(busy, MOVED_METRIC, movedAt(remote.client()), TASKS));
     return new Facts(TASKS, steals);
   }

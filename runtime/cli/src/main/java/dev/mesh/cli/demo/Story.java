@@ -49,11 +49,10 @@ record Story(Consumer<String> out) {
 
   static <T> T awaitValue(String what, Supplier<Optional<T>> look) {
     return Pause.untilFound(PATIENCE, POLL_MILLIS, look)
-        .orElseThrow(
-            () ->
-                CliException.timedOut(
-                    "the scene has waited %d s in vain until %s"
-                        .formatted(PATIENCE.toSeconds(), what)));
+        .orElseThrow(() ->
+            CliException.timedOut(
+                "the scene has waited %d s in vain until %s"
+                    .formatted(PATIENCE.toSeconds(), what)));
   }
 
   static void await(String what, BooleanSupplier condition) {

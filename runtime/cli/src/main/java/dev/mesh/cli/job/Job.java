@@ -114,13 +114,12 @@ public final class Job {
     try {
       CompletableFuture<Void> reading =
           CompletableFuture.runAsync(() -> batches.fill(tasks), reader);
-      follow(
-          () -> {
-            while (!isHalted && batches.hasMore()) {
-              checkFailure();
-              submit(batches.take(PAUSE_MILLIS));
-            }
-          });
+      follow(() -> {
+        while (!isHalted && batches.hasMore()) {
+          checkFailure();
+          submit(batches.take(PAUSE_MILLIS));
+        }
+      });
       if (!isHalted) { // otherwise the reader may still wait for its input
         reading.join();
       }

@@ -106,12 +106,11 @@ final class OldMesh implements AutoCloseable {
                 folders.values().stream().flatMap(folder -> folder.directory().stream()),
                 replica.flatMap(it -> it.get(OldDirectory.KEY)).map(OldDirectory::read).stream())
             .max(Comparator.comparingLong(OldDirectory::version))
-            .orElseThrow(
-                () ->
-                    new CliException(
-                        ExitCode.FAILED,
-                        "the folders of %s have no list of Raft groups, so these peers never served; name the folders of the other peers"
-                            .formatted(folders.keySet())));
+            .orElseThrow(() ->
+                new CliException(
+                    ExitCode.FAILED,
+                    "the folders of %s have no list of Raft groups, so these peers never served; name the folders of the other peers"
+                        .formatted(folders.keySet())));
     for (Entry entry : replica.map(OldReplica::unapplied).orElse(List.of())) {
       if (entry.type() == EntryType.COMMANDS) {
         for (Bytes command : CommandBatch.split(entry.payload())) {
@@ -131,14 +130,13 @@ final class OldMesh implements AutoCloseable {
     SortedMap<GroupId, NavigableSet<PeerId>> lacking = new TreeMap<>();
     directory
         .groups()
-        .forEach(
-            (id, group) -> {
-              NavigableSet<PeerId> absent = new TreeSet<>(absentOfMinority(group.members()));
-              replica(id).ifPresent(it -> absent.addAll(absentOfMinority(it.members())));
-              if (!absent.isEmpty()) {
-                lacking.put(id, absent);
-              }
-            });
+        .forEach((id, group) -> {
+          NavigableSet<PeerId> absent = new TreeSet<>(absentOfMinority(group.members()));
+          replica(id).ifPresent(it -> absent.addAll(absentOfMinority(it.members())));
+          if (!absent.isEmpty()) {
+            lacking.put(id, absent);
+          }
+        });
     return lacking;
   }
 

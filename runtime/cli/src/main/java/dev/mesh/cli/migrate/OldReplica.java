@@ -39,13 +39,12 @@ record OldReplica(
 
   /** Reads a replica; empty if the folder has none, or if its peer had begun to erase it. */
   static Optional<OldReplica> read(OldFolder folder, GroupId group) {
-    return folder.read(
-        () ->
-            folder
-                .meta("replica/" + group.value())
-                .map(BinaryReader::new)
-                .filter(in -> in.u8() == HELD)
-                .map(in -> read(folder, group, OldLog.readMembers(in.bytes()))));
+    return folder.read(() ->
+        folder
+            .meta("replica/" + group.value())
+            .map(BinaryReader::new)
+            .filter(in -> in.u8() == HELD)
+            .map(in -> read(folder, group, OldLog.readMembers(in.bytes()))));
   }
 
   private static OldReplica read(OldFolder folder, GroupId group, Membership founders) {

@@ -103,13 +103,12 @@ final class Summary {
   /** Returns the notes. Unless {@code withAllNames} is true, long lists of names are shortened. */
   List<String> notes(boolean withAllNames) {
     List<String> notes = new ArrayList<>(texts);
-    names.forEach(
-        (note, all) -> {
-          int shown = withAllNames ? all.size() : Math.min(all.size(), MAX_NAMES);
-          String rest = " and %d more (--json lists all)".formatted(all.size() - shown);
-          String list = String.join(", ", all.stream().limit(shown).toList());
-          notes.add(note.text + ": " + list + (shown < all.size() ? rest : ""));
-        });
+    names.forEach((note, all) -> {
+      int shown = withAllNames ? all.size() : Math.min(all.size(), MAX_NAMES);
+      String rest = " and %d more (--json lists all)".formatted(all.size() - shown);
+      String list = String.join(", ", all.stream().limit(shown).toList());
+      notes.add(note.text + ": " + list + (shown < all.size() ? rest : ""));
+    });
     return notes;
   }
 }

@@ -43,11 +43,10 @@ public final class AuditFiles {
   /** Opens the files. The caller has locked the data folder. */
   static synchronized void openIn(Path dataFolder) {
     Path folder = dataFolder.resolve("audit");
-    waiting.ifPresent(
-        loggers -> {
-          open(loggers.getLogger(Audit.LOGGER), folder.resolve("audit"), "200MB");
-          open(loggers.getLogger(Audit.WORK), folder.resolve("work"), "50MB");
-        });
+    waiting.ifPresent(loggers -> {
+      open(loggers.getLogger(Audit.LOGGER), folder.resolve("audit"), "200MB");
+      open(loggers.getLogger(Audit.WORK), folder.resolve("work"), "50MB");
+    });
     waiting = Optional.empty();
   }
 

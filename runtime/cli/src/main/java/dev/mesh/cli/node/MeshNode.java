@@ -177,11 +177,10 @@ public final class MeshNode implements AutoCloseable {
 
   /** Runs an action for the present actor system, and for each one that replaces it. */
   public void forEachSystem(Consumer<Mesh> action) {
-    lifecycle.execute(
-        () -> {
-          onNewSystem = action;
-          mesh().ifPresent(action);
-        });
+    lifecycle.execute(() -> {
+      onNewSystem = action;
+      mesh().ifPresent(action);
+    });
   }
 
   ServedPeer api() {
@@ -343,19 +342,18 @@ public final class MeshNode implements AutoCloseable {
 
   private void end(Throwable cause) {
     if (!stopping.getAndSet(true)) {
-      lifecycle.execute(
-          () -> {
-            try {
-              shutDown(cause == null && !isAborted);
-            } catch (RuntimeException | Error e) {
-              LOG.error("This peer did not stop in order", e);
-            }
-            if (cause == null) {
-              ended.complete(null);
-            } else {
-              ended.completeExceptionally(cause);
-            }
-          });
+      lifecycle.execute(() -> {
+        try {
+          shutDown(cause == null && !isAborted);
+        } catch (RuntimeException | Error e) {
+          LOG.error("This peer did not stop in order", e);
+        }
+        if (cause == null) {
+          ended.complete(null);
+        } else {
+          ended.completeExceptionally(cause);
+        }
+      });
       lifecycle.shutdown();
     }
   }

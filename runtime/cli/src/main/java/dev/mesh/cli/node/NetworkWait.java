@@ -66,10 +66,9 @@ record NetworkWait(Config config, OwnAddress.Network network) {
         .filter(host -> !host.isEmpty() && !host.startsWith("<")) // "<...>" is a placeholder
         .filter(host -> network.resolve(host).isEmpty())
         .findFirst()
-        .map(
-            host ->
-                "the name '%s', on which this peer listens, does not resolve; check the name server and the spelling"
-                    .formatted(host));
+        .map(host ->
+            "the name '%s', on which this peer listens, does not resolve; check the name server and the spelling"
+                .formatted(host));
   }
 
   private boolean hasRouteTo(String seed) {

@@ -110,14 +110,13 @@ final class RemotingProxy implements AutoCloseable {
             .handler(new Relay(outer))
             .connect(LOOPBACK, innerPort);
     outer.pipeline().addLast(new Relay(inner.channel()));
-    inner.addListener(
-        done -> {
-          if (done.isSuccess()) {
-            outer.config().setAutoRead(true);
-          } else {
-            outer.close();
-          }
-        });
+    inner.addListener(done -> {
+      if (done.isSuccess()) {
+        outer.config().setAutoRead(true);
+      } else {
+        outer.close();
+      }
+    });
   }
 
   @Override

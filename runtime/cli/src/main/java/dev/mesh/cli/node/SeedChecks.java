@@ -68,11 +68,10 @@ record SeedChecks(ActorSystem<?> system, String seed) {
   private CompletionStage<List<Check>> ask() {
     long sentMillis = System.currentTimeMillis();
     return probe()
-        .thenApply(
-            answer ->
-                List.of(
-                    settings(system.settings().config(), seed, answer),
-                    clock(seed, sentMillis, answer.nowMillis(), System.currentTimeMillis())));
+        .thenApply(answer ->
+            List.of(
+                settings(system.settings().config(), seed, answer),
+                clock(seed, sentMillis, answer.nowMillis(), System.currentTimeMillis())));
   }
 
   private Behavior<Probe> forward(Probe probe) {

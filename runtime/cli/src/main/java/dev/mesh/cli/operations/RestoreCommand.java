@@ -64,11 +64,10 @@ public final class RestoreCommand implements Callable<Integer> {
     Path backup =
         new BackupFolder(folder)
             .latest()
-            .orElseThrow(
-                () ->
-                    CliException.wrongUsage(
-                        "%s has no backup; name the folder that 'mesh backup' wrote"
-                            .formatted(folder)));
+            .orElseThrow(() ->
+                CliException.wrongUsage(
+                    "%s has no backup; name the folder that 'mesh backup' wrote"
+                        .formatted(folder)));
     Optional<Path> pbft = BackupFolder.pbftFileOf(backup).map(Path::toAbsolutePath);
     Consumer<String> report = line -> Console.of(spec).report("mesh: " + line);
     print(backup, Restore.into(data, name, backup, ledgers.orElse(LedgerChoice.ANY), report), pbft);
@@ -89,11 +88,10 @@ public final class RestoreCommand implements Callable<Integer> {
         object,
         "Restored %s as peer %s. Start it before the other peers join it, as your application or with: mesh up --data %s"
             .formatted(backup, founder, ShellWords.path(data.toString())));
-    pbft.ifPresent(
-        file ->
-            console.report(
-                "mesh: to restore the pBFT groups, copy %s and the old trust list beside each participant's new list, and add the lines '%s %s' and '%s OLD-LIST' to the new list"
-                    .formatted(file, TrustList.RESTORE, file.getFileName(), TrustList.SIGNED_BY)));
+    pbft.ifPresent(file ->
+        console.report(
+            "mesh: to restore the pBFT groups, copy %s and the old trust list beside each participant's new list, and add the lines '%s %s' and '%s OLD-LIST' to the new list"
+                .formatted(file, TrustList.RESTORE, file.getFileName(), TrustList.SIGNED_BY)));
     console.report(
         "mesh: access tokens and keys that were revoked after the backup are valid again; revoke them again");
   }

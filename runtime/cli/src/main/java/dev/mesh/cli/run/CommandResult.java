@@ -50,11 +50,10 @@ record CommandResult(JsonNode json) {
   /** Returns how many bytes of standard output a task has delivered. */
   static long stdoutBytes(TaskView task) {
     return of(task)
-        .map(
-            it ->
-                it.stored()
-                    .map(StoredOutput::stdoutBytes)
-                    .orElseGet(() -> (long) it.bytes("stdout").length))
+        .map(it ->
+            it.stored()
+                .map(StoredOutput::stdoutBytes)
+                .orElseGet(() -> (long) it.bytes("stdout").length))
         .orElse(0L);
   }
 

@@ -127,12 +127,11 @@ final class FlowOptions {
       String withDigit = text.startsWith(".") ? "0" + text : text;
       return DurationText.parse(text.matches("[0-9.]+") ? withDigit + "s" : withDigit)
           .filter(it -> it.compareTo(MIN_TIMEOUT) >= 0 && it.compareTo(MAX_TIMEOUT) <= 0)
-          .orElseThrow(
-              () ->
-                  new TypeConversionException(
-                      "'%s' is not a time from 0.1 seconds to 30 days, like 30, 1.5m or 1m30s%s"
-                          .formatted(
-                              text, text.endsWith("%") ? "; percentages are not supported" : "")));
+          .orElseThrow(() ->
+              new TypeConversionException(
+                  "'%s' is not a time from 0.1 seconds to 30 days, like 30, 1.5m or 1m30s%s"
+                      .formatted(
+                          text, text.endsWith("%") ? "; percentages are not supported" : "")));
     }
   }
 }

@@ -69,14 +69,13 @@ final class Inputs implements AutoCloseable {
   private static Stream<Input> readTasks(Source file) {
     AtomicLong number = new AtomicLong();
     return file.read(Lines::ofText)
-        .map(
-            line ->
-                new Input(
-                    number.incrementAndGet(),
-                    line.place(),
-                    TaskLine.parse(line),
-                    () -> TaskLine.parse(line).toString(),
-                    Optional.empty()));
+        .map(line ->
+            new Input(
+                number.incrementAndGet(),
+                line.place(),
+                TaskLine.parse(line),
+                () -> TaskLine.parse(line).toString(),
+                Optional.empty()));
   }
 
   private OptionalInt checkAndCount() {

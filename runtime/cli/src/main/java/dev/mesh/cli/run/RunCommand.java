@@ -219,28 +219,26 @@ public final class RunCommand implements Callable<Integer> {
         !mesh.json()
             && !asLines
             && spec.commandLine().getParseResult().originalArgs().contains("--");
-    return inputs.tasks(
-        input -> {
-          ObjectNode task = input.task();
-          boolean needsLevel =
-              task.path("tags").isObject() || task.has("fairTenant") || task.has(NewTask.HEADERS);
-          ForeignFields.removeOwn(task, needsLevel ? tagUse() : TagUse.IF_VALID, Instant.now())
-              .filter(warning -> !hasWarned.getAndSet(true))
-              .ifPresent(
-                  warning ->
-                      report.console().report("mesh: %s: %s".formatted(input.name(), warning)));
-          applyOptions(task);
-          if (warnsOfRetries.get()) {
-            ZeroRetries.warning(task, "give each task a \"backoff\"")
-                .filter(warning -> warnsOfRetries.getAndSet(false))
-                .ifPresent(report.console()::report);
-          }
-          report.begins(input);
-          if (wantsWholeOutput) {
-            task.withObjectProperty("payload").put("output", "whole");
-          }
-          input.fileToSend().ifPresent(file -> report.files().send(task, file, job::checkFailure));
-        });
+    return inputs.tasks(input -> {
+      ObjectNode task = input.task();
+      boolean needsLevel =
+          task.path("tags").isObject() || task.has("fairTenant") || task.has(NewTask.HEADERS);
+      ForeignFields.removeOwn(task, needsLevel ? tagUse() : TagUse.IF_VALID, Instant.now())
+          .filter(warning -> !hasWarned.getAndSet(true))
+          .ifPresent(
+              warning -> report.console().report("mesh: %s: %s".formatted(input.name(), warning)));
+      applyOptions(task);
+      if (warnsOfRetries.get()) {
+        ZeroRetries.warning(task, "give each task a \"backoff\"")
+            .filter(warning -> warnsOfRetries.getAndSet(false))
+            .ifPresent(report.console()::report);
+      }
+      report.begins(input);
+      if (wantsWholeOutput) {
+        task.withObjectProperty("payload").put("output", "whole");
+      }
+      input.fileToSend().ifPresent(file -> report.files().send(task, file, job::checkFailure));
+    });
   }
 
   private TagUse tagUse() {

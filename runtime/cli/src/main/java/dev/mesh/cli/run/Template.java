@@ -105,11 +105,10 @@ final class Template {
    */
   List<String> fillForCopy(String file, long number) {
     return words.stream()
-        .map(
-            word ->
-                replaced
-                    .matcher(word)
-                    .replaceAll(it -> Matcher.quoteReplacement(forCopy(it.group(), file, number))))
+        .map(word ->
+            replaced
+                .matcher(word)
+                .replaceAll(it -> Matcher.quoteReplacement(forCopy(it.group(), file, number))))
         .toList();
   }
 

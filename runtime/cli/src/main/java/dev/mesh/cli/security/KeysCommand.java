@@ -53,7 +53,8 @@ public final class KeysCommand {
         """
         %s: the key of the CA. Keep it secret; no peer needs it.
         %s: the certificate of the CA. Give it to clients.
-        %s: the keys of the first peer. Start it with: mesh up --secure=%s"""
+        %s: the keys of the first peer. Start it with: mesh up --secure=%s\
+        """
             .formatted(
                 folder.authorityKey(),
                 folder.authority(),

@@ -88,11 +88,10 @@ public final class DevCommand implements Callable<Integer> {
       command.add("--config=" + config);
     }
     LocalMesh mesh = LocalMesh.onFixedPorts(command, data.toAbsolutePath(), names, port, http);
-    mesh.onSignal(
-        () -> {
-          isStopping = true;
-          mesh.stop();
-        });
+    mesh.onSignal(() -> {
+      isStopping = true;
+      mesh.stop();
+    });
     try {
       run(Console.of(spec), mesh);
     } catch (CliException e) {
@@ -173,9 +172,8 @@ public final class DevCommand implements Callable<Integer> {
     console.report(isSingle ? "\nCtrl-C stops the peer." : "\nCtrl-C stops the peers.");
     List<CompletableFuture<Void>> ends =
         IntStream.range(0, mesh.size())
-            .mapToObj(
-                i ->
-                    mesh.process(i).onExit().thenAccept(it -> reportEnd(console, mesh.name(i), it)))
+            .mapToObj(i ->
+                mesh.process(i).onExit().thenAccept(it -> reportEnd(console, mesh.name(i), it)))
             .toList();
     ends.forEach(CompletableFuture::join);
   }

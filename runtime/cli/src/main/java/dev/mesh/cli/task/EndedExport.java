@@ -85,10 +85,9 @@ final class EndedExport {
 
   private List<Answers.Deletion> deletions() {
     return deleted.entrySet().stream()
-        .map(
-            it ->
-                new Answers.Deletion(
-                    Optional.of(it.getKey()).filter(kind -> !kind.isEmpty()), it.getValue()))
+        .map(it ->
+            new Answers.Deletion(
+                Optional.of(it.getKey()).filter(kind -> !kind.isEmpty()), it.getValue()))
         .toList();
   }
 

@@ -50,9 +50,8 @@ record ExportPlan(int level, List<Part> parts) {
         (wanted.isEmpty() ? ofTeam : wanted)
             .stream()
                 .distinct()
-                .map(
-                    kind ->
-                        new Part(TaskSearch.all().kind(kind), ofTeam.contains(kind), any -> true));
+                .map(kind ->
+                    new Part(TaskSearch.all().kind(kind), ofTeam.contains(kind), any -> true));
     Part rest =
         new Part(TaskSearch.all(), false, kind -> !isOfPeers(kind) && !ofTeam.contains(kind));
     return (wanted.isEmpty() ? Stream.concat(byKind, Stream.of(rest)) : byKind).toList();

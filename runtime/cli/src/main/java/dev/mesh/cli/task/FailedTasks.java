@@ -46,14 +46,13 @@ public final class FailedTasks {
   public static Stream<String> ordered(Stream<TaskDetails> tasks) {
     Map<String, List<String>> later = new LinkedHashMap<>();
     Stream<String> first =
-        tasks.mapMulti(
-            (task, next) -> {
-              if (task.view().kind().equals("exec") && task.after().isEmpty()) {
-                next.accept(task.view().id());
-              } else {
-                later.put(task.view().id(), task.after());
-              }
-            });
+        tasks.mapMulti((task, next) -> {
+          if (task.view().kind().equals("exec") && task.after().isEmpty()) {
+            next.accept(task.view().id());
+          } else {
+            later.put(task.view().id(), task.after());
+          }
+        });
     return Stream.concat(first, Stream.of(later).flatMap(all -> RetryOrder.of(all).stream()));
   }
 

@@ -107,12 +107,11 @@ public final class LimitsCommand implements Runnable {
 
   private static String textOf(Optional<Task.Limit> limit) {
     return limit
-        .map(
-            it ->
-                it.max()
-                    + it.per()
-                        .map(time -> " per " + RetentionCommand.textOf(time))
-                        .orElse(" at a time"))
+        .map(it ->
+            it.max()
+                + it.per()
+                    .map(time -> " per " + RetentionCommand.textOf(time))
+                    .orElse(" at a time"))
         .orElse("-");
   }
 }

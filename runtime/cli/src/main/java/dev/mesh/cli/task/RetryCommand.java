@@ -163,10 +163,8 @@ public final class RetryCommand implements Callable<Integer> {
   private void reportStoredFailure(TaskView task) {
     task.output().steps().stream()
         .map(TaskView.Step::name)
-        .filter(
-            it ->
-                it.matches(EntryKind.FAILED.entry("[^:]+"))
-                    || UNDO_MARKS.contains(EntryKind.of(it)))
+        .filter(it ->
+            it.matches(EntryKind.FAILED.entry("[^:]+")) || UNDO_MARKS.contains(EntryKind.of(it)))
         .reduce((earlier, later) -> later)
         .filter(EntryKind.FAILED::matches)
         .map(it -> EntryKind.FAILED.subjectOf(it))

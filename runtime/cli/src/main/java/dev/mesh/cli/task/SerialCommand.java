@@ -113,10 +113,9 @@ public final class SerialCommand implements Runnable {
     lines.add(
         "state:   "
             + key.state()
-                .map(
-                    it ->
-                        JsonFields.utf8(TypeNotes.strip(it).toArray())
-                            .orElse(it.length() + " bytes; --json shows them"))
+                .map(it ->
+                    JsonFields.utf8(TypeNotes.strip(it).toArray())
+                        .orElse(it.length() + " bytes; --json shows them"))
                 .orElse("none"));
     return String.join("\n", lines);
   }

@@ -98,21 +98,19 @@ public final class SignalCommand implements Runnable {
     Reply<Answers.Replied> answer =
         ClientException.unless(
                 Refusal.NO_REPLY_YET, () -> calls.request(signal().id(requestId), wait))
-            .orElseThrow(
-                () ->
-                    CliException.timedOut(
-                        "task %s has failed before its reply, and may still reply after a retry; then repeat the command with %s"
-                            .formatted(id, ShellWords.option("--id", requestId))));
+            .orElseThrow(() ->
+                CliException.timedOut(
+                    "task %s has failed before its reply, and may still reply after a retry; then repeat the command with %s"
+                        .formatted(id, ShellWords.option("--id", requestId))));
     mesh.printIfJson(answer.json());
     Bytes reply =
         answer
             .value()
             .reply()
-            .orElseThrow(
-                () ->
-                    CliException.timedOut(
-                        "task %s has not replied yet; to wait on, repeat the command with %s"
-                            .formatted(id, ShellWords.option("--id", requestId))));
+            .orElseThrow(() ->
+                CliException.timedOut(
+                    "task %s has not replied yet; to wait on, repeat the command with %s"
+                        .formatted(id, ShellWords.option("--id", requestId))));
     if (!mesh.json()) {
       mesh.console().printData(TaskText.textOf(reply));
     }

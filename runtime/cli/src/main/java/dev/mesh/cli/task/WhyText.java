@@ -26,7 +26,8 @@ final class WhyText {
         fix the cause, and go on     mesh retry %1$s
         %2$s
         say how a call has ended     mesh repair supply %1$s CALL --result JSON (or --failure MESSAGE)
-        end it, and undo nothing     mesh terminate %1$s""";
+        end it, and undo nothing     mesh terminate %1$s\
+      """;
 
   private WhyText() {}
 
@@ -43,14 +44,13 @@ final class WhyText {
       reportUnread(mesh, task.value());
     }
     readBids(mesh, task.value().id())
-        .ifPresent(
-            bids -> {
-              ((ObjectNode) task.json()).setAll((ObjectNode) bids.json());
-              if (!bids.value().bids().isEmpty() && !mesh.json()) {
-                // Scripts rely on the single line of standard output.
-                mesh.console().report(describe(bids.value(), task.value().status()));
-              }
-            });
+        .ifPresent(bids -> {
+          ((ObjectNode) task.json()).setAll((ObjectNode) bids.json());
+          if (!bids.value().bids().isEmpty() && !mesh.json()) {
+            // Scripts rely on the single line of standard output.
+            mesh.console().report(describe(bids.value(), task.value().status()));
+          }
+        });
     mesh.printIfJson(task.json());
   }
 

@@ -252,11 +252,8 @@ public final class GossipSimulation {
   private static double worst(List<Aggregate> told, double right, Figure figure) {
     return told.stream()
         .map(figure::of)
-        .mapToDouble(
-            it ->
-                it.isPresent()
-                    ? Math.abs(it.getAsDouble() - right) / right
-                    : Double.POSITIVE_INFINITY)
+        .mapToDouble(it ->
+            it.isPresent() ? Math.abs(it.getAsDouble() - right) / right : Double.POSITIVE_INFINITY)
         .max()
         .orElse(Double.POSITIVE_INFINITY);
   }

@@ -32,15 +32,13 @@ class BenchClientTest {
   private Counted load(long commands, IntToLongFunction answerOfServer) {
     List<Integer> ports =
         IntStream.range(0, 3)
-            .mapToObj(
-                server ->
-                    new BenchServer(
-                            loop,
-                            body ->
-                                CompletableFuture.completedStage(
-                                    answerOfServer.applyAsLong(server)),
-                            () -> 0)
-                        .port())
+            .mapToObj(server ->
+                new BenchServer(
+                        loop,
+                        body ->
+                            CompletableFuture.completedStage(answerOfServer.applyAsLong(server)),
+                        () -> 0)
+                    .port())
             .toList();
     try (BenchClient client = new BenchClient(ports, 16, 8)) {
       AtomicReference<Counted> sum = new AtomicReference<>(client.take());

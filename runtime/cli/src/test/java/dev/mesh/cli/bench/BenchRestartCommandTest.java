@@ -49,11 +49,10 @@ class BenchRestartCommandTest {
     for (String line : lines) {
       JsonNode operations = Console.MAPPER.readTree(line).path("operations");
       assertEquals(List.of("write", "read", "task"), operations.findValuesAsText("kind"));
-      operations.forEach(
-          kind -> {
-            assertTrue(kind.path("operations").asLong() > 0, line);
-            assertEquals(0, kind.path("failures").asLong(), line);
-          });
+      operations.forEach(kind -> {
+        assertTrue(kind.path("operations").asLong() > 0, line);
+        assertEquals(0, kind.path("failures").asLong(), line);
+      });
     }
   }
 }

@@ -73,11 +73,10 @@ class HttpLoadTest {
   }
 
   private static FakePeer noting(Set<Character> clients) {
-    return echo(
-        task -> {
-          clients.add(task.payload().asUtf8().charAt(0));
-          return task.payload();
-        });
+    return echo(task -> {
+      clients.add(task.payload().asUtf8().charAt(0));
+      return task.payload();
+    });
   }
 
   @Test
@@ -100,12 +99,11 @@ class HttpLoadTest {
     CompletableFuture<Void> stall = new CompletableFuture<>();
     AtomicInteger begun = new AtomicInteger();
     try (FakePeer peer =
-            echo(
-                task -> {
-                  begun.incrementAndGet();
-                  stall.join();
-                  return task.payload();
-                });
+            echo(task -> {
+              begun.incrementAndGet();
+              stall.join();
+              return task.payload();
+            });
         HttpLoad load =
             new HttpLoad(
                 List.of(URI.create(peer.url())),

@@ -107,15 +107,14 @@ class CoordinationCommandsTest {
   void lockStopsItsCommandWhenTheLockIsLost(@TempDir Path folder) {
     Path started = folder.resolve("started");
     CompletionStage<String> output =
-        CompletableFuture.supplyAsync(
-            () ->
-                run(
-                    3,
-                    "lock lost --timeout 4s",
-                    "--",
-                    "sh",
-                    "-c",
-                    "touch '" + started + "'; sleep 600"));
+        CompletableFuture.supplyAsync(() ->
+            run(
+                3,
+                "lock lost --timeout 4s",
+                "--",
+                "sh",
+                "-c",
+                "touch '" + started + "'; sleep 600"));
     await().until(() -> Files.exists(started));
     get(
         mesh.locks()

@@ -28,10 +28,9 @@ public final class FakePeerMain {
             "sha256",
             count(plain -> wrong ? "wrong" : plain.sha256()),
             "wordcount",
-            count(
-                plain ->
-                    "{\"lines\":%d,\"words\":%d,\"bytes\":%d}"
-                        .formatted(plain.lines(), plain.words(), plain.bytes()))));
+            count(plain ->
+                "{\"lines\":%d,\"words\":%d,\"bytes\":%d}"
+                    .formatted(plain.lines(), plain.words(), plain.bytes()))));
     new CountDownLatch(1).await();
   }
 

@@ -124,14 +124,13 @@ class JobTest {
   void failsWithoutPeersWhenTheRetryTimeIsOver() {
     Iterator<ObjectNode> tasks =
         IntStream.range(0, 2 * Job.MAX_OPEN)
-            .mapToObj(
-                i -> {
-                  if (i == Job.MAX_OPEN) { // the job cannot submit the rest in the meantime
-                    first.close();
-                    second.close();
-                  }
-                  return task(i);
-                })
+            .mapToObj(i -> {
+              if (i == Job.MAX_OPEN) { // the job cannot submit the rest in the meantime
+                first.close();
+                second.close();
+              }
+              return task(i);
+            })
             .iterator();
     Duration brief = Duration.ofMillis(300);
     ClientException failure =
@@ -144,11 +143,10 @@ class JobTest {
   void runsATaskBeforeTheNextOneArrives() {
     Iterator<ObjectNode> slow =
         IntStream.range(0, 3)
-            .mapToObj(
-                i -> {
-                  Awaitility.await().until(() -> record.ended.size() == i);
-                  return task(i);
-                })
+            .mapToObj(i -> {
+              Awaitility.await().until(() -> record.ended.size() == i);
+              return task(i);
+            })
             .iterator();
     new Job(client(SOON), SOON, record).run(slow);
     assertEquals(3, record.ended.size());

@@ -71,11 +71,10 @@ public record Sample(Path root) {
             .addSubcommand(new RestoreCommand())
             .setOut(new PrintWriter(out, true))
             .setErr(new PrintWriter(err, true))
-            .setExecutionExceptionHandler(
-                (failure, command, parsed) -> {
-                  command.getErr().println(Failures.describe(failure));
-                  return ExitCode.of(failure);
-                })
+            .setExecutionExceptionHandler((failure, command, parsed) -> {
+              command.getErr().println(Failures.describe(failure));
+              return ExitCode.of(failure);
+            })
             .execute(texts);
     return new Run(exitCode, out.toString(), err.toString());
   }

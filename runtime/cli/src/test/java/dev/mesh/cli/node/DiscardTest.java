@@ -46,9 +46,8 @@ class DiscardTest {
     MEMBERS.forEach(name -> ports.put(name, Ports.free()));
     MEMBERS.forEach(this::start);
     MEMBERS.forEach(name -> peers.get(name).mesh());
-    until(
-        () ->
-            FeatureGate.get(peers.get("a").mesh().system()).level() >= Behaviour.DISCARDS.level());
+    until(() ->
+        FeatureGate.get(peers.get("a").mesh().system()).level() >= Behaviour.DISCARDS.level());
     peers
         .get("a")
         .mesh()

@@ -95,14 +95,12 @@ class MeshNodeTest {
 
   private static void assertThatAnyPeerChangesGroups(ServedPeer peer) {
     await()
-        .until(
-            () ->
-                groups(peer).stream()
-                    .allMatch(
-                        group ->
-                            group.leader().isPresent()
-                                && group.lag().orElse(1L) == 0
-                                && group.members().stream().allMatch(GroupInfo.Member::reachable)));
+        .until(() ->
+            groups(peer).stream()
+                .allMatch(group ->
+                    group.leader().isPresent()
+                        && group.lag().orElse(1L) == 0
+                        && group.members().stream().allMatch(GroupInfo.Member::reachable)));
     // Retry, because the balancer also moves leaders and may act before this test does.
     await().ignoreExceptions().untilAsserted(() -> movesALeaderAwayAndBack(peer));
     CompletionException refusal =

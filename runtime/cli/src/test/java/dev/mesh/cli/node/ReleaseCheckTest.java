@@ -55,17 +55,15 @@ class ReleaseCheckTest {
 
   private static Behavior<Void> peerOfTheEarlierRelease(Config config) {
     Probed answer = new Probed(config.getString("mesh.name"), 3, true, 0, 0);
-    return Behaviors.setup(
-        guardian -> {
-          guardian.spawn(
-              Behaviors.<Probe>receiveMessage(
-                  probe -> {
-                    probe.replyTo().tell(answer);
-                    return Behaviors.same();
-                  }),
-              PeerActor.INSPECTION.path());
-          return Behaviors.ignore();
-        });
+    return Behaviors.setup(guardian -> {
+      guardian.spawn(
+          Behaviors.<Probe>receiveMessage(probe -> {
+            probe.replyTo().tell(answer);
+            return Behaviors.same();
+          }),
+          PeerActor.INSPECTION.path());
+      return Behaviors.ignore();
+    });
   }
 
   private Config configuration(int port, String settings) {

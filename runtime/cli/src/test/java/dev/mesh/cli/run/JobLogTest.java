@@ -34,7 +34,8 @@ class JobLogTest {
         """
         {"status":"completed","peer":"b","history":[
           {"status":"running","time":"2026-12-26T16:34:39.570Z"},
-          {"status":"completed","time":"2026-12-26T16:34:41.070Z"}]}""";
+          {"status":"completed","time":"2026-12-26T16:34:41.070Z"}]}\
+        """;
     try (JobLog log = new JobLog(file.toString(), true)) {
       assertEquals(
           List.of(1L, 2L, 3L, 6L), LongStream.range(0, 9).filter(log::has).boxed().toList());

@@ -33,9 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 class EditedFilesTest {
   private static final String LIST =
       IntStream.range(0, 4)
-          .mapToObj(
-              i ->
-                  TrustList.line("r" + i, "host:770" + i, SigningKey.generate().publicKey()) + "\n")
+          .mapToObj(i ->
+              TrustList.line("r" + i, "host:770" + i, SigningKey.generate().publicKey()) + "\n")
           .collect(Collectors.joining());
 
   @TempDir private Path folder;

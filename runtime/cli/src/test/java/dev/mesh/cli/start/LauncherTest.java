@@ -187,7 +187,8 @@ class LauncherTest {
         echo '[INFO] Building Mesh protocols 0.7.0      [2/9]'
         echo '[INFO] Building jar: protocols.jar'
         echo '[ERROR] no space left'
-        exit 1""");
+        exit 1\
+        """);
     variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
     String launch = "unset MESH_SKIP_BUILD; bash \"$0\" 2>&1 >/dev/null || echo code $?";
     String errors =

@@ -78,11 +78,8 @@ class EndedExportTest {
   private static void run(Kind<String, String> kind, String id, String text) {
     worker.start(kind.task(text).id(id));
     await()
-        .until(
-            () ->
-                Console.MAPPER
-                    .readTree(peer.run(0, "tasks --json --id-prefix " + id))
-                    .has("ended"));
+        .until(() ->
+            Console.MAPPER.readTree(peer.run(0, "tasks --json --id-prefix " + id)).has("ended"));
   }
 
   private static JsonNode stepOf(JsonNode task, String name) {

@@ -105,10 +105,9 @@ class OfferedCommandsTest {
                     .get("/v1/status")
                     .path("alerts")
                     .valueStream()
-                    .filter(
-                        it ->
-                            it.path("type").asText().equals(type)
-                                && it.path("subject").asText().equals(subject))
+                    .filter(it ->
+                        it.path("type").asText().equals(type)
+                            && it.path("subject").asText().equals(subject))
                     .map(it -> it.path("remedy").asText())
                     .findAny(),
             Optional::isPresent)
@@ -154,15 +153,14 @@ class OfferedCommandsTest {
             (it, steps) ->
                 steps.step(
                     bank("charge")
-                        .undo(
-                            was -> {
-                              try {
-                                steps.step(bank("refund"));
-                              } catch (IOException e) {
-                                steps.step("report", () -> {});
-                                throw e;
-                              }
-                            })));
+                        .undo(was -> {
+                          try {
+                            steps.step(bank("refund"));
+                          } catch (IOException e) {
+                            steps.step("report", () -> {});
+                            throw e;
+                          }
+                        })));
     follow(peer.run(0, question, task.id()), "repair rerun");
     assertEnd(task, TaskStatus.FAILED, "refund");
   }

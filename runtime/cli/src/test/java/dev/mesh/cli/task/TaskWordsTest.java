@@ -59,10 +59,9 @@ class TaskWordsTest {
             });
     peer.run(0, "submit --kind order --id order");
     await()
-        .untilAsserted(
-            () ->
-                assertHas(
-                    "waiting: its handler waits for the signal", peer.run(0, "task order --why")));
+        .untilAsserted(() ->
+            assertHas(
+                "waiting: its handler waits for the signal", peer.run(0, "task order --why")));
     assertHas("status    waiting", peer.run(0, "task order"));
     assertHas(" waiting ", peer.run(0, "tasks --kind order --status queued"));
     assertHas("\"status\":\"queued\"", peer.run(0, "task order --json"));

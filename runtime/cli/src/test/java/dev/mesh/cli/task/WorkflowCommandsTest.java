@@ -173,10 +173,9 @@ class WorkflowCommandsTest {
     FutureTask<Integer> follower = new FutureTask<>(() -> execute(live, live, "stream talk"));
     new Thread(follower).start();
     await()
-        .until(
-            () ->
-                live.toString(StandardCharsets.UTF_8).equals("Grüße, take 1")
-                    && peer.run(0, "history talk").contains("  say"));
+        .until(() ->
+            live.toString(StandardCharsets.UTF_8).equals("Grüße, take 1")
+                && peer.run(0, "history talk").contains("  say"));
     peer.run(0, "repair rerun talk --from say --yes");
     peer.run(0, "signal talk end");
     assertEquals(0, follower.get());

@@ -41,10 +41,9 @@ class TrustListTest {
 
   private String lines(int... owners) {
     return IntStream.of(owners)
-        .mapToObj(
-            i ->
-                TrustList.line("r" + i, "127.0.0.1:" + Ports.free(), keys.get(i).publicKey())
-                    + " # a comment\n")
+        .mapToObj(i ->
+            TrustList.line("r" + i, "127.0.0.1:" + Ports.free(), keys.get(i).publicKey())
+                + " # a comment\n")
         .collect(Collectors.joining());
   }
 

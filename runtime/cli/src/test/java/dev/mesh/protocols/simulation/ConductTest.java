@@ -83,11 +83,10 @@ class ConductTest {
     }
 
     private void shareOpinions() {
-      reputations.forEach(
-          (from, teller) -> {
-            Map<PeerId, Double> opinions = teller.opinions(millis());
-            reputations.values().forEach(listener -> listener.updateOpinions(from, opinions));
-          });
+      reputations.forEach((from, teller) -> {
+        Map<PeerId, Double> opinions = teller.opinions(millis());
+        reputations.values().forEach(listener -> listener.updateOpinions(from, opinions));
+      });
     }
 
     private void note(PeerId subject, double score) {

@@ -91,14 +91,13 @@ class TaskSpansTest {
             "request > run order",
             "> request"),
         spans.stream()
-            .map(
-                it ->
-                    "%s > %s %s"
-                        .formatted(
-                            names.getOrDefault(it.getParentSpanId(), ""),
-                            it.getName(),
-                            it.getStatus().getDescription())
-                        .strip())
+            .map(it ->
+                "%s > %s %s"
+                    .formatted(
+                        names.getOrDefault(it.getParentSpanId(), ""),
+                        it.getName(),
+                        it.getStatus().getDescription())
+                    .strip())
             .toList());
   }
 

@@ -98,11 +98,10 @@ public final class RemoteLock {
   /** Waits for the lock. Fails with {@code TIMED_OUT} if others still hold it after the wait. */
   public RemoteLease acquire(Duration wait) {
     return tryAcquire(wait)
-        .orElseThrow(
-            () ->
-                new ClientException(
-                    Reason.TIMED_OUT,
-                    "others still hold lock '%s' after %s; try again later".formatted(name, wait)));
+        .orElseThrow(() ->
+            new ClientException(
+                Reason.TIMED_OUT,
+                "others still hold lock '%s' after %s; try again later".formatted(name, wait)));
   }
 
   /**

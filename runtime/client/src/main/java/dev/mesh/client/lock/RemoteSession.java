@@ -145,11 +145,10 @@ public final class RemoteSession implements AutoCloseable {
   /** Runs the action once if the session is lost before it is closed. */
   public void onLost(Runnable action) {
     lost.thenRun(action)
-        .exceptionally(
-            failure -> {
-              LOG.log(Level.ERROR, "an action for a lost session has failed", failure);
-              return null;
-            });
+        .exceptionally(failure -> {
+          LOG.log(Level.ERROR, "an action for a lost session has failed", failure);
+          return null;
+        });
   }
 
   /** Ends the session. If no peer answers, the session ends after its time-out. */

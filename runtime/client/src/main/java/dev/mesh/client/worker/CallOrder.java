@@ -39,16 +39,14 @@ final class CallOrder {
     return Optional.ofNullable(latest.put(subject, answered))
         .orElseGet(() -> CompletableFuture.completedFuture(true))
         .thenComposeAsync(mayFollow -> mayFollow ? send.get() : heldBack(subject))
-        .whenComplete(
-            (done, failure) -> {
-              latest.remove(subject, answered);
-              room.release();
-              Throwable cause =
-                  failure instanceof CompletionException ? failure.getCause() : failure;
-              answered.complete(
-                  ProcessCompat.isRelease04()
-                      || !(cause instanceof TasksException it && it.code().isTemporary()));
-            });
+        .whenComplete((done, failure) -> {
+          latest.remove(subject, answered);
+          room.release();
+          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          answered.complete(
+              ProcessCompat.isRelease04()
+                  || !(cause instanceof TasksException it && it.code().isTemporary()));
+        });
   }
 
   private static <T> CompletionStage<T> heldBack(String subject) {

@@ -151,10 +151,9 @@ final class Claimer {
             Optional.empty(),
             Optional.of(session.id()),
             room.results().stream()
-                .map(
-                    it ->
-                        new Claiming.Result(
-                            it.run().id(), ResultJson.of(it.run().token(), it.report())))
+                .map(it ->
+                    new Claiming.Result(
+                        it.run().id(), ResultJson.of(it.run().token(), it.report())))
                 .toList()));
   }
 

@@ -228,10 +228,8 @@ record RemoteDoor(
           return reply;
         };
     return waitAt(id, TURN, turn)
-        .thenCompose(
-            it ->
-                it.map(CompletableFuture::completedStage)
-                    .orElseGet(() -> askUntilReplied(id, ask)));
+        .thenCompose(it ->
+            it.map(CompletableFuture::completedStage).orElseGet(() -> askUntilReplied(id, ask)));
   }
 
   @Override

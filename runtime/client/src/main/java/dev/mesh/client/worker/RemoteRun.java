@@ -209,11 +209,10 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   /** Makes the current span the parent of the children. */
   private static List<StepRequest> traced(List<StepRequest> requests) {
     List<StepRequest> all = new ArrayList<>(requests);
-    all.replaceAll(
-        request ->
-            request instanceof StepRequest.Child it
-                ? it.with(TraceHeaders.traced(it.task()))
-                : request);
+    all.replaceAll(request ->
+        request instanceof StepRequest.Child it
+            ? it.with(TraceHeaders.traced(it.task()))
+            : request);
     return all;
   }
 
@@ -248,11 +247,10 @@ final class RemoteRun implements RunHost, RunRoom.Host {
 
   /** Ends a stopped run on another thread, without waiting for its handler. */
   void abandon() {
-    pool.execute(
-        () -> {
-          room.ifPresent(RunRoom::close);
-          end(refusal.orElseGet(turn::stoppedReport));
-        });
+    pool.execute(() -> {
+      room.ifPresent(RunRoom::close);
+      end(refusal.orElseGet(turn::stoppedReport));
+    });
   }
 
   private void end(RunOutput report) {
@@ -558,10 +556,9 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   public Optional<String> obstacleToWait() {
     return locks
         .any()
-        .map(
-            name ->
-                "the handler waits while it holds lock '%s', but a wait ends the run and so loses the lock; release the lock before the wait"
-                    .formatted(name));
+        .map(name ->
+            "the handler waits while it holds lock '%s', but a wait ends the run and so loses the lock; release the lock before the wait"
+                .formatted(name));
   }
 
   @Override

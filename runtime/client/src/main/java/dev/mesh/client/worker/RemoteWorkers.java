@@ -124,11 +124,10 @@ public final class RemoteWorkers implements HandlerRegistry {
     all().forEach(RemoteWorker::closeSlots); // or each close would cost the rest a new session
     CompletableFuture.allOf(
             all()
-                .map(
-                    it ->
-                        CompletableFuture.runAsync(
-                            () -> it.close(grace),
-                            work -> new Thread(work, "mesh-worker-close").start()))
+                .map(it ->
+                    CompletableFuture.runAsync(
+                        () -> it.close(grace),
+                        work -> new Thread(work, "mesh-worker-close").start()))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
   }

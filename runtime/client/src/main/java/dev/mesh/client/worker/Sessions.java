@@ -108,12 +108,11 @@ final class Sessions {
       retired.put(current.orElseThrow(), new HashSet<>());
       current = Optional.empty();
     }
-    retired.forEach(
-        (session, doubted) -> {
-          if (isDoubted.test(session)) {
-            doubted.addAll(kinds);
-          }
-        });
+    retired.forEach((session, doubted) -> {
+      if (isDoubted.test(session)) {
+        doubted.addAll(kinds);
+      }
+    });
   }
 
   private void stopRunsOf(RemoteSession session) {

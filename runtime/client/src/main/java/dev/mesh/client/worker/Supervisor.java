@@ -91,13 +91,12 @@ final class Supervisor {
         .filter(RemoteRun::isOver)
         .forEach(run -> next.put(run, Math.min(lingering.getOrDefault(run, 0), PATIENCE + 1) + 1));
     lingering = next;
-    next.forEach(
-        (run, checks) -> {
-          if (checks == PATIENCE + 1) {
-            run.threads().forEach(thread -> warn(run, thread));
-            run.abandon();
-          }
-        });
+    next.forEach((run, checks) -> {
+      if (checks == PATIENCE + 1) {
+        run.threads().forEach(thread -> warn(run, thread));
+        run.abandon();
+      }
+    });
   }
 
   private void warn(RemoteRun run, Thread thread) {

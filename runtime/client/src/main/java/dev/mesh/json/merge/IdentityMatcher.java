@@ -67,12 +67,11 @@ public final class IdentityMatcher implements PartMatcher {
           .top
           .withAllInside()
           .filter(it -> it.value != null && it.json.isObject())
-          .forEach(
-              it ->
-                  own.merge(
-                      it.value,
-                      Optional.ofNullable(reading.viewsOf(it)),
-                      (one, other) -> one.equals(other) ? one : Optional.empty()));
+          .forEach(it ->
+              own.merge(
+                  it.value,
+                  Optional.ofNullable(reading.viewsOf(it)),
+                  (one, other) -> one.equals(other) ? one : Optional.empty()));
       all.putAll(own);
     }
     return all;
@@ -94,20 +93,18 @@ public final class IdentityMatcher implements PartMatcher {
           .forEach(it -> kept.merge(new Unknown(it, origin.stored().get(it)), 1, Integer::sum));
     }
     List<String> paths = new ArrayList<>();
-    first.ifPresent(
-        reading ->
-            forEachObject(
-                reading.top,
-                "",
-                (part, path) -> {
-                  Views own = reading.viewsOf(part);
-                  for (String name : own == null ? List.<String>of() : own.lost()) {
-                    if (kept.merge(new Unknown(name, own.stored().get(name)), -1, Integer::sum)
-                        < 0) {
-                      paths.add(Loss.entry(path, name));
-                    }
-                  }
-                }));
+    first.ifPresent(reading ->
+        forEachObject(
+            reading.top,
+            "",
+            (part, path) -> {
+              Views own = reading.viewsOf(part);
+              for (String name : own == null ? List.<String>of() : own.lost()) {
+                if (kept.merge(new Unknown(name, own.stored().get(name)), -1, Integer::sum) < 0) {
+                  paths.add(Loss.entry(path, name));
+                }
+              }
+            }));
     return paths;
   }
 

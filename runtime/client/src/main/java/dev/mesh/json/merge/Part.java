@@ -52,13 +52,11 @@ public final class Part {
       }
     } else if (json.valueStream().anyMatch(JsonNode::isContainerNode)) {
       Map<String, Object> named = named();
-      json.forEachEntry(
-          (name, it) -> {
-            if (it.isContainerNode()) {
-              fields.put(
-                  name, new Part(named.containsKey(name) ? named.get(name) : find(name), it));
-            }
-          });
+      json.forEachEntry((name, it) -> {
+        if (it.isContainerNode()) {
+          fields.put(name, new Part(named.containsKey(name) ? named.get(name) : find(name), it));
+        }
+      });
     }
     if (this.value instanceof Map<?, ?> map) {
       map.keySet().stream()
@@ -83,11 +81,10 @@ public final class Part {
       return json;
     }
     ObjectNode whole = Trees.MAPPER.createObjectNode();
-    json.forEachEntry(
-        (name, it) ->
-            whole.set(
-                keys.containsKey(name) ? keys.get(name).toJson().toString() : name,
-                fields.containsKey(name) ? fields.get(name).toJson() : it));
+    json.forEachEntry((name, it) ->
+        whole.set(
+            keys.containsKey(name) ? keys.get(name).toJson().toString() : name,
+            fields.containsKey(name) ? fields.get(name).toJson() : it));
     return whole;
   }
 
@@ -113,11 +110,10 @@ public final class Part {
     if (value instanceof Set<?> set && json.valueStream().anyMatch(JsonNode::isContainerNode)) {
       // The mapper may have sorted the set.
       Map<JsonNode, Deque<Object>> byJson = new HashMap<>();
-      set.forEach(
-          it ->
-              byJson
-                  .computeIfAbsent(treeOf(it), any -> new ArrayDeque<>())
-                  .add(Optional.ofNullable(it)));
+      set.forEach(it ->
+          byJson
+              .computeIfAbsent(treeOf(it), any -> new ArrayDeque<>())
+              .add(Optional.ofNullable(it)));
       List<Object> found =
           json.valueStream().map(it -> byJson.getOrDefault(it, new ArrayDeque<>()).poll()).toList();
       return found.contains(null) && !HashOrder.varies(set) ? new ArrayList<>(set) : found;

@@ -71,11 +71,10 @@ public final class Reading {
     IdentityHashMap<JsonNode, JsonNode> values = new IdentityHashMap<>();
     for (String name : Trees.fieldsOf(stored)) {
       Trees.readKey(name)
-          .ifPresent(
-              it -> {
-                storedKeys.add(it);
-                values.put(it, stored.remove(name));
-              });
+          .ifPresent(it -> {
+            storedKeys.add(it);
+            values.put(it, stored.remove(name));
+          });
     }
     List<String> names = Trees.fieldsOf(map.json).stream().filter(map.keys::containsKey).toList();
     Views keys =
@@ -106,14 +105,13 @@ public final class Reading {
   /** Forgets each field without which the type reads another value, such as an alias. */
   private Reading withoutConsumed(Type type) {
     Map<Name, List<ObjectNode>> owners = new LinkedHashMap<>();
-    views.forEach(
-        (part, own) -> {
-          for (String field : own.seen().isObject() ? own.unknown() : List.<String>of()) {
-            owners
-                .computeIfAbsent(new Name(part.kind(), field), any -> new ArrayList<>())
-                .add((ObjectNode) own.stored());
-          }
-        });
+    views.forEach((part, own) -> {
+      for (String field : own.seen().isObject() ? own.unknown() : List.<String>of()) {
+        owners
+            .computeIfAbsent(new Name(part.kind(), field), any -> new ArrayList<>())
+            .add((ObjectNode) own.stored());
+      }
+    });
     byte[] whole = storedJson();
     // A type that generates defaults never reads the same value twice.
     if (ReadValue.isSame(whole, whole, type)) {

@@ -248,11 +248,10 @@ public final class UnknownFields {
       return fields;
     }
     Map<List<Object>, List<Field>> byName = new LinkedHashMap<>();
-    fields.forEach(
-        it ->
-            byName
-                .computeIfAbsent(List.of(it.owner().kind(), it.name()), any -> new ArrayList<>())
-                .add(it));
+    fields.forEach(it ->
+        byName
+            .computeIfAbsent(List.of(it.owner().kind(), it.name()), any -> new ArrayList<>())
+            .add(it));
     List<Field> kept = new ArrayList<>();
     for (List<Field> named : byName.values()) {
       if (tryToAdd(named, top, without, type)) {

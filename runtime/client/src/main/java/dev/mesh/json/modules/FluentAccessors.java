@@ -85,10 +85,9 @@ public final class FluentAccessors extends NopAnnotationIntrospector {
   /** Jackson gives a single parameter the whole value, unless an annotation names it. */
   private static boolean takes(Constructor<?> constructor, String name) {
     return Stream.of(constructor.getParameters())
-        .anyMatch(
-            it ->
-                it.isAnnotationPresent(JsonProperty.class)
-                    ? it.getAnnotation(JsonProperty.class).value().equals(name)
-                    : constructor.getParameterCount() > 1 && it.getName().equals(name));
+        .anyMatch(it ->
+            it.isAnnotationPresent(JsonProperty.class)
+                ? it.getAnnotation(JsonProperty.class).value().equals(name)
+                : constructor.getParameterCount() > 1 && it.getName().equals(name));
   }
 }

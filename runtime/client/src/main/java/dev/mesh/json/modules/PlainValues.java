@@ -116,10 +116,9 @@ public final class PlainValues extends SimpleModule {
       builder.getProperties().forEachRemaining(all::add);
       all.stream()
           .filter(it -> it.getType().isPrimitive() && !(it instanceof CreatorProperty))
-          .forEach(
-              it ->
-                  builder.addOrReplaceProperty(
-                      it.withNullProvider(NullsConstantProvider.skipper()), true));
+          .forEach(it ->
+              builder.addOrReplaceProperty(
+                  it.withNullProvider(NullsConstantProvider.skipper()), true));
       all.stream()
           .filter(SetterlessProperty.class::isInstance)
           .forEach(it -> builder.addOrReplaceProperty(new GetterProperty(it), true));

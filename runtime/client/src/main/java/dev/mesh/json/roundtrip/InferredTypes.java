@@ -34,21 +34,15 @@ public final class InferredTypes {
     boolean sorts = OrderRules.sortsNaturally(value);
     if (value instanceof Map<?, ?> map) {
       return shared(map.keySet(), allowsObject)
-          .flatMap(
-              key ->
-                  shared(map.values(), allowsObject)
-                      .map(
-                          it ->
-                              TYPES.constructMapType(
-                                  sorts ? SortedMap.class : Map.class, key, it)));
+          .flatMap(key ->
+              shared(map.values(), allowsObject)
+                  .map(it -> TYPES.constructMapType(sorts ? SortedMap.class : Map.class, key, it)));
     } else if (value instanceof Collection<?> all) {
       return shared(all, allowsObject)
-          .map(
-              it ->
-                  all instanceof Set
-                      ? TYPES.constructCollectionType(sorts ? SortedSet.class : Set.class, it)
-                      : TYPES.constructCollectionType(
-                          sorts ? PriorityQueue.class : List.class, it));
+          .map(it ->
+              all instanceof Set
+                  ? TYPES.constructCollectionType(sorts ? SortedSet.class : Set.class, it)
+                  : TYPES.constructCollectionType(sorts ? PriorityQueue.class : List.class, it));
     }
     return Optional.ofNullable(value).map(Object::getClass).filter(it -> isWhole(it)).map(it -> it);
   }
@@ -87,10 +81,9 @@ public final class InferredTypes {
     List<?> all = values.stream().filter(Objects::nonNull).toList();
     return all.stream()
         .limit(1)
-        .flatMap(
-            first ->
-                Comparison.supertypesOf(first.getClass())
-                    .filter(it -> it == first.getClass() || hasKnownSubtypes(it)))
+        .flatMap(first ->
+            Comparison.supertypesOf(first.getClass())
+                .filter(it -> it == first.getClass() || hasKnownSubtypes(it)))
         .filter(it -> isWhole(it) && all.stream().allMatch(it::isInstance))
         .findFirst()
         .or(() -> allowsObject ? Optional.of(Object.class) : Optional.empty());

@@ -176,14 +176,13 @@ public final class ReadValue {
     }
     try {
       JsonNode tree = Trees.MAPPER.readTree(json);
-      defaults.forEach(
-          (path, it) -> {
-            JsonPointer pointer = JsonPointer.compile(path);
-            String field = pointer.last().getMatchingProperty();
-            if (tree.at(pointer.head()) instanceof ObjectNode owner && !owner.hasNonNull(field)) {
-              owner.set(field, it);
-            }
-          });
+      defaults.forEach((path, it) -> {
+        JsonPointer pointer = JsonPointer.compile(path);
+        String field = pointer.last().getMatchingProperty();
+        if (tree.at(pointer.head()) instanceof ObjectNode owner && !owner.hasNonNull(field)) {
+          owner.set(field, it);
+        }
+      });
       return Trailer.after(json).appendTo(Trees.MAPPER.writeValueAsBytes(tree));
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot add its defaults: " + e.getMessage(), e);

@@ -58,12 +58,11 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
     Optional<Loss> loss =
         Trailer.after(json).classes().keySet().stream()
             .findFirst()
-            .map(
-                it ->
-                    new Loss(
-                        Loss.entry("", it),
-                        "a value would lose its class; declare that class, or upgrade all peers to 0.5",
-                        Loss.Weight.CHANGE));
+            .map(it ->
+                new Loss(
+                    Loss.entry("", it),
+                    "a value would lose its class; declare that class, or upgrade all peers to 0.5",
+                    Loss.Weight.CHANGE));
     return new WrittenValue(Bytes.wrap(Trailer.strip(json)), loss);
   }
 

@@ -145,12 +145,11 @@ public final class DryReplay {
   private static List<HistoryEntry> withoutUnreadSignals(List<HistoryEntry> entries) {
     Set<String> names = entries.stream().map(HistoryEntry::name).collect(Collectors.toSet());
     return entries.stream()
-        .filter(
-            it ->
-                !it.isSignal()
-                    || !names.contains(EntryNames.EXACT)
-                    || names.contains(EntryKind.TAKEN.entry(it.name()))
-                    || names.contains(EntryKind.HEARD.entry(it.name())))
+        .filter(it ->
+            !it.isSignal()
+                || !names.contains(EntryNames.EXACT)
+                || names.contains(EntryKind.TAKEN.entry(it.name()))
+                || names.contains(EntryKind.HEARD.entry(it.name())))
         .toList();
   }
 

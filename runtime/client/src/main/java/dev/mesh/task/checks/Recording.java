@@ -48,12 +48,10 @@ public record Recording(
             .map(it -> new Claiming.Entry(it.getKey(), it.getValue()))
             .toList(),
         trace.calls().stream()
-            .map(
-                it ->
-                    new Call(
-                        it.entry(),
-                        Optional.ofNullable(it.inputs().get(Inputs.PAYLOAD))
-                            .map(Inputs.Input::text)))
+            .map(it ->
+                new Call(
+                    it.entry(),
+                    Optional.ofNullable(it.inputs().get(Inputs.PAYLOAD)).map(Inputs.Input::text)))
             .toList(),
         trace.outcome() == Outcome.SUSPENDED,
         trace.end());

@@ -68,10 +68,9 @@ record Trace(List<Call> calls, Outcome outcome, String end) {
   /** Returns the first difference of a replay, with its rule; empty if none is certain. */
   Optional<String> finding(String task, Trace replay, Supplier<Trace> secondReplay) {
     return difference(replay, secondReplay)
-        .map(
-            it ->
-                "task '%s' breaks %s. Let a step return each value that can differ between runs; see runtime/docs/start/rules.md"
-                    .formatted(task, it));
+        .map(it ->
+            "task '%s' breaks %s. Let a step return each value that can differ between runs; see runtime/docs/start/rules.md"
+                .formatted(task, it));
   }
 
   private Optional<String> difference(Trace replay, Supplier<Trace> secondReplay) {

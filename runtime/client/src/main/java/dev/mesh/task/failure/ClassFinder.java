@@ -20,14 +20,12 @@ interface ClassFinder {
   static ClassFinder startingWith(ClassLoader first) {
     List<ClassLoader> loaders =
         StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-            .walk(
-                frames ->
-                    Stream.concat(
-                            Stream.of(first),
-                            frames.map(it -> it.getDeclaringClass().getClassLoader()))
-                        .filter(Objects::nonNull)
-                        .distinct()
-                        .toList());
+            .walk(frames ->
+                Stream.concat(
+                        Stream.of(first), frames.map(it -> it.getDeclaringClass().getClassLoader()))
+                    .filter(Objects::nonNull)
+                    .distinct()
+                    .toList());
     return name -> find(name, loaders);
   }
 

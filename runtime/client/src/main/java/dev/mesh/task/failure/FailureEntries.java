@@ -185,11 +185,10 @@ public final class FailureEntries {
     Class<?> type = classes.find(json.path("type").asText());
     Throwable failure =
         ExceptionCopies.create(type, json.path("message").textValue())
-            .orElseThrow(
-                () ->
-                    new UnreadableFailure(
-                        "only the message is stored, and %s has no constructor that takes it"
-                            .formatted(type.getName())));
+            .orElseThrow(() ->
+                new UnreadableFailure(
+                    "only the message is stored, and %s has no constructor that takes it"
+                        .formatted(type.getName())));
     warnOnce(type, onlyMessage("its entry has no usable copy"));
     return failure;
   }

@@ -162,10 +162,9 @@ final class ValueReader {
     return Stream.of(type.getEnumConstants())
         .filter(it -> ((Enum<?>) it).name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new UnreadableFailure(
-                    "%s has no constant %s any more".formatted(type.getName(), name)));
+        .orElseThrow(() ->
+            new UnreadableFailure(
+                "%s has no constant %s any more".formatted(type.getName(), name)));
   }
 
   private Throwable exception(Class<?> type, JsonNode node)

@@ -203,10 +203,8 @@ final class ValueWriter {
     for (ExceptionFields.Level level : fields.closed()) {
       level.fields().entrySet().stream()
           .filter(it -> closed.containsKey(it.getKey()))
-          .forEach(
-              it ->
-                  field(
-                      values, it.getKey(), closed.get(it.getKey()), it.getValue().getType(), path));
+          .forEach(it ->
+              field(values, it.getKey(), closed.get(it.getKey()), it.getValue().getType(), path));
     }
     for (Map.Entry<String, Field> it : fields.open().entrySet()) {
       Field field = it.getValue();

@@ -196,11 +196,10 @@ public final class ForeignFields {
   private static String warningOf(List<String> unknown) {
     String remedy =
         unknown.stream()
-            .flatMap(
-                it ->
-                    remedy(it)
-                        .or(() -> laterFieldLike(it).map("did you mean '%s'?"::formatted))
-                        .stream())
+            .flatMap(it ->
+                remedy(it)
+                    .or(() -> laterFieldLike(it).map("did you mean '%s'?"::formatted))
+                    .stream())
             .findFirst()
             .orElse("leave it out, or put it into the payload");
     return "a task has no field '%.200s', so it is ignored; %s"
@@ -210,13 +209,11 @@ public final class ForeignFields {
   /** Returns the later field that a name resembles or ends: {@code key} ends {@code serialKey}. */
   private static Optional<String> laterFieldLike(String name) {
     return Spelling.nearest(name, LATER)
-        .or(
-            () ->
-                LATER.stream()
-                    .filter(
-                        it ->
-                            it.replaceFirst("^(serial|fair|task|start)", "").equalsIgnoreCase(name))
-                    .findAny());
+        .or(() ->
+            LATER.stream()
+                .filter(
+                    it -> it.replaceFirst("^(serial|fair|task|start)", "").equalsIgnoreCase(name))
+                .findAny());
   }
 
   /** Returns whether a task may be accepted without a field. */

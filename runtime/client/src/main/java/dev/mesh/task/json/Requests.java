@@ -69,11 +69,10 @@ public final class Requests {
           Stream.of(Action.values())
               .filter(it -> nameOf(it).equals(action))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new WireException(
-                          "'action' must be rerun, copy, dropSignal, redeliver, delete, supply or terminate, not \"%.100s\""
-                              .formatted(action)));
+              .orElseThrow(() ->
+                  new WireException(
+                      "'action' must be rerun, copy, dropSignal, redeliver, delete, supply or terminate, not \"%.100s\""
+                          .formatted(action)));
       if (known.isSupply() && result.isPresent() == failure.isPresent()) {
         throw new WireException("a supply has one outcome; give either 'result' or 'failure'");
       } else if (!known.isSupply() && (result.isPresent() || failure.isPresent())) {

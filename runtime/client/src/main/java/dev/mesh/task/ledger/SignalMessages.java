@@ -39,10 +39,9 @@ public final class SignalMessages {
     }
     return new Headers(signal.headers())
         .refusal()
-        .map(
-            why ->
-                new InvalidTaskException(
-                    "the signal '%s' is refused: %s".formatted(signal.name(), why)));
+        .map(why ->
+            new InvalidTaskException(
+                "the signal '%s' is refused: %s".formatted(signal.name(), why)));
   }
 
   /**

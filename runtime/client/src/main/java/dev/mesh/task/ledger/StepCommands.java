@@ -32,11 +32,10 @@ public record StepCommands(Function<Task, Optional<TasksException>> refusal, Int
     return requests.isEmpty()
         ? List.of()
         : requests.stream()
-            .map(
-                it ->
-                    it instanceof StepRequest.Child child
-                        ? of(parent, child)
-                        : ((StepRequest.Plain) it).command())
+            .map(it ->
+                it instanceof StepRequest.Child child
+                    ? of(parent, child)
+                    : ((StepRequest.Plain) it).command())
             .toList();
   }
 

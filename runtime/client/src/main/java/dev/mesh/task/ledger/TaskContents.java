@@ -106,17 +106,16 @@ public final class TaskContents {
     Optional<Serial> serial =
         turns
             .key()
-            .map(
-                key ->
-                    new Serial(
-                        key,
-                        turns
-                            .mode()
-                            .map(it -> Serial.Mode.valueOf(it.name()))
-                            .orElse(Serial.Mode.QUEUE),
-                        turns.keyTtl().map(Duration::toMillis).orElse(0L),
-                        turns.keyWait().map(Duration::toMillis).orElse(Serial.DEFAULT_WAIT_MILLIS),
-                        Optional.empty()));
+            .map(key ->
+                new Serial(
+                    key,
+                    turns
+                        .mode()
+                        .map(it -> Serial.Mode.valueOf(it.name()))
+                        .orElse(Serial.Mode.QUEUE),
+                    turns.keyTtl().map(Duration::toMillis).orElse(0L),
+                    turns.keyWait().map(Duration::toMillis).orElse(Serial.DEFAULT_WAIT_MILLIS),
+                    Optional.empty()));
     return new Queueing(
         serial,
         turns.tenant().map(it -> new Tenant(it, turns.weight().orElse(1))),
@@ -200,12 +199,11 @@ public final class TaskContents {
     return batch.isEmpty()
         ? List.of()
         : batch.stream()
-            .map(
-                it ->
-                    new StepClaims.Batched(
-                        claimed(it.id(), it.content(), 1, head.token()),
-                        it.ticket(),
-                        it.seed().map(Seed::text)))
+            .map(it ->
+                new StepClaims.Batched(
+                    claimed(it.id(), it.content(), 1, head.token()),
+                    it.ticket(),
+                    it.seed().map(Seed::text)))
             .toList();
   }
 

@@ -23,14 +23,9 @@ final class UnreadViews {
         unread.items().isEmpty()
             ? List.of()
             : unread.items().stream()
-                .map(
-                    it ->
-                        new UnreadSignal(
-                            it.name(),
-                            it.entry(),
-                            it.id(),
-                            Instant.ofEpochMilli(it.at()),
-                            it.reason()))
+                .map(it ->
+                    new UnreadSignal(
+                        it.name(), it.entry(), it.id(), Instant.ofEpochMilli(it.at()), it.reason()))
                 .toList(),
         unread.count(),
         unread.dropped());
@@ -56,13 +51,12 @@ final class UnreadViews {
   static Optional<String> warning(Unread unread) {
     return Optional.of(unread)
         .filter(it -> it.count() > 0)
-        .map(
-            it ->
-                "the task has completed with %s unread %s named %s; if that matters, send the values to another task"
-                    .formatted(
-                        it.count(),
-                        it.count() == 1 ? "signal" : "signals",
-                        names(it.items().stream())));
+        .map(it ->
+            "the task has completed with %s unread %s named %s; if that matters, send the values to another task"
+                .formatted(
+                    it.count(),
+                    it.count() == 1 ? "signal" : "signals",
+                    names(it.items().stream())));
   }
 
   private static String names(Stream<Unread.Item> signals) {

@@ -406,11 +406,10 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits T
     parts.checks.checkSize("the new payload", next, parts.checks.maxResult());
     parts.scopes.checkInMainFlow("continues as new");
     parts.endings().beforeContinuation();
-    return parts.gate.call(
-        () -> {
-          Continuation continuation =
-              new Continuation(parts.values.pack(next), parts.history.signals.lastTaken());
-          throw parts.end.leave(Outcome.CONTINUED, continuation.toBytes());
-        });
+    return parts.gate.call(() -> {
+      Continuation continuation =
+          new Continuation(parts.values.pack(next), parts.history.signals.lastTaken());
+      throw parts.end.leave(Outcome.CONTINUED, continuation.toBytes());
+    });
   }
 }

@@ -93,12 +93,11 @@ public final class HandlerRun extends TypedContext {
           parts.gate.call(() -> parts.history.find(EntryKind.CANCEL));
       id = cancel.map(it -> it.value().asUtf8()).orElse(id);
       isCleanup = cancel.isPresent();
-      parts.gate.quietRun(
-          () -> {
-            parts.warnings.load(parts.history);
-            parts.defaults.load();
-            parts.steps.load();
-          });
+      parts.gate.quietRun(() -> {
+        parts.warnings.load(parts.history);
+        parts.defaults.load();
+        parts.steps.load();
+      });
     }
     parts.end.checkGoesOn();
     boolean isOfExactKind = handler instanceof KindHandler<?, ?> it && it.kind().isExact();
@@ -266,11 +265,8 @@ public final class HandlerRun extends TypedContext {
   public void enterAgain(Throwable failure) {
     if (!parts.gate.isClosed()) {
       parts.end.checkGoesOn();
-      parts.gate.quietRun(
-          () ->
-              parts
-                  .observer()
-                  .beforeReentry(failure, !parts.history.signals.lastTaken().isEmpty()));
+      parts.gate.quietRun(() ->
+          parts.observer().beforeReentry(failure, !parts.history.signals.lastTaken().isEmpty()));
     }
   }
 

@@ -99,14 +99,13 @@ final class KeyBatch {
   private void runAndWait(Bytes state) {
     CountDownLatch ended = new CountDownLatch(1);
     try {
-      host.execute(
-          () -> {
-            try {
-              runAll(state);
-            } finally {
-              ended.countDown();
-            }
-          });
+      host.execute(() -> {
+        try {
+          runAll(state);
+        } finally {
+          ended.countDown();
+        }
+      });
       boolean unused = ended.await(END_MILLIS - elapsedMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException | RejectedExecutionException stopping) {
       // The results so far still count, and an interrupt must not cut their report short.

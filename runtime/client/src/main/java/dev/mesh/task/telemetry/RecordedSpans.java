@@ -36,12 +36,11 @@ record RecordedSpans(Tracer tracer, Span attempt) implements TaskSpans {
     attempt
         .waitingSinceMillis()
         .map(it -> Math.min(it, System.currentTimeMillis()))
-        .ifPresent(
-            since ->
-                child(tracer, "wait", attempt)
-                    .setStartTimestamp(since, TimeUnit.MILLISECONDS)
-                    .startSpan()
-                    .end());
+        .ifPresent(since ->
+            child(tracer, "wait", attempt)
+                .setStartTimestamp(since, TimeUnit.MILLISECONDS)
+                .startSpan()
+                .end());
     return new RecordedSpans(
         tracer, child(tracer, "run", attempt).setSpanKind(SpanKind.CONSUMER).startSpan());
   }

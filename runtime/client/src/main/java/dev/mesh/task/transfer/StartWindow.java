@@ -160,10 +160,9 @@ public final class StartWindow {
   private boolean hasProcessor() {
     if (young.size() >= maxYoung) {
       long now = account.nowMillis.getAsLong();
-      young.removeIf(
-          it ->
-              now - it.startMillis >= YOUNG_MILLIS
-                  || it.worker.filter(StartWindow::isBlocked).isPresent());
+      young.removeIf(it ->
+          now - it.startMillis >= YOUNG_MILLIS
+              || it.worker.filter(StartWindow::isBlocked).isPresent());
     }
     return young.size() < maxYoung;
   }

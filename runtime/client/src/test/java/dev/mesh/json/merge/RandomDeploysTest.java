@@ -50,16 +50,15 @@ class RandomDeploysTest {
               new HashSet<>(),
               new HashMap<>(),
               new HashMap<>());
-      byPlace.forEach(
-          (place, it) -> {
-            switch (place.charAt(0)) {
-              case 'l' -> state.list.add(it);
-              case 's' -> state.set.add(it);
-              case 'v' -> state.values.put(place, it);
-              case 'k' -> state.keys.put(it, 1);
-              default -> {}
-            }
-          });
+      byPlace.forEach((place, it) -> {
+        switch (place.charAt(0)) {
+          case 'l' -> state.list.add(it);
+          case 's' -> state.set.add(it);
+          case 'v' -> state.values.put(place, it);
+          case 'k' -> state.keys.put(it, 1);
+          default -> {}
+        }
+      });
       return state;
     }
 

@@ -98,11 +98,10 @@ class OldEntriesTest {
             "removedCause", "Removed is missing",
             "removedConstant", "GONE",
             "ambiguous", "fit in several places")
-        .forEach(
-            (name, reason) -> {
-              String why = assertThrows(UnreadableFailure.class, () -> read(name)).getMessage();
-              assertTrue(why.contains(reason), why);
-            });
+        .forEach((name, reason) -> {
+          String why = assertThrows(UnreadableFailure.class, () -> read(name)).getMessage();
+          assertTrue(why.contains(reason), why);
+        });
   }
 
   @Test

@@ -63,7 +63,8 @@ class NewTaskTest {
             'agree':{'of':3,'matching':2},'priority':-3,'retries':2,'notBefore':'1970-01-01T00:00:00Z',
             'deadline':'1970-01-01T00:00:09Z','timeout':'PT2S','backoff':{'first':'PT0.005S','longest':'PT24H'},
             'afterAny':['a'],'limit':{'key':'key','max':2,'per':'PT1S'},'group':'g',
-            'notify':'https://example.org','traceparent':'%s','tracestate':'a=b'"""
+            'notify':'https://example.org','traceparent':'%s','tracestate':'a=b'\
+            """
                 .formatted(parent));
     assertEquals(json, NewTask.write(task));
     assertEquals(task, NewTask.parse(json, Instant.now()));

@@ -151,11 +151,10 @@ class HandlerRunTest {
   @Test
   void aStepThatReturnsWithItsInterruptFlagIsDone() {
     RunOutput end =
-        runHere(
-            steps -> {
-              steps.step("mail", () -> Thread.currentThread().interrupt());
-              return Thread.currentThread().isInterrupted();
-            });
+        runHere(steps -> {
+          steps.step("mail", () -> Thread.currentThread().interrupt());
+          return Thread.currentThread().isInterrupted();
+        });
 
     assertEquals(Outcome.SUCCESS, end.outcome());
     assertEquals("false", end.output().asUtf8());
@@ -166,11 +165,10 @@ class HandlerRunTest {
     Step<Boolean> pay =
         Step.of("pay", Boolean.class, () -> hanging.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
     RunOutput end =
-        runHere(
-            steps ->
-                assertThrows(
-                    OutcomeUnknown.class,
-                    steps.start(pay.atMostOnce().timeout(Duration.ofMillis(1)))::get));
+        runHere(steps ->
+            assertThrows(
+                OutcomeUnknown.class,
+                steps.start(pay.atMostOnce().timeout(Duration.ofMillis(1)))::get));
 
     assertEquals(Outcome.SUCCESS, end.outcome(), end.output()::asUtf8);
   }
@@ -211,15 +209,14 @@ class HandlerRunTest {
   void aStoppedStepLastsAsLongAsTheWorkOfItsStage() throws Exception {
     CompletableFuture<String> work = new CompletableFuture<>();
     Future<RunOutput> end =
-        begin(
-            steps ->
-                steps.step(
-                    "reserve",
-                    Object.class,
-                    () -> {
-                      hanging.release();
-                      return work;
-                    }));
+        begin(steps ->
+            steps.step(
+                "reserve",
+                Object.class,
+                () -> {
+                  hanging.release();
+                  return work;
+                }));
     await(hanging, 1);
     run.stop();
 
@@ -231,13 +228,11 @@ class HandlerRunTest {
   @Test
   void aWaitEndsTheRunAlthoughTheHandlersStageNeverEnds() throws Exception {
     Future<RunOutput> end =
-        threads.submit(
-            () ->
-                run.run(
-                    steps -> {
-                      assertThrows(Error.class, () -> steps.sleep(Duration.ofHours(1)));
-                      return new CompletableFuture<>();
-                    }));
+        threads.submit(() ->
+            run.run(steps -> {
+              assertThrows(Error.class, () -> steps.sleep(Duration.ofHours(1)));
+              return new CompletableFuture<>();
+            }));
 
     assertEquals(Outcome.SUSPENDED, endOf(end).outcome());
   }
@@ -276,12 +271,11 @@ class HandlerRunTest {
     }
     RunOutput end =
         runOf("")
-            .run(
-                steps -> {
-                  assertThrows(TasksException.class, () -> steps.resultOf("a").get());
-                  assertThrows(TasksException.class, () -> steps.resultOf("b").get());
-                  return CompletableFuture.completedStage(Bytes.utf8("caught").toArray());
-                });
+            .run(steps -> {
+              assertThrows(TasksException.class, () -> steps.resultOf("a").get());
+              assertThrows(TasksException.class, () -> steps.resultOf("b").get());
+              return CompletableFuture.completedStage(Bytes.utf8("caught").toArray());
+            });
     assertEquals("caught", end.output().asUtf8());
     assertEquals(1, warnings.size(), warnings::toString);
     assertTrue(warnings.get(0).contains("has completed: a does not fit"), warnings::toString);
@@ -295,11 +289,10 @@ class HandlerRunTest {
       history.add(new HistoryEntry("ended:after:a", 0, Bytes.utf8("a has failed")));
       RunOutput end =
           runOf("")
-              .run(
-                  steps -> {
-                    assertThrows(TasksException.class, () -> steps.resultOf("a").get());
-                    return CompletableFuture.completedStage(new byte[0]);
-                  });
+              .run(steps -> {
+                assertThrows(TasksException.class, () -> steps.resultOf("a").get());
+                return CompletableFuture.completedStage(new byte[0]);
+              });
       StepCommand failure = ((StepRequest.Plain) end.requests().get(0)).command();
       String entry = ((StepCommand.Store) failure).value().asUtf8();
       assertEquals(isAtLevel1, entry.contains("\"java\":"), entry);
@@ -319,14 +312,13 @@ class HandlerRunTest {
   void aStepThatIsGivenUpRunsOnlyWhenItIsAwaited() {
     List<String> ran = new CopyOnWriteArrayList<>();
     RunOutput end =
-        runHere(
-            steps -> {
-              Pending<String> spare = steps.start(step("spare", () -> "" + ran.add("spare")));
-              steps.giveUp(steps.start(step("never", () -> "" + ran.add("never"))));
-              steps.giveUp(spare);
-              steps.step("main", () -> ran.add("main"));
-              return spare.get();
-            });
+        runHere(steps -> {
+          Pending<String> spare = steps.start(step("spare", () -> "" + ran.add("spare")));
+          steps.giveUp(steps.start(step("never", () -> "" + ran.add("never"))));
+          steps.giveUp(spare);
+          steps.step("main", () -> ran.add("main"));
+          return spare.get();
+        });
     assertEquals("true", end.output().asUtf8());
     assertEquals(List.of("main", "spare"), ran);
   }
@@ -340,14 +332,13 @@ class HandlerRunTest {
           throw new IllegalStateException("down");
         };
     RunOutput end =
-        runHere(
-            steps -> {
-              Pending<String> loser = steps.start(step("loser", failing).retries(3));
-              steps.first("race", List.of(loser, steps.start(step("winner", () -> "won"))));
-              steps.giveUp(loser);
-              hasLost.countDown();
-              return steps.signal("go");
-            });
+        runHere(steps -> {
+          Pending<String> loser = steps.start(step("loser", failing).retries(3));
+          steps.first("race", List.of(loser, steps.start(step("winner", () -> "won"))));
+          steps.giveUp(loser);
+          hasLost.countDown();
+          return steps.signal("go");
+        });
     assertEquals(List.of("signal:go"), Wait.fromBytes(end.output()).entries());
   }
 
@@ -357,13 +348,12 @@ class HandlerRunTest {
     history.add(new HistoryEntry("first:race", 0, Bytes.utf8("winner")));
     List<String> ran = new CopyOnWriteArrayList<>();
     runOf("")
-        .run(
-            steps -> {
-              Pending<String> loser = steps.start(step("loser", () -> "" + ran.add("loser")));
-              steps.giveUp(loser);
-              steps.first("race", List.of(loser, steps.start(step("winner", () -> "won"))));
-              return CompletableFuture.completedStage(steps.signal("go"));
-            });
+        .run(steps -> {
+          Pending<String> loser = steps.start(step("loser", () -> "" + ran.add("loser")));
+          steps.giveUp(loser);
+          steps.first("race", List.of(loser, steps.start(step("winner", () -> "won"))));
+          return CompletableFuture.completedStage(steps.signal("go"));
+        });
     assertEquals(List.of("loser"), ran);
   }
 
@@ -384,12 +374,10 @@ class HandlerRunTest {
   @Test
   void aTimerComesBeforeASlowStepWhichIsThenInterrupted() throws Exception {
     Future<RunOutput> end =
-        begin(
-            steps -> {
-              Pending<Void> late = steps.timer("late", Duration.ofHours(1));
-              return steps.first("race", List.of(steps.start(step("slow", this::hang)), late))
-                  == late;
-            });
+        begin(steps -> {
+          Pending<Void> late = steps.timer("late", Duration.ofHours(1));
+          return steps.first("race", List.of(steps.start(step("slow", this::hang)), late)) == late;
+        });
     await(hanging, 1);
     add("timer:late");
     assertEquals("true", endOf(end).output().asUtf8());
@@ -417,16 +405,14 @@ class HandlerRunTest {
   @Test
   void aStopInterruptsAllStepsAndReportsNoFailure() throws Exception {
     Future<RunOutput> end =
-        begin(
-            steps -> {
-              try {
-                return steps.all(
-                    List.of(
-                        steps.start(step("a", this::hang)), steps.start(step("b", this::hang))));
-              } catch (Exception e) {
-                return steps.step("undo", String.class, () -> "undone");
-              }
-            });
+        begin(steps -> {
+          try {
+            return steps.all(
+                List.of(steps.start(step("a", this::hang)), steps.start(step("b", this::hang))));
+          } catch (Exception e) {
+            return steps.step("undo", String.class, () -> "undone");
+          }
+        });
     await(hanging, 2);
     run.stop();
     await(interrupted, 2);
@@ -470,11 +456,10 @@ class HandlerRunTest {
           throw new IOException("down");
         };
     Future<RunOutput> running =
-        begin(
-            steps -> {
-              steps.start(step("flaky", flaky).retries(1));
-              return steps.start(step("slow", this::hang)).get();
-            });
+        begin(steps -> {
+          steps.start(step("flaky", flaky).retries(1));
+          return steps.start(step("slow", this::hang)).get();
+        });
 
     assertEquals(List.of("begun:", "note:"), reports.poll(WAIT_SECONDS, TimeUnit.SECONDS));
     mayFail.release();
@@ -489,15 +474,14 @@ class HandlerRunTest {
   void aWorkerWithoutThreadsFailsTheAttemptAndNotTheStep() {
     threads.shutdown();
     RunOutput end =
-        runHere(
-            steps -> {
-              try {
-                return steps.all(
-                    List.of(steps.start(step("a", () -> "")), steps.start(step("b", () -> ""))));
-              } catch (Exception e) {
-                return "compensated";
-              }
-            });
+        runHere(steps -> {
+          try {
+            return steps.all(
+                List.of(steps.start(step("a", () -> "")), steps.start(step("b", () -> ""))));
+          } catch (Exception e) {
+            return "compensated";
+          }
+        });
     assertEquals(Outcome.FAILURE, end.outcome());
     assertTrue(end.output().asUtf8().contains("no thread for step 'a'"));
   }
@@ -544,12 +528,9 @@ class HandlerRunTest {
     takesNotes = true;
     RunOutput end =
         endOf(
-            begin(
-                steps ->
-                    steps.step(
-                        "talk",
-                        Object.class,
-                        () -> threads.submit(() -> steps.emit("whose?")).get())));
+            begin(steps ->
+                steps.step(
+                    "talk", Object.class, () -> threads.submit(() -> steps.emit("whose?")).get())));
     assertEquals(Outcome.PERMANENT_FAILURE, end.outcome());
     assertTrue(end.output().asUtf8().contains("emitter()"));
   }

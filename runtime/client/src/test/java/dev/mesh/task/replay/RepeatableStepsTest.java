@@ -65,10 +65,9 @@ class RepeatableStepsTest extends ThreadedRunFixture {
 
   @Test
   void stepsThatStartTogetherWait() throws Exception {
-    start(
-            (it, steps) ->
-                steps.step(read("a"))
-                    + steps.<String>all(List.of(steps.start(read("b")), steps.start(read("c")))))
+    start((it, steps) ->
+            steps.step(read("a"))
+                + steps.<String>all(List.of(steps.start(read("b")), steps.start(read("c")))))
         .get();
 
     assertEquals(List.of("mesh.exact", "a", "note:"), reports.get(0));

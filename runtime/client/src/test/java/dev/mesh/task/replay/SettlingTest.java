@@ -50,12 +50,10 @@ class SettlingTest extends ThreadedRunFixture {
               }
             });
     Future<RunOutput> end =
-        start(
-            (it, steps) -> {
-              steps.start(
-                  (hasTimeout ? pay.timeout(Duration.ofHours(1)) : pay).undo(refund(steps)));
-              return steps.step(slow("ship"));
-            });
+        start((it, steps) -> {
+          steps.start((hasTimeout ? pay.timeout(Duration.ofHours(1)) : pay).undo(refund(steps)));
+          return steps.step(slow("ship"));
+        });
     begun.acquire(2);
     cancel();
     end.get();
@@ -77,12 +75,11 @@ class SettlingTest extends ThreadedRunFixture {
               }
             });
     Future<RunOutput> end =
-        start(
-            (it, steps) -> {
-              steps.uncancellable(() -> steps.start(slow("audit")));
-              steps.start(slow("pay").atMostOnce());
-              return steps.step(ship);
-            });
+        start((it, steps) -> {
+          steps.uncancellable(() -> steps.start(slow("audit")));
+          steps.start(slow("pay").atMostOnce());
+          return steps.step(ship);
+        });
     begun.acquire(3);
     cancel();
     end.get();
@@ -174,14 +171,13 @@ class SettlingTest extends ThreadedRunFixture {
   @Test
   void anUndoWaitsForATryThatHasTimedOut() throws Exception {
     Future<RunOutput> end =
-        start(
-            (it, steps) -> {
-              try {
-                return steps.step(deaf().finalFailure().undo(refund(steps)));
-              } finally {
-                begun.release();
-              }
-            });
+        start((it, steps) -> {
+          try {
+            return steps.step(deaf().finalFailure().undo(refund(steps)));
+          } finally {
+            begun.release();
+          }
+        });
     begun.acquire();
     awaitTimedWait();
     answers.release();

@@ -21,21 +21,20 @@ class WorkingStepsTest extends ThreadedRunFixture {
   /** Lets a listener cancel a step while the handler waits for that step. */
   private String cancelWhileWorking(Step<String> step, Runnable afterCancel) throws Exception {
     Future<RunOutput> end =
-        start(
-            (it, steps) -> {
-              Pending<String> work = steps.start(step);
-              steps.listen(
-                  Signal.of("stop", Void.class),
-                  none -> {
-                    work.cancel();
-                    afterCancel.run();
-                  });
-              try {
-                return work.get();
-              } catch (StepStopped e) {
-                return "stopped";
-              }
-            });
+        start((it, steps) -> {
+          Pending<String> work = steps.start(step);
+          steps.listen(
+              Signal.of("stop", Void.class),
+              none -> {
+                work.cancel();
+                afterCancel.run();
+              });
+          try {
+            return work.get();
+          } catch (StepStopped e) {
+            return "stopped";
+          }
+        });
     begun.acquire();
     history.add(HistoryEntry.signal("stop", 0, Bytes.EMPTY));
     return end.get().output().asUtf8();
@@ -91,19 +90,18 @@ class WorkingStepsTest extends ThreadedRunFixture {
   @Test
   void aHeartbeatAChunkAndACheckpointEachShowProgress() throws Exception {
     RunOutput end =
-        start(
-                (it, steps) ->
-                    steps.step(
-                        Step.resumable(
-                            "scan",
-                            String.class,
-                            saved ->
-                                List.of(
-                                        beats(() -> {}),
-                                        beats(steps::heartbeat),
-                                        beats(() -> steps.emit("a")),
-                                        beats(() -> saved.save(1)))
-                                    .toString())))
+        start((it, steps) ->
+                steps.step(
+                    Step.resumable(
+                        "scan",
+                        String.class,
+                        saved ->
+                            List.of(
+                                    beats(() -> {}),
+                                    beats(steps::heartbeat),
+                                    beats(() -> steps.emit("a")),
+                                    beats(() -> saved.save(1)))
+                                .toString())))
             .get();
 
     assertEquals("\"[false, true, true, true]\"", end.output().asUtf8());

@@ -35,18 +35,17 @@ class HeapAccountTest {
       Random random = new Random(i);
       Run run = rooms.run();
       runs.add(
-          start(
-              () -> {
-                run.room.begin();
-                for (int bytes : random.ints(4, 1, LARGEST + 1).toArray()) {
-                  RunRoom.Turn turn = run.room.awaitTurn();
-                  run.room.whileStoring(1 << 20, () -> bytes);
-                  turn.end();
-                  run.read(bytes);
-                  peak.accumulateAndGet(rooms.account.usedBytes(), Math::max);
-                }
-                run.room.close();
-              }));
+          start(() -> {
+            run.room.begin();
+            for (int bytes : random.ints(4, 1, LARGEST + 1).toArray()) {
+              RunRoom.Turn turn = run.room.awaitTurn();
+              run.room.whileStoring(1 << 20, () -> bytes);
+              turn.end();
+              run.read(bytes);
+              peak.accumulateAndGet(rooms.account.usedBytes(), Math::max);
+            }
+            run.room.close();
+          }));
     }
     for (Started run : runs) {
       run.join();

@@ -87,11 +87,10 @@ final class Rooms {
 
   static Started start(Work work) {
     FutureTask<Boolean> end =
-        new FutureTask<>(
-            () -> {
-              work.run();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          work.run();
+          return true;
+        });
     Thread thread = new Thread(end);
     thread.setDaemon(true);
     thread.start();

@@ -130,15 +130,14 @@ class StartWindowTest {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       window.enter(false, () -> {});
       window.enter(false, () -> {});
-      start(
-          () -> {
-            window.enter(false, () -> {}).begin();
-            begun.incrementAndGet();
-            while (computes.get()) {
-              Thread.onSpinWait();
-            }
-            socket.accept().close();
-          });
+      start(() -> {
+        window.enter(false, () -> {}).begin();
+        begun.incrementAndGet();
+        while (computes.get()) {
+          Thread.onSpinWait();
+        }
+        socket.accept().close();
+      });
       await(() -> begun.get() == 1);
       Started next = start(() -> window.enter(false, () -> {}));
       assertTrue(next.waits());

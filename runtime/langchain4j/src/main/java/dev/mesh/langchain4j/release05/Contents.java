@@ -170,14 +170,12 @@ final class Contents {
         .flatMap(it -> FIELDS.get(it).stream())
         .filter(it -> Modifier.isStatic(it.getModifiers()))
         .filter(it -> ThreadLocal.class.isAssignableFrom(it.getType()))
-        .forEach(
-            field ->
-                read(field, null)
-                    .ifPresent(
-                        it ->
-                            variables.put(
-                                field.getDeclaringClass().getSimpleName() + "." + field.getName(),
-                                (ThreadLocal<?>) it)));
+        .forEach(field ->
+            read(field, null)
+                .ifPresent(it ->
+                    variables.put(
+                        field.getDeclaringClass().getSimpleName() + "." + field.getName(),
+                        (ThreadLocal<?>) it)));
     return variables;
   }
 

@@ -24,10 +24,9 @@ final class GuardedContext extends AiServiceContext {
     // A TokenStreamAdapter may start its stream after the method has returned.
     return Invocation.current()
         .map(Invocation::withholdsText)
-        .orElseGet(
-            () ->
-                Stream.of(aiServiceClass.getMethods())
-                    .anyMatch(guardrailService()::hasOutputGuardrails));
+        .orElseGet(() ->
+            Stream.of(aiServiceClass.getMethods())
+                .anyMatch(guardrailService()::hasOutputGuardrails));
   }
 
   @Override

@@ -122,11 +122,10 @@ final class ServiceProxy implements InvocationHandler {
     }
 
     private void onError(Consumer<Throwable> handler) {
-      stream.onError(
-          error -> {
-            ControlFlow.passOn(error, steps);
-            handler.accept(error);
-          });
+      stream.onError(error -> {
+        ControlFlow.passOn(error, steps);
+        handler.accept(error);
+      });
     }
 
     private Object start() {

@@ -140,11 +140,10 @@ final class StoredForms {
     Map<String, Form> forms = new TreeMap<>();
     message
         .attributes()
-        .forEach(
-            (name, value) ->
-                Stream.of(Form.values())
-                    .filter(it -> it.fits(value))
-                    .forEach(it -> forms.put(name, it)));
+        .forEach((name, value) ->
+            Stream.of(Form.values())
+                .filter(it -> it.fits(value))
+                .forEach(it -> forms.put(name, it)));
     try {
       byte[] stored =
           JSON.writeValueAsBytes(

@@ -89,13 +89,12 @@ final class ToolState implements StepState {
     Supplier<List<String>> inThread = watchVariables(before);
     return () -> {
       List<Parameter> set = new ArrayList<>();
-      parameters.forEach(
-          (name, value) -> {
-            if (!value.equals(given.get(name))) {
-              String type = value.getClass().getName();
-              set.add(new Parameter(name, type, PARSERS.containsKey(type) ? value.toString() : ""));
-            }
-          });
+      parameters.forEach((name, value) -> {
+        if (!value.equals(given.get(name))) {
+          String type = value.getClass().getName();
+          set.add(new Parameter(name, type, PARSERS.containsKey(type) ? value.toString() : ""));
+        }
+      });
       List<String> removed =
           given.keySet().stream().filter(it -> !parameters.containsKey(it)).toList();
       List<String> paths = changedPaths(before, holders());
@@ -115,10 +114,8 @@ final class ToolState implements StepState {
   /** Returns data first, and short paths first, so that a busy service hides no other change. */
   private static List<String> changedPaths(Holders before, Holders after) {
     return before.byObject.entrySet().stream()
-        .filter(
-            it ->
-                after.byObject.getOrDefault(it.getKey(), it.getValue()).hash()
-                    != it.getValue().hash())
+        .filter(it ->
+            after.byObject.getOrDefault(it.getKey(), it.getValue()).hash() != it.getValue().hash())
         .map(Map.Entry::getValue)
         .sorted(
             Comparator.comparing((Holder it) -> !it.isData())
@@ -135,10 +132,9 @@ final class ToolState implements StepState {
     holders.memories.forEach((path, it) -> before.put(path, new ArrayList<>(it.messages())));
     return () -> {
       Map<String, Changes.Edit> edits = new TreeMap<>();
-      holders.memories.forEach(
-          (path, it) ->
-              MemoryEdits.editOf(before.get(path), new ArrayList<>(it.messages()))
-                  .ifPresent(edit -> edits.put(path, edit)));
+      holders.memories.forEach((path, it) ->
+          MemoryEdits.editOf(before.get(path), new ArrayList<>(it.messages()))
+              .ifPresent(edit -> edits.put(path, edit)));
       return edits;
     };
   }
@@ -150,17 +146,16 @@ final class ToolState implements StepState {
       holders.variables.forEach((path, it) -> before.put(path, it.get()));
     }
     return () -> {
-      before.forEach(
-          (path, old) -> {
-            Object value = holders.variables.get(path).get();
-            if (value == null || value.equals(old)) {
-              return;
-            } else if (Contents.isPlain(value) || value instanceof Record) {
-              leftInThread.put(path, value);
-            } else {
-              lose(path, false); // perhaps a buffer for each thread
-            }
-          });
+      before.forEach((path, old) -> {
+        Object value = holders.variables.get(path).get();
+        if (value == null || value.equals(old)) {
+          return;
+        } else if (Contents.isPlain(value) || value instanceof Record) {
+          leftInThread.put(path, value);
+        } else {
+          lose(path, false); // perhaps a buffer for each thread
+        }
+      });
       return List.copyOf(leftInThread.keySet());
     };
   }
@@ -169,12 +164,11 @@ final class ToolState implements StepState {
   public void checkVariables() {
     if (!leftInThread.isEmpty()) {
       Map<String, ThreadLocal<?>> variables = holders().variables;
-      leftInThread.forEach(
-          (path, value) -> {
-            if (variables.containsKey(path) && !value.equals(variables.get(path).get())) {
-              throw lostVariable(path);
-            }
-          });
+      leftInThread.forEach((path, value) -> {
+        if (variables.containsKey(path) && !value.equals(variables.get(path).get())) {
+          throw lostVariable(path);
+        }
+      });
     }
   }
 
@@ -214,13 +208,12 @@ final class ToolState implements StepState {
     }
     changes
         .memories()
-        .forEach(
-            (path, edit) -> {
-              ChatMemory memory = holders.memories.get(path);
-              if (memory == null || !MemoryEdits.repeat(edit, memory, isParallel)) {
-                lose(path, memory != null);
-              }
-            });
+        .forEach((path, edit) -> {
+          ChatMemory memory = holders.memories.get(path);
+          if (memory == null || !MemoryEdits.repeat(edit, memory, isParallel)) {
+            lose(path, memory != null);
+          }
+        });
     // In the step's own process, an earlier run would have seen a shared object.
     boolean isSameProcess = changes.process().equals(PROCESS);
     Predicate<Holder> isCertain =

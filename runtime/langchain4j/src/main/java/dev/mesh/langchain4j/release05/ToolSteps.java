@@ -125,12 +125,11 @@ final class ToolSteps {
     providers.forEach(it -> service.toolProvider(new DurableProvider(it)));
     service.argumentsErrorHandler((cause, context) -> rethrow(context));
     service.executionErrorHandler((cause, context) -> rethrow(context));
-    service.beforeToolExecution(
-        it -> {
-          if (!started.containsKey(it.request())) {
-            beforeTool.accept(it);
-          }
-        });
+    service.beforeToolExecution(it -> {
+      if (!started.containsKey(it.request())) {
+        beforeTool.accept(it);
+      }
+    });
   }
 
   private static ToolErrorHandlerResult rethrow(ToolErrorContext context) {

@@ -31,11 +31,10 @@ record Assignment(String task, String worker, Optional<String> swarm) {
     Assignment assignment =
         toAnyWorker(json)
             .or(() -> toPeer(json))
-            .orElseThrow(
-                () ->
-                    new InvalidTaskException(
-                        "the body must be {\"task\": ID, \"peer\": ID} or {\"task_assignment\": ID, \"assigned_to\": NAME}, not %.100s"
-                            .formatted(body)));
+            .orElseThrow(() ->
+                new InvalidTaskException(
+                    "the body must be {\"task\": ID, \"peer\": ID} or {\"task_assignment\": ID, \"assigned_to\": NAME}, not %.100s"
+                        .formatted(body)));
     Task.checkId(assignment.task());
     return assignment;
   }
@@ -49,16 +48,13 @@ record Assignment(String task, String worker, Optional<String> swarm) {
   /** Reads the form that names an agent or a peer. It may have further fields for the voters. */
   private static Optional<Assignment> toAnyWorker(Bytes json) {
     return read(json, JsonNode.class)
-        .filter(
-            it ->
-                it.path(Decisions.TASK_ASSIGNMENT).isTextual()
-                    && it.path("assigned_to").isTextual())
-        .map(
-            it ->
-                new Assignment(
-                    it.get(Decisions.TASK_ASSIGNMENT).asText(),
-                    it.get("assigned_to").asText(),
-                    Optional.of(checkSwarm(it.path("swarm").asText(SwarmKeys.DEFAULT_SWARM)))));
+        .filter(it ->
+            it.path(Decisions.TASK_ASSIGNMENT).isTextual() && it.path("assigned_to").isTextual())
+        .map(it ->
+            new Assignment(
+                it.get(Decisions.TASK_ASSIGNMENT).asText(),
+                it.get("assigned_to").asText(),
+                Optional.of(checkSwarm(it.path("swarm").asText(SwarmKeys.DEFAULT_SWARM)))));
   }
 
   private static String checkSwarm(String name) {

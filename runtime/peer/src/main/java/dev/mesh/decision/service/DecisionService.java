@@ -115,30 +115,25 @@ public final class DecisionService implements Decisions {
 
   @Override
   public CompletionStage<Decision> propose(Proposal proposal) {
-    return call(
-        () -> {
-          Motion motion = motion(proposal, clock.instant());
-          return objection(motion)
-              .thenCompose(
-                  objection -> {
-                    if (objection.isPresent()) {
-                      throw DecisionException.invalid(
-                          "the proposal is refused: " + objection.get());
-                    }
-                    return serviceFor(proposal.protocol()).propose(motion);
-                  });
-        });
+    return call(() -> {
+      Motion motion = motion(proposal, clock.instant());
+      return objection(motion)
+          .thenCompose(objection -> {
+            if (objection.isPresent()) {
+              throw DecisionException.invalid("the proposal is refused: " + objection.get());
+            }
+            return serviceFor(proposal.protocol()).propose(motion);
+          });
+    });
   }
 
   /** Proposes the decision for which a task waits. Needs feature level 2. */
   CompletionStage<Decision> proposeFor(String task, String id, VoteKind.Question asked) {
-    return call(
-        () -> {
-          Instant now = clock.instant();
-          Proposal proposal =
-              asked.proposal().id(id).deadline(now.plusMillis(asked.withinMillis()));
-          return raft.propose(motion(proposal, now).forTask(task, asked.needed()));
-        });
+    return call(() -> {
+      Instant now = clock.instant();
+      Proposal proposal = asked.proposal().id(id).deadline(now.plusMillis(asked.withinMillis()));
+      return raft.propose(motion(proposal, now).forTask(task, asked.needed()));
+    });
   }
 
   /** Withdraws the decision of a task, if the task has proposed it. */
@@ -204,11 +199,10 @@ public final class DecisionService implements Decisions {
   @Override
   public CompletionStage<Decision> await(String id, Duration wait) {
     return call(() -> protocolOf(id).find(id))
-        .thenCompose(
-            known ->
-                known.isOpen() && wait.compareTo(Duration.ZERO) > 0
-                    ? awaitOutcome(id, wait)
-                    : CompletableFuture.completedStage(known));
+        .thenCompose(known ->
+            known.isOpen() && wait.compareTo(Duration.ZERO) > 0
+                ? awaitOutcome(id, wait)
+                : CompletableFuture.completedStage(known));
   }
 
   private CompletionStage<Decision> awaitOutcome(String id, Duration wait) {
@@ -268,23 +262,21 @@ public final class DecisionService implements Decisions {
   /** Makes a call. The returned stage fails if the call throws an exception or is refused. */
   private static CompletionStage<Decision> call(Supplier<CompletionStage<DecisionAnswer>> call) {
     return translated(CompletableFuture.completedStage(call).thenCompose(Supplier::get))
-        .thenApply(
-            answer -> {
-              if (answer instanceof DecisionAnswer.Refused refused) {
-                throw new DecisionException(
-                    Code.valueOf(refused.reason().name()), refused.message(), true);
-              }
-              return ((DecisionAnswer.Found) answer).decision();
-            });
+        .thenApply(answer -> {
+          if (answer instanceof DecisionAnswer.Refused refused) {
+            throw new DecisionException(
+                Code.valueOf(refused.reason().name()), refused.message(), true);
+          }
+          return ((DecisionAnswer.Found) answer).decision();
+        });
   }
 
   private static <T> CompletionStage<T> translated(CompletionStage<T> stage) {
-    return stage.exceptionallyCompose(
-        failure ->
-            CompletableFuture.failedStage(
-                Failures.unwrap(failure) instanceof ReplicatedLogException log
-                    ? translate(log)
-                    : failure));
+    return stage.exceptionallyCompose(failure ->
+        CompletableFuture.failedStage(
+            Failures.unwrap(failure) instanceof ReplicatedLogException log
+                ? translate(log)
+                : failure));
   }
 
   private static DecisionException translate(ReplicatedLogException failure) {

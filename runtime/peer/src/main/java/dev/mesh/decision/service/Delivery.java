@@ -71,15 +71,14 @@ public final class Delivery {
       tasks
           .thenCompose(
               ready -> isAssignment(motion) ? assign(ready, motion) : submit(ready, motion))
-          .whenComplete(
-              (note, failure) -> {
-                if (failure == null) {
-                  onDone.accept(note);
-                } else if (!isTemporary(failure)) {
-                  onDone.accept(Failures.describe(failure));
-                }
-                underWay.remove(motion.id());
-              });
+          .whenComplete((note, failure) -> {
+            if (failure == null) {
+              onDone.accept(note);
+            } else if (!isTemporary(failure)) {
+              onDone.accept(Failures.describe(failure));
+            }
+            underWay.remove(motion.id());
+          });
     }
   }
 
@@ -135,40 +134,36 @@ public final class Delivery {
         .swarm()
         .map(swarm -> agents.find(swarm, assignment.worker()))
         .orElse(CompletableFuture.completedStage(Optional.empty()))
-        .thenCompose(
-            agent ->
-                agent.isPresent()
-                    ? assignToAgent(ready, assignment, agent.get())
-                    : assignToPeer(ready, assignment));
+        .thenCompose(agent ->
+            agent.isPresent()
+                ? assignToAgent(ready, assignment, agent.get())
+                : assignToPeer(ready, assignment));
   }
 
   private CompletionStage<String> assignToAgent(
       Tasks ready, Assignment assignment, AgentAwards.Agent agent) {
     return agents
         .award(ready, assignment.task(), agent)
-        .thenApply(
-            task -> {
-              if (task.status() == TaskStatus.QUEUED) {
-                return "task '%s' was not awarded, because it is not ready: %s"
-                    .formatted(task.id(), task.why().orElse("it waits"));
-              }
-              return task.peer().equals(Optional.of(new PeerId(assignment.worker())))
-                  ? "task '%s' was awarded to the agent %s"
-                      .formatted(task.id(), assignment.worker())
-                  : "task '%s' was not awarded, because it is %s already"
-                      .formatted(task.id(), task.status().text());
-            });
+        .thenApply(task -> {
+          if (task.status() == TaskStatus.QUEUED) {
+            return "task '%s' was not awarded, because it is not ready: %s"
+                .formatted(task.id(), task.why().orElse("it waits"));
+          }
+          return task.peer().equals(Optional.of(new PeerId(assignment.worker())))
+              ? "task '%s' was awarded to the agent %s".formatted(task.id(), assignment.worker())
+              : "task '%s' was not awarded, because it is %s already"
+                  .formatted(task.id(), task.status().text());
+        });
   }
 
   private CompletionStage<String> assignToPeer(Tasks ready, Assignment assignment) {
     PeerId peer = peerOf(assignment);
     return ready
         .assign(assignment.task(), peer)
-        .thenApply(
-            task ->
-                task.peer().equals(Optional.of(peer))
-                    ? "task '%s' was awarded to %s".formatted(task.id(), peer)
-                    : "task '%s' no longer waited for a peer".formatted(task.id()));
+        .thenApply(task ->
+            task.peer().equals(Optional.of(peer))
+                ? "task '%s' was awarded to %s".formatted(task.id(), peer)
+                : "task '%s' no longer waited for a peer".formatted(task.id()));
   }
 
   private PeerId peerOf(Assignment assignment) {

@@ -79,13 +79,12 @@ final class GossipProtocol implements VotingProtocol {
   @Override
   public CompletionStage<DecisionAnswer> vote(String id, String voter, boolean approves) {
     return find(id)
-        .thenCompose(
-            arrived -> {
-              long castAtMillis = clock.millis();
-              return ask(
-                  voting -> voting.vote(id, voter, approves, castAtMillis),
-                  spreadingTime().plus(ANSWER_TIMEOUT));
-            });
+        .thenCompose(arrived -> {
+          long castAtMillis = clock.millis();
+          return ask(
+              voting -> voting.vote(id, voter, approves, castAtMillis),
+              spreadingTime().plus(ANSWER_TIMEOUT));
+        });
   }
 
   /**
@@ -98,10 +97,8 @@ final class GossipProtocol implements VotingProtocol {
     return ask(
         voting ->
             Optional.of(voting.find(id))
-                .filter(
-                    answer ->
-                        answer instanceof DecisionAnswer.Found
-                            || System.nanoTime() - untilNanos > 0),
+                .filter(answer ->
+                    answer instanceof DecisionAnswer.Found || System.nanoTime() - untilNanos > 0),
         spreadingTime().plus(ANSWER_TIMEOUT));
   }
 

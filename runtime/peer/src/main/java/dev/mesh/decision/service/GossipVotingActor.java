@@ -93,10 +93,9 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
    */
   static Behavior<Command> create(
       DecisionService.Environment peer, Delivery delivery, Consumer<List<Decision>> onSaved) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> new GossipVotingActor(context, timers, peer, delivery, onSaved)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(
+            timers -> new GossipVotingActor(context, timers, peer, delivery, onSaved)));
   }
 
   private GossipVotingActor(

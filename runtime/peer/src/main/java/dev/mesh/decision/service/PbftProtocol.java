@@ -133,19 +133,18 @@ final class PbftProtocol implements VotingProtocol {
       return CompletableFuture.completedStage(answer);
     }
     return find(id)
-        .thenApply(
-            latest -> {
-              if (!(latest instanceof DecisionAnswer.Found found)) {
-                return latest;
-              } else if (found.decision().wasEndedByReplicaChange()) {
-                throw new DecisionException(
-                    DecisionException.Code.CONFLICT,
-                    "decision '%s' has expired: %s"
-                        .formatted(id, ByzantineDecisionTable.ENDED_BY_CHANGE),
-                    true);
-              }
-              return answer;
-            });
+        .thenApply(latest -> {
+          if (!(latest instanceof DecisionAnswer.Found found)) {
+            return latest;
+          } else if (found.decision().wasEndedByReplicaChange()) {
+            throw new DecisionException(
+                DecisionException.Code.CONFLICT,
+                "decision '%s' has expired: %s"
+                    .formatted(id, ByzantineDecisionTable.ENDED_BY_CHANGE),
+                true);
+          }
+          return answer;
+        });
   }
 
   @Override
@@ -191,16 +190,15 @@ final class PbftProtocol implements VotingProtocol {
       Predicate<T> isWanted,
       BooleanSupplier isOver) {
     read.get()
-        .whenComplete(
-            (value, failure) -> {
-              if (failure == null && isWanted.test(value)) {
-                result.complete(value);
-              } else if (isOver.getAsBoolean()) {
-                result.cancel(false);
-              } else {
-                calls.runAfter(INTERVAL, () -> pollInto(result, read, isWanted, isOver));
-              }
-            });
+        .whenComplete((value, failure) -> {
+          if (failure == null && isWanted.test(value)) {
+            result.complete(value);
+          } else if (isOver.getAsBoolean()) {
+            result.cancel(false);
+          } else {
+            calls.runAfter(INTERVAL, () -> pollInto(result, read, isWanted, isOver));
+          }
+        });
   }
 
   List<Decision> localCopies() {

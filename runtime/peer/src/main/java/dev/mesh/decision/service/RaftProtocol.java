@@ -119,13 +119,12 @@ final class RaftProtocol implements VotingProtocol {
   private CompletionStage<Collection<Decision>> listAfter(
       long revision, Map<String, Decision> found) {
     return changesAfter(revision)
-        .thenCompose(
-            page -> {
-              page.decisions().forEach(decision -> found.put(decision.id(), decision));
-              return page.more()
-                  ? listAfter(page.revision(), found)
-                  : CompletableFuture.completedStage(found.values());
-            });
+        .thenCompose(page -> {
+          page.decisions().forEach(decision -> found.put(decision.id(), decision));
+          return page.more()
+              ? listAfter(page.revision(), found)
+              : CompletableFuture.completedStage(found.values());
+        });
   }
 
   List<Decision> localCopies() {

@@ -62,13 +62,12 @@ final class VoteWatch {
         timer.dueMillis = Long.MAX_VALUE;
         tasks
             .thenCompose(ready -> look(ready, decision))
-            .whenComplete(
-                (done, failure) -> {
-                  long pauseMillis = failure == null ? timer.pauseMillis : FIRST_PAUSE_MILLIS;
-                  timer.pauseMillis = Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS);
-                  timer.dueMillis = monotonicMillis + pauseMillis;
-                  looks.release();
-                });
+            .whenComplete((done, failure) -> {
+              long pauseMillis = failure == null ? timer.pauseMillis : FIRST_PAUSE_MILLIS;
+              timer.pauseMillis = Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS);
+              timer.dueMillis = monotonicMillis + pauseMillis;
+              looks.release();
+            });
       }
     }
   }
@@ -76,13 +75,12 @@ final class VoteWatch {
   private CompletionStage<?> look(Tasks ready, Decision decision) {
     return ready
         .get(decision.motion().task().orElseThrow())
-        .<CompletionStage<?>>handle(
-            (task, failure) -> {
-              if (failure == null) {
-                return compare(ready, decision, task);
-              }
-              return isGone(failure) ? release(decision) : CompletableFuture.failedStage(failure);
-            })
+        .<CompletionStage<?>>handle((task, failure) -> {
+          if (failure == null) {
+            return compare(ready, decision, task);
+          }
+          return isGone(failure) ? release(decision) : CompletableFuture.failedStage(failure);
+        })
         .thenCompose(action -> action);
   }
 

@@ -99,9 +99,8 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
    * ReplicaManager#dispatcher}.
    */
   public static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new DirectoryActor(context, timers, environment)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new DirectoryActor(context, timers, environment)));
   }
 
   private DirectoryActor(

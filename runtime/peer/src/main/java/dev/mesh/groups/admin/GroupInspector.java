@@ -45,11 +45,10 @@ final class GroupInspector {
   /** Returns an overview of every group in the directory, in order. The stage never fails. */
   CompletionStage<List<GroupOverview>> inspect(Directory directory) {
     return Stages.each(questions(directory), this::ask)
-        .thenApply(
-            answers ->
-                directory.groups().entrySet().stream()
-                    .map(group -> overview(group.getKey(), group.getValue(), answers))
-                    .toList());
+        .thenApply(answers ->
+            directory.groups().entrySet().stream()
+                .map(group -> overview(group.getKey(), group.getValue(), answers))
+                .toList());
   }
 
   /** Returns a question for each peer, or several if the peer has very many replicas. */
@@ -57,18 +56,15 @@ final class GroupInspector {
     Map<PeerId, List<GroupId>> held = new TreeMap<>();
     directory
         .groups()
-        .forEach(
-            (group, entry) ->
-                entry
-                    .members()
-                    .members()
-                    .forEach(
-                        peer -> held.computeIfAbsent(peer, any -> new ArrayList<>()).add(group)));
+        .forEach((group, entry) ->
+            entry
+                .members()
+                .members()
+                .forEach(peer -> held.computeIfAbsent(peer, any -> new ArrayList<>()).add(group)));
     List<Question> questions = new ArrayList<>();
-    held.forEach(
-        (peer, groups) ->
-            Stages.lots(groups, StatusCollector.MAX_GROUPS)
-                .forEach(lot -> questions.add(new Question(peer, lot))));
+    held.forEach((peer, groups) ->
+        Stages.lots(groups, StatusCollector.MAX_GROUPS)
+            .forEach(lot -> questions.add(new Question(peer, lot))));
     return questions;
   }
 

@@ -45,12 +45,11 @@ final class GroupPauses {
   /** Returns the groups that are paused after a failure. */
   Set<GroupId> paused(long nowMillis) {
     Set<GroupId> paused = new HashSet<>();
-    afterFailure.forEach(
-        (group, pause) -> {
-          if (nowMillis < pause.untilMillis()) {
-            paused.add(group);
-          }
-        });
+    afterFailure.forEach((group, pause) -> {
+      if (nowMillis < pause.untilMillis()) {
+        paused.add(group);
+      }
+    });
     return paused;
   }
 

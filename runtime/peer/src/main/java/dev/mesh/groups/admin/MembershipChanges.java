@@ -62,17 +62,16 @@ public final class MembershipChanges {
   /** Makes a peer a voter. If it does not catch up in time, it remains a learner. */
   public CompletionStage<Outcome> add(GroupId group, PeerId peer) {
     return stableStatus(group)
-        .thenCompose(
-            status -> {
-              Membership members = status.members();
-              if (members.isVoter(peer)) {
-                return completed(Outcome.UNCHANGED);
-              } else if (members.isMember(peer)) {
-                return promote(group, peer);
-              }
-              Membership next = new Membership(members.voters(), with(members.learners(), peer));
-              return admin.reconfigure(group, next).thenCompose(index -> promote(group, peer));
-            });
+        .thenCompose(status -> {
+          Membership members = status.members();
+          if (members.isVoter(peer)) {
+            return completed(Outcome.UNCHANGED);
+          } else if (members.isMember(peer)) {
+            return promote(group, peer);
+          }
+          Membership next = new Membership(members.voters(), with(members.learners(), peer));
+          return admin.reconfigure(group, next).thenCompose(index -> promote(group, peer));
+        });
   }
 
   private CompletionStage<Outcome> promote(GroupId group, PeerId peer) {
@@ -99,39 +98,36 @@ public final class MembershipChanges {
 
   public CompletionStage<Outcome> remove(GroupId group, PeerId peer) {
     return stableStatus(group)
-        .thenCompose(
-            status -> {
-              Membership members = status.members();
-              if (!members.isMember(peer)) {
-                throw notAMember(group, peer, members);
-              } else if (members.voters().equals(List.of(peer))) {
-                throw conflict(
-                    "%s is the only voter of %s; add another voter first"
-                        .formatted(peer, group.describe()));
-              }
-              Membership next =
-                  new Membership(
-                      without(members.voters(), peer), without(members.learners(), peer));
-              return admin.reconfigure(group, next).thenApply(index -> Outcome.REMOVED);
-            });
+        .thenCompose(status -> {
+          Membership members = status.members();
+          if (!members.isMember(peer)) {
+            throw notAMember(group, peer, members);
+          } else if (members.voters().equals(List.of(peer))) {
+            throw conflict(
+                "%s is the only voter of %s; add another voter first"
+                    .formatted(peer, group.describe()));
+          }
+          Membership next =
+              new Membership(without(members.voters(), peer), without(members.learners(), peer));
+          return admin.reconfigure(group, next).thenApply(index -> Outcome.REMOVED);
+        });
   }
 
   /** Makes a voter the leader. Tries once more if another transfer or an election was faster. */
   public CompletionStage<Outcome> transfer(GroupId group, PeerId peer) {
     return admin
         .status(group)
-        .thenCompose(
-            status -> {
-              if (!status.members().isVoter(peer)) {
-                throw notAMember(group, peer, status.members());
-              } else if (status.replica().equals(peer)) {
-                return completed(Outcome.UNCHANGED);
-              }
-              return admin
-                  .transfer(group, peer)
-                  .exceptionallyCompose(failure -> transferAgain(status, peer, failure))
-                  .thenApply(done -> Outcome.LEADER);
-            });
+        .thenCompose(status -> {
+          if (!status.members().isVoter(peer)) {
+            throw notAMember(group, peer, status.members());
+          } else if (status.replica().equals(peer)) {
+            return completed(Outcome.UNCHANGED);
+          }
+          return admin
+              .transfer(group, peer)
+              .exceptionallyCompose(failure -> transferAgain(status, peer, failure))
+              .thenApply(done -> Outcome.LEADER);
+        });
   }
 
   private CompletionStage<Void> transferAgain(GroupStatus before, PeerId peer, Throwable failure) {
@@ -140,26 +136,24 @@ public final class MembershipChanges {
     }
     return calls
         .after(OTHER_TRANSFER, (why, uncertain) -> refusal, () -> admin.status(before.group()))
-        .thenCompose(
-            now ->
-                now.replica().equals(before.replica())
-                    ? CompletableFuture.failedStage(refusal)
-                    : admin.transfer(before.group(), peer));
+        .thenCompose(now ->
+            now.replica().equals(before.replica())
+                ? CompletableFuture.failedStage(refusal)
+                : admin.transfer(before.group(), peer));
   }
 
   /** Returns the group's status; fails while another change of its members is under way. */
   private CompletionStage<GroupStatus> stableStatus(GroupId group) {
     return admin
         .status(group)
-        .thenApply(
-            status -> {
-              if (!status.configuration().committed()) {
-                throw conflict(
-                    "a change of the members of %s is under way; try again in a moment"
-                        .formatted(group.describe()));
-              }
-              return status;
-            });
+        .thenApply(status -> {
+          if (!status.configuration().committed()) {
+            throw conflict(
+                "a change of the members of %s is under way; try again in a moment"
+                    .formatted(group.describe()));
+          }
+          return status;
+        });
   }
 
   private static GroupChangeException notAMember(GroupId group, PeerId peer, Membership members) {

@@ -79,12 +79,11 @@ final class PresenceTracker {
    */
   Set<PeerId> lost() {
     Set<PeerId> lost = new HashSet<>();
-    missingSinceMillis.forEach(
-        (peer, sinceMillis) -> {
-          if (nowMillis - sinceMillis >= replaceAfterMillis) {
-            lost.add(peer);
-          }
-        });
+    missingSinceMillis.forEach((peer, sinceMillis) -> {
+      if (nowMillis - sinceMillis >= replaceAfterMillis) {
+        lost.add(peer);
+      }
+    });
     return lost;
   }
 
@@ -95,14 +94,12 @@ final class PresenceTracker {
   List<DirectoryCommand> registrations(Directory directory) {
     List<DirectoryCommand> commands = new ArrayList<>();
     new TreeMap<>(members)
-        .forEach(
-            (peer, member) -> {
-              boolean isLeaving =
-                  leaving.getOrDefault(peer, Long.MIN_VALUE) >= member.incarnation();
-              if (member.reachable() && !isLeaving && !isUpToDate(directory, peer, member)) {
-                commands.add(new DirectoryCommand.Register(peer, member.address(), member.zone()));
-              }
-            });
+        .forEach((peer, member) -> {
+          boolean isLeaving = leaving.getOrDefault(peer, Long.MIN_VALUE) >= member.incarnation();
+          if (member.reachable() && !isLeaving && !isUpToDate(directory, peer, member)) {
+            commands.add(new DirectoryCommand.Register(peer, member.address(), member.zone()));
+          }
+        });
     return commands;
   }
 

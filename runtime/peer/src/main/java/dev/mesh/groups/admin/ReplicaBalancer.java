@@ -147,10 +147,9 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private int stepsUnderWay;
 
   public static Behavior<Command> create(Environment environment, BalancerSettings settings) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> new ReplicaBalancer(context, timers, environment, settings)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(
+            timers -> new ReplicaBalancer(context, timers, environment, settings)));
   }
 
   private ReplicaBalancer(
@@ -295,9 +294,8 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private boolean isQuiet(Directory directory, Map<GroupId, GroupStatus> statuses) {
     return statuses.keySet().equals(directory.groups().keySet())
         && statuses.values().stream()
-            .allMatch(
-                status ->
-                    status.configuration().committed() && status.members().learners().isEmpty())
+            .allMatch(status ->
+                status.configuration().committed() && status.members().learners().isEmpty())
         && pauses.paused(nowMillis()).isEmpty();
   }
 
@@ -342,11 +340,10 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     return environment
         .propose()
         .apply(command)
-        .thenApply(
-            answer -> {
-              answer.refusal().ifPresent(why -> warnings.log(LOG, command + " is refused: " + why));
-              return answer.isDone();
-            });
+        .thenApply(answer -> {
+          answer.refusal().ifPresent(why -> warnings.log(LOG, command + " is refused: " + why));
+          return answer.isDone();
+        });
   }
 
   private Behavior<Command> onCommandsDone(CommandsDone done) {

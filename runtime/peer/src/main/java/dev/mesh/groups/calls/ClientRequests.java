@@ -358,11 +358,10 @@ public final class ClientRequests {
   private void runQuery(GroupCall.Query query, long appliedIndex) {
     machine
         .query(query.query())
-        .thenAccept(
-            result -> {
-              GroupCall.Answer answer = new GroupCall.Answer(query.id(), appliedIndex, result);
-              query.replyTo().tell(new GroupCall.Answers(List.of(answer)));
-            });
+        .thenAccept(result -> {
+          GroupCall.Answer answer = new GroupCall.Answer(query.id(), appliedIndex, result);
+          query.replyTo().tell(new GroupCall.Answers(List.of(answer)));
+        });
   }
 
   // Answers.

@@ -61,9 +61,8 @@ public final class CommitSignals implements Extension {
   private CompletableFuture<Void> open(GroupId group) {
     long waitMillis = replicas.contains(group) ? MAX_WAIT_MILLIS : POLL_MILLIS;
     return calls
-        .<Void>open(
-            (why, uncertain) ->
-                new ReplicatedLogException(ReplicatedLogException.Reason.UNAVAILABLE, why))
+        .<Void>open((why, uncertain) ->
+            new ReplicatedLogException(ReplicatedLogException.Reason.UNAVAILABLE, why))
         .completeOnTimeout(null, waitMillis, TimeUnit.MILLISECONDS);
   }
 

@@ -83,9 +83,8 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
    */
   public static Behavior<Command> create(Group group, CallSettings settings) {
     Behavior<Command> router =
-        Behaviors.setup(
-            context ->
-                Behaviors.withTimers(timers -> new GroupRouter(context, timers, group, settings)));
+        Behaviors.setup(context ->
+            Behaviors.withTimers(timers -> new GroupRouter(context, timers, group, settings)));
     return Behaviors.supervise(router).onFailure(SupervisorStrategy.resume());
   }
 
@@ -130,12 +129,11 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     if (replicas.voters().contains(changed.leader())) {
       target = changed.leader();
       pending
-          .idsWhere(
-              waiting ->
-                  waiting.isAsked()
-                      && !waiting.isAskedOf(target)
-                      && waiting.call().kind != LocalCall.Kind.QUERY
-                      && waiting.call().kind != LocalCall.Kind.PROPOSE_ONCE)
+          .idsWhere(waiting ->
+              waiting.isAsked()
+                  && !waiting.isAskedOf(target)
+                  && waiting.call().kind != LocalCall.Kind.QUERY
+                  && waiting.call().kind != LocalCall.Kind.PROPOSE_ONCE)
           .forEach(this::retry);
     }
     return this;
@@ -281,15 +279,14 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   private void retry(long id) {
     pending
         .get(id)
-        .ifPresent(
-            waiting -> {
-              waiting.call().attemptLost();
-              if (waiting.call().kind == LocalCall.Kind.PROPOSE_ONCE) {
-                waiting.call().giveUp("the Raft group's leader did not answer");
-              } else {
-                sendAgain(id, true);
-              }
-            });
+        .ifPresent(waiting -> {
+          waiting.call().attemptLost();
+          if (waiting.call().kind == LocalCall.Kind.PROPOSE_ONCE) {
+            waiting.call().giveUp("the Raft group's leader did not answer");
+          } else {
+            sendAgain(id, true);
+          }
+        });
   }
 
   /**
@@ -302,14 +299,13 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     pending
         .get(id)
         .filter(PendingCalls.Pending::isAsked)
-        .ifPresent(
-            waiting -> {
-              waiting.endAttempt();
-              toSend.add(id);
-              if (atOnce) {
-                scheduleSend();
-              }
-            });
+        .ifPresent(waiting -> {
+          waiting.endAttempt();
+          toSend.add(id);
+          if (atOnce) {
+            scheduleSend();
+          }
+        });
   }
 
   private Behavior<Command> onRetry() {

@@ -121,11 +121,10 @@ final class PendingCalls {
   /** Fails a call that a replica has refused because the replica is overloaded. */
   void refuse(long id, String why) {
     remove(id)
-        .ifPresent(
-            refused -> {
-              refused.call.attemptRefused();
-              refused.call.fail(OVERLOADED, why);
-            });
+        .ifPresent(refused -> {
+          refused.call.attemptRefused();
+          refused.call.fail(OVERLOADED, why);
+        });
   }
 
   /** Fails a call that has no attempt under way. */

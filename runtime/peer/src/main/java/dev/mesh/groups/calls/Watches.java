@@ -33,10 +33,9 @@ public final class Watches {
     return Source.<T, T>unfoldAsync(
             start,
             last -> next.after(last, isOver::get).thenApply(it -> Optional.of(Pair.create(it, it))))
-        .watchTermination(
-            (unused, ended) -> {
-              ended.whenComplete((done, failure) -> isOver.set(true));
-              return unused;
-            });
+        .watchTermination((unused, ended) -> {
+          ended.whenComplete((done, failure) -> isOver.set(true));
+          return unused;
+        });
   }
 }

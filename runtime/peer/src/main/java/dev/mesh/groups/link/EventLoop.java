@@ -38,11 +38,10 @@ public final class EventLoop extends AbstractExecutorService {
   EventLoop(String threadName, Thread.UncaughtExceptionHandler onError) {
     this.onError = onError;
     group = NettyLoops.create(1, new DefaultThreadFactory(threadName, true, Thread.MAX_PRIORITY));
-    group.execute(
-        () -> {
-          CURRENT.set(this);
-          threadId = Thread.currentThread().getId();
-        });
+    group.execute(() -> {
+      CURRENT.set(this);
+      threadId = Thread.currentThread().getId();
+    });
   }
 
   /**
@@ -61,11 +60,10 @@ public final class EventLoop extends AbstractExecutorService {
    */
   public static EventLoop current() {
     return Optional.ofNullable(CURRENT.get())
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "the dispatcher %s has another executor than in reference.conf: remove yours"
-                        .formatted(DISPATCHER)));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "the dispatcher %s has another executor than in reference.conf: remove yours"
+                    .formatted(DISPATCHER)));
   }
 
   /**

@@ -118,12 +118,11 @@ public interface LinkTls {
       SocketChannel channel, SslHandler handler, Function<SSLSession, Option<Throwable>> verify) {
     handler
         .handshakeFuture()
-        .addListener(
-            done -> {
-              if (done.isSuccess() && verify.apply(handler.engine().getSession()).isDefined()) {
-                channel.close();
-              }
-            });
+        .addListener(done -> {
+          if (done.isSuccess() && verify.apply(handler.engine().getSession()).isDefined()) {
+            channel.close();
+          }
+        });
     channel.pipeline().addLast(handler);
   }
 }

@@ -271,11 +271,10 @@ public final class LinkTransport implements AutoCloseable {
    */
   public Executor afterSending() {
     return task ->
-        loop.execute(
-            () -> {
-              flush();
-              task.run();
-            });
+        loop.execute(() -> {
+          flush();
+          task.run();
+        });
   }
 
   /** Sends a message to a peer. It may be lost. */
@@ -350,17 +349,16 @@ public final class LinkTransport implements AutoCloseable {
 
   /** Looks up the names on another thread, because a slow name server would stop Raft. */
   private void openConnection(Link link, String address, int port) {
-    lookups.execute(
-        () -> {
-          InetSocketAddress remote = new InetSocketAddress(address, port);
-          Optional<InetSocketAddress> source =
-              settings.local().sourceHost().map(name -> new InetSocketAddress(name, 0));
-          try {
-            loop.execute(() -> dial(link, remote, source));
-          } catch (RejectedExecutionException e) {
-            LOG.debug("The peer has stopped during the look-up of {}", address);
-          }
-        });
+    lookups.execute(() -> {
+      InetSocketAddress remote = new InetSocketAddress(address, port);
+      Optional<InetSocketAddress> source =
+          settings.local().sourceHost().map(name -> new InetSocketAddress(name, 0));
+      try {
+        loop.execute(() -> dial(link, remote, source));
+      } catch (RejectedExecutionException e) {
+        LOG.debug("The peer has stopped during the look-up of {}", address);
+      }
+    });
   }
 
   private void dial(Link link, InetSocketAddress remote, Optional<InetSocketAddress> source) {
@@ -370,16 +368,15 @@ public final class LinkTransport implements AutoCloseable {
     Bootstrap client = client(link, remote.getHostString(), remote.getPort()).disableResolver();
     source.ifPresent(client::localAddress);
     ChannelFuture connecting = client.connect(remote);
-    connecting.addListener(
-        done -> {
-          if (done.isSuccess()) {
-            link.onConnected(connecting.channel());
-            connecting.channel().closeFuture().addListener(closed -> link.onDisconnected());
-          } else {
-            LOG.debug("No stream to {} at {}", link.peer(), remote, done.cause());
-            link.onDisconnected();
-          }
-        });
+    connecting.addListener(done -> {
+      if (done.isSuccess()) {
+        link.onConnected(connecting.channel());
+        connecting.channel().closeFuture().addListener(closed -> link.onDisconnected());
+      } else {
+        LOG.debug("No stream to {} at {}", link.peer(), remote, done.cause());
+        link.onDisconnected();
+      }
+    });
   }
 
   private Bootstrap client(Link link, String address, int port) {

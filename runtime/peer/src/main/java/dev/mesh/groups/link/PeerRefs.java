@@ -94,9 +94,8 @@ public final class PeerRefs {
   @SuppressWarnings("unchecked") // the actor's name decides which messages it takes
   public <T> Optional<ActorRef<T>> at(PeerId peer, PeerActor actor) {
     return Optional.ofNullable(peers.get(peer))
-        .map(
-            known ->
-                (ActorRef<T>) known.actors().computeIfAbsent(actor, it -> at(known.contact(), it)));
+        .map(known ->
+            (ActorRef<T>) known.actors().computeIfAbsent(actor, it -> at(known.contact(), it)));
   }
 
   /** Returns an actor of the peer at {@code contact}, even if the peer was not added here. */

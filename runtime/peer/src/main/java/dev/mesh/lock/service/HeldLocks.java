@@ -64,14 +64,13 @@ final class HeldLocks {
     if (!answer.isDone()) {
       CompletionStage<Long> request =
           service.acquire(session.id(), wanted.name(), wanted.permits(), wait, false);
-      request.whenComplete(
-          (token, failure) -> {
-            if (failure == null) {
-              granted(new Grant(wanted, token), answer);
-            } else {
-              answer.completeExceptionally(failure);
-            }
-          });
+      request.whenComplete((token, failure) -> {
+        if (failure == null) {
+          granted(new Grant(wanted, token), answer);
+        } else {
+          answer.completeExceptionally(failure);
+        }
+      });
       answered.whenComplete((lease, failure) -> takeBack(request.toCompletableFuture()));
     }
   }
@@ -96,12 +95,11 @@ final class HeldLocks {
     synchronized (this) {
       answers.put(answer, lease(grant));
       if (grant.wanted.isReentrant() && reentrant.putIfAbsent(grant.wanted, grant) == null) {
-        requests.forEach(
-            (other, wanted) -> {
-              if (wanted.equals(grant.wanted)) {
-                answers.computeIfAbsent(other, any -> lease(grant));
-              }
-            });
+        requests.forEach((other, wanted) -> {
+          if (wanted.equals(grant.wanted)) {
+            answers.computeIfAbsent(other, any -> lease(grant));
+          }
+        });
       }
     }
     answers.forEach((caller, lease) -> deliver(lease, caller));

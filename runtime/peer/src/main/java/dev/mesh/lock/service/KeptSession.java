@@ -67,14 +67,13 @@ public final class KeptSession implements Session {
     SessionLease.Moment sentAt = SessionClock.now();
     service
         .propose(new LockCommand.Renew(id), Duration.ofMillis(lease.renewalIntervalMillis()))
-        .thenAccept(
-            answer -> {
-              if (answer.outcome() == LockAnswer.Outcome.DONE) {
-                lease.renewed(sentAt);
-              } else {
-                ended.complete(null);
-              }
-            });
+        .thenAccept(answer -> {
+          if (answer.outcome() == LockAnswer.Outcome.DONE) {
+            lease.renewed(sentAt);
+          } else {
+            ended.complete(null);
+          }
+        });
   }
 
   /** Stops renewing the session, because a program outside the mesh renews it from now on. */

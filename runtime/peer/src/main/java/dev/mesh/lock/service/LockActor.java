@@ -48,9 +48,8 @@ final class LockActor extends AbstractBehavior<LockActor.Command> {
 
   static Behavior<Command> create(ServiceGroup group, SessionExpiry expiry) {
     return Behaviors.supervise(
-            Behaviors.<Command>setup(
-                context ->
-                    Behaviors.withTimers(timers -> new LockActor(context, timers, group, expiry))))
+            Behaviors.<Command>setup(context ->
+                Behaviors.withTimers(timers -> new LockActor(context, timers, group, expiry))))
         .onFailure(SupervisorStrategy.restart());
   }
 

@@ -35,10 +35,9 @@ record LockElection(LockService service, MeshLock lock) implements Election {
   }
 
   private static Optional<Leader> leaderOf(Optional<LockView> lock) {
-    return lock.map(
-        view -> {
-          Claim holder = view.holders().get(0);
-          return new Leader(view.owners().get(holder.session()), holder.token());
-        });
+    return lock.map(view -> {
+      Claim holder = view.holders().get(0);
+      return new Leader(view.owners().get(holder.session()), holder.token());
+    });
   }
 }

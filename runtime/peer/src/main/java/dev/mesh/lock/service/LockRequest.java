@@ -57,14 +57,13 @@ final class LockRequest {
   }
 
   private void follow(CompletionStage<LockAnswer> next) {
-    next.whenComplete(
-        (answer, failure) -> {
-          if (failure != null) {
-            granted.completeExceptionally(Failures.unwrap(failure));
-          } else if (!granted.isDone()) {
-            answered(answer);
-          }
-        });
+    next.whenComplete((answer, failure) -> {
+      if (failure != null) {
+        granted.completeExceptionally(Failures.unwrap(failure));
+      } else if (!granted.isDone()) {
+        answered(answer);
+      }
+    });
   }
 
   private void answered(LockAnswer answer) {

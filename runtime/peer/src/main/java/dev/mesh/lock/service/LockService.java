@@ -153,12 +153,10 @@ public final class LockService implements Locks {
   private CompletionStage<KeptSession> keep(LockCommand.Open open, boolean mayRepeat) {
     SessionLease lease = new SessionLease(open.timeoutMillis(), SessionClock.now());
     return done(open, RETRY_TIMEOUT)
-        .thenCompose(
-            opened ->
-                mayRepeat && lease.remainingMillis(SessionClock.now()) < open.timeoutMillis() / 2
-                    ? keep(open, false)
-                    : CompletableFuture.completedStage(
-                        KeptSession.start(this, open.session(), lease)));
+        .thenCompose(opened ->
+            mayRepeat && lease.remainingMillis(SessionClock.now()) < open.timeoutMillis() / 2
+                ? keep(open, false)
+                : CompletableFuture.completedStage(KeptSession.start(this, open.session(), lease)));
   }
 
   // ---- calls
@@ -229,12 +227,11 @@ public final class LockService implements Locks {
 
   private CompletionStage<Void> done(LockCommand command, Duration retryTimeout) {
     return propose(command, retryTimeout)
-        .thenAccept(
-            answer -> {
-              if (answer.outcome() != Outcome.DONE) {
-                throw failure(answer, command.session(), "");
-              }
-            });
+        .thenAccept(answer -> {
+          if (answer.outcome() != Outcome.DONE) {
+            throw failure(answer, command.session(), "");
+          }
+        });
   }
 
   static LockException failure(LockAnswer answer, String session, String lock) {
@@ -303,11 +300,10 @@ public final class LockService implements Locks {
     actor.accept(new LockActor.Await(id, granted));
     LockRequest request = new LockRequest(this, id, joins, wait, granted);
     CompletionStage<Long> answer = granted;
-    answer.whenComplete(
-        (token, failure) -> {
-          actor.accept(new LockActor.Forget(id));
-          request.ended(failure);
-        });
+    answer.whenComplete((token, failure) -> {
+      actor.accept(new LockActor.Forget(id));
+      request.ended(failure);
+    });
     request.send(permits, wait);
     return answer;
   }
@@ -355,11 +351,10 @@ public final class LockService implements Locks {
 
   private CompletionStage<List<LockView>> listAfter(String name, List<LockView> found) {
     return read(new LockQuery.LocksAfter(name))
-        .thenCompose(
-            in ->
-                found.addAll(in.list(LockView::readFrom))
-                    ? listAfter(found.get(found.size() - 1).name(), found)
-                    : CompletableFuture.completedStage(List.copyOf(found)));
+        .thenCompose(in ->
+            found.addAll(in.list(LockView::readFrom))
+                ? listAfter(found.get(found.size() - 1).name(), found)
+                : CompletableFuture.completedStage(List.copyOf(found)));
   }
 
   @Override

@@ -65,14 +65,13 @@ record SessionLocks(
       TakenLocks.record(name(), answer);
       session
           .get()
-          .whenComplete(
-              (opened, failure) -> {
-                if (failure == null) {
-                  opened.held().acquire(wanted, bounded, answer);
-                } else {
-                  answer.completeExceptionally(Failures.unwrap(failure));
-                }
-              });
+          .whenComplete((opened, failure) -> {
+            if (failure == null) {
+              opened.held().acquire(wanted, bounded, answer);
+            } else {
+              answer.completeExceptionally(Failures.unwrap(failure));
+            }
+          });
       return answer;
     }
 
@@ -80,14 +79,13 @@ record SessionLocks(
     public CompletionStage<Optional<Lease>> tryAcquire(Duration wait) {
       CompletableFuture<Optional<Lease>> answer = calls.open(LockService::unanswered);
       CompletionStage<Lease> request = acquire(wait);
-      request.whenComplete(
-          (lease, failure) -> {
-            if (failure != null && !LockService.isHeldByOthers(failure)) {
-              answer.completeExceptionally(failure);
-            } else if (!answer.complete(Optional.ofNullable(lease)) && lease != null) {
-              lease.close();
-            }
-          });
+      request.whenComplete((lease, failure) -> {
+        if (failure != null && !LockService.isHeldByOthers(failure)) {
+          answer.completeExceptionally(failure);
+        } else if (!answer.complete(Optional.ofNullable(lease)) && lease != null) {
+          lease.close();
+        }
+      });
       answer
           .minimalCompletionStage()
           .whenComplete((lease, failure) -> request.toCompletableFuture().cancel(false));

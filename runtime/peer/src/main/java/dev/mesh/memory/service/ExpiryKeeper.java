@@ -79,13 +79,11 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
 
   public static Behavior<Command> create(MemorySettings settings, Environment peer) {
     Behavior<Command> keeper =
-        Behaviors.setup(
-            context ->
-                Behaviors.withTimers(
-                    timers -> {
-                      timers.startTimerWithFixedDelay(Tick.TICK, settings.expiryInterval());
-                      return new ExpiryKeeper(context, settings, peer);
-                    }));
+        Behaviors.setup(context ->
+            Behaviors.withTimers(timers -> {
+              timers.startTimerWithFixedDelay(Tick.TICK, settings.expiryInterval());
+              return new ExpiryKeeper(context, settings, peer);
+            }));
     return Behaviors.supervise(keeper).onFailure(SupervisorStrategy.restart());
   }
 

@@ -37,10 +37,9 @@ final class FutureEntries {
   /** Returns the entries that have lived for their whole time to live. */
   List<StampedEntry> outlived(long meshMillis, long monotonicMillis) {
     return stamps.waits().stream()
-        .filter(
-            it ->
-                stamps.timeOf(it, it.stampMillis(), meshMillis, monotonicMillis)
-                    >= it.expiresAtMillis())
+        .filter(it ->
+            stamps.timeOf(it, it.stampMillis(), meshMillis, monotonicMillis)
+                >= it.expiresAtMillis())
         .toList();
   }
 

@@ -114,10 +114,9 @@ final class IdleWatches {
     boolean hasMissedChanges = keys.get(0).revision() > seen + 1;
     return hasMissedChanges
         || keys.stream()
-            .anyMatch(
-                it ->
-                    it.revision() > seen
-                        && it.namespace().equals(waiter.namespace())
-                        && it.key().startsWith(waiter.prefix()));
+            .anyMatch(it ->
+                it.revision() > seen
+                    && it.namespace().equals(waiter.namespace())
+                    && it.key().startsWith(waiter.prefix()));
   }
 }

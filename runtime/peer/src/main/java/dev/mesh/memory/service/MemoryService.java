@@ -131,13 +131,12 @@ public final class MemoryService {
     checkText("namespace to list after", query.after());
     return Stages.each(
             groups(), group -> new ReplicatedMemory(this, "", group).namespaces(query, consistency))
-        .thenApply(
-            parts ->
-                parts.stream()
-                    .flatMap(List::stream)
-                    .sorted(MemoryQuery.Namespaces.ORDER)
-                    .limit(query.limit())
-                    .toList());
+        .thenApply(parts ->
+            parts.stream()
+                .flatMap(List::stream)
+                .sorted(MemoryQuery.Namespaces.ORDER)
+                .limit(query.limit())
+                .toList());
   }
 
   MemorySettings settings() {
@@ -174,13 +173,12 @@ public final class MemoryService {
     ids.forEach(id -> checkName("session", id));
     return sessions
         .endedAmong(ids)
-        .thenAccept(
-            ended -> {
-              if (!ended.isEmpty()) {
-                throw new MemoryException(
-                    Code.NO_SESSION, LockException.noSession(ended.iterator().next()).getMessage());
-              }
-            });
+        .thenAccept(ended -> {
+          if (!ended.isEmpty()) {
+            throw new MemoryException(
+                Code.NO_SESSION, LockException.noSession(ended.iterator().next()).getMessage());
+          }
+        });
   }
 
   IdleWatches idleWatches(GroupId group) {
@@ -209,11 +207,10 @@ public final class MemoryService {
                                 + " peer, or raise the limit")
                             .formatted(settings.maxWatches())));
               }
-              return watch.watchTermination(
-                  (used, ended) -> {
-                    ended.whenComplete((done, failure) -> watches.decrementAndGet());
-                    return used;
-                  });
+              return watch.watchTermination((used, ended) -> {
+                ended.whenComplete((done, failure) -> watches.decrementAndGet());
+                return used;
+              });
             })
         .mapMaterializedValue(later -> NotUsed.getInstance());
   }

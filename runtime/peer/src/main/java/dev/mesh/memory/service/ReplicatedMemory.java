@@ -57,41 +57,38 @@ final class ReplicatedMemory implements Memory {
 
   @Override
   public CompletionStage<Long> write(String key, byte[] value, WriteOptions options) {
-    return checked(
-        () -> {
-          service.checkName("key", key);
-          if (value.length > service.settings().maxValueBytes()) {
-            throw new MemoryException(
-                Code.TOO_LARGE,
-                "the value of '%s' has %d bytes, more than mesh.memory.max-value-bytes = %d"
-                    .formatted(key, value.length, service.settings().maxValueBytes()));
-          }
-          long expected = options.expected().orElse(MemoryCommand.ANY);
-          MemoryCommand put =
-              new MemoryCommand.Put(
-                  namespace,
-                  key,
-                  expected,
-                  Bytes.wrap(value.clone()),
-                  service.lifetime(options),
-                  service.settings().limits().forNamespace(namespace));
-          return service
-              .checkSessions(List.of(options))
-              .thenCompose(alive -> propose(put.encode()))
-              .thenApply(answer -> written(key, expected, answer));
-        });
+    return checked(() -> {
+      service.checkName("key", key);
+      if (value.length > service.settings().maxValueBytes()) {
+        throw new MemoryException(
+            Code.TOO_LARGE,
+            "the value of '%s' has %d bytes, more than mesh.memory.max-value-bytes = %d"
+                .formatted(key, value.length, service.settings().maxValueBytes()));
+      }
+      long expected = options.expected().orElse(MemoryCommand.ANY);
+      MemoryCommand put =
+          new MemoryCommand.Put(
+              namespace,
+              key,
+              expected,
+              Bytes.wrap(value.clone()),
+              service.lifetime(options),
+              service.settings().limits().forNamespace(namespace));
+      return service
+          .checkSessions(List.of(options))
+          .thenCompose(alive -> propose(put.encode()))
+          .thenApply(answer -> written(key, expected, answer));
+    });
   }
 
   @Override
   public CompletionStage<Counter> add(String key, long delta) {
-    return checked(
-        () -> {
-          service.checkName("key", key);
-          return propose(
-                  new MemoryCommand.Add(namespace, key, delta, service.settings().limits())
-                      .encode())
-              .thenApply(answer -> counter(key, delta, answer));
-        });
+    return checked(() -> {
+      service.checkName("key", key);
+      return propose(
+              new MemoryCommand.Add(namespace, key, delta, service.settings().limits()).encode())
+          .thenApply(answer -> counter(key, delta, answer));
+    });
   }
 
   private Counter counter(String key, long delta, MemoryAnswer answer) {
@@ -106,20 +103,19 @@ final class ReplicatedMemory implements Memory {
 
   @Override
   public CompletionStage<Map<String, Long>> commit(Transaction transaction) {
-    return checked(
-        () -> {
-          Bytes command = command(transaction).encode();
-          if (command.length() > service.settings().maxTransactionBytes()) {
-            throw new MemoryException(
-                Code.TOO_LARGE,
-                "the transaction has %d bytes, more than mesh.memory.max-value-bytes = %d; divide it"
-                    .formatted(command.length(), service.settings().maxValueBytes()));
-          }
-          return service
-              .checkSessions(transaction.puts().stream().map(Transaction.Put::options).toList())
-              .thenCompose(alive -> propose(command))
-              .thenApply(answer -> versions(transaction, answer));
-        });
+    return checked(() -> {
+      Bytes command = command(transaction).encode();
+      if (command.length() > service.settings().maxTransactionBytes()) {
+        throw new MemoryException(
+            Code.TOO_LARGE,
+            "the transaction has %d bytes, more than mesh.memory.max-value-bytes = %d; divide it"
+                .formatted(command.length(), service.settings().maxValueBytes()));
+      }
+      return service
+          .checkSessions(transaction.puts().stream().map(Transaction.Put::options).toList())
+          .thenCompose(alive -> propose(command))
+          .thenApply(answer -> versions(transaction, answer));
+    });
   }
 
   private Transact command(Transaction transaction) {
@@ -163,42 +159,38 @@ final class ReplicatedMemory implements Memory {
   }
 
   private CompletionStage<Boolean> delete(String key, Optional<Long> expected) {
-    return checked(
-        () -> {
-          service.checkName("key", key);
-          if (expected.filter(version -> version < 1).isPresent()) {
-            throw new MemoryException(
-                Code.INVALID,
-                "version %d is less than 1; no entry has it".formatted(expected.get()));
-          }
-          long version = expected.orElse(MemoryCommand.ANY);
-          return propose(new MemoryCommand.Delete(namespace, key, version).encode())
-              .thenApply(answer -> done(key, version, answer).status() == Status.DONE);
-        });
+    return checked(() -> {
+      service.checkName("key", key);
+      if (expected.filter(version -> version < 1).isPresent()) {
+        throw new MemoryException(
+            Code.INVALID, "version %d is less than 1; no entry has it".formatted(expected.get()));
+      }
+      long version = expected.orElse(MemoryCommand.ANY);
+      return propose(new MemoryCommand.Delete(namespace, key, version).encode())
+          .thenApply(answer -> done(key, version, answer).status() == Status.DONE);
+    });
   }
 
   @Override
   public CompletionStage<Optional<KeyValue>> get(String key, Consistency consistency) {
-    return checked(
-        () -> {
-          service.checkName("key", key);
-          return ask(new MemoryQuery.Get(namespace, key), consistency)
-              .thenApply(answer -> MemoryQuery.Found.decode(answer).entry().map(KeyValue::of));
-        });
+    return checked(() -> {
+      service.checkName("key", key);
+      return ask(new MemoryQuery.Get(namespace, key), consistency)
+          .thenApply(answer -> MemoryQuery.Found.decode(answer).entry().map(KeyValue::of));
+    });
   }
 
   @Override
   public CompletionStage<Listing> list(Listing.Query query) {
-    return checked(
-        () -> {
-          service.checkRange(query.prefix(), query.after());
-          int bytes = MemorySettings.PAGE_BYTES;
-          return ask(
-                  new MemoryQuery.Entries(
-                      namespace, query.prefix(), query.after(), query.limit(), bytes),
-                  query.consistency())
-              .thenApply(answer -> listing(MemoryQuery.Page.decode(answer)));
-        });
+    return checked(() -> {
+      service.checkRange(query.prefix(), query.after());
+      int bytes = MemorySettings.PAGE_BYTES;
+      return ask(
+              new MemoryQuery.Entries(
+                  namespace, query.prefix(), query.after(), query.limit(), bytes),
+              query.consistency())
+          .thenApply(answer -> listing(MemoryQuery.Page.decode(answer)));
+    });
   }
 
   private static Listing listing(MemoryQuery.Page page) {
@@ -211,10 +203,9 @@ final class ReplicatedMemory implements Memory {
 
   @Override
   public CompletionStage<MemoryUsage> usage() {
-    return checked(
-        () ->
-            ask(new MemoryQuery.Totals(), Consistency.STALE)
-                .thenApply(answer -> usage(MemoryTotals.decode(answer))));
+    return checked(() ->
+        ask(new MemoryQuery.Totals(), Consistency.STALE)
+            .thenApply(answer -> usage(MemoryTotals.decode(answer))));
   }
 
   /** Lists the namespaces of this namespace's group. */
@@ -257,11 +248,10 @@ final class ReplicatedMemory implements Memory {
     return service
         .placement()
         .find(namespace)
-        .thenCompose(
-            found -> {
-              group = found;
-              return call.get();
-            });
+        .thenCompose(found -> {
+          group = found;
+          return call.get();
+        });
   }
 
   private CompletionStage<MemoryAnswer> propose(Bytes command) {
@@ -274,9 +264,8 @@ final class ReplicatedMemory implements Memory {
     CompletionStage<Long> atLeast =
         consistency == Consistency.STALE
             ? inGroup(() -> CompletableFuture.completedStage(0L))
-            : inGroup(
-                () ->
-                    log.readIndex(group).exceptionallyCompose(ReplicatedMemory::suggestStaleRead));
+            : inGroup(() ->
+                log.readIndex(group).exceptionallyCompose(ReplicatedMemory::suggestStaleRead));
     return atLeast.thenCompose(index -> log.query(group, index, query.encode()));
   }
 

@@ -40,12 +40,11 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
   private CompletionStage<Boolean> dropExpired(long nowMillis, long horizonMillis) {
     MemoryQuery expired = new MemoryQuery.Expired(nowMillis, MemorySettings.MAX_EXPIRED);
     return list(new MemoryQuery.Expired(horizonMillis, 1))
-        .thenCompose(
-            soon ->
-                soon.isEmpty()
-                    ? CompletableFuture.completedStage(false)
-                    : dropAll(expired, due -> new MemoryCommand.Expire(nowMillis, due))
-                        .thenApply(done -> true));
+        .thenCompose(soon ->
+            soon.isEmpty()
+                ? CompletableFuture.completedStage(false)
+                : dropAll(expired, due -> new MemoryCommand.Expire(nowMillis, due))
+                    .thenApply(done -> true));
   }
 
   /**
@@ -56,15 +55,14 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
     return log.query(
             group, appliedIndex, new MemoryQuery.Sessions(after, SESSIONS_PER_PAGE).encode())
         .thenApply(answer -> new BinaryReader(answer).texts())
-        .thenCompose(
-            page ->
-                page.isEmpty()
-                    ? CompletableFuture.completedStage(false)
-                    : sessions
-                        .endedAmong(page)
-                        .thenCompose(this::dropBoundTo)
-                        .thenCompose(done -> dropOrphans(page.get(page.size() - 1)))
-                        .thenApply(more -> true));
+        .thenCompose(page ->
+            page.isEmpty()
+                ? CompletableFuture.completedStage(false)
+                : sessions
+                    .endedAmong(page)
+                    .thenCompose(this::dropBoundTo)
+                    .thenCompose(done -> dropOrphans(page.get(page.size() - 1)))
+                    .thenApply(more -> true));
   }
 
   private CompletionStage<Void> dropBoundTo(Set<String> ended) {
@@ -85,11 +83,10 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
         found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1));
     MemoryQuery page = new MemoryQuery.Stamped(fromMillis, last, MemorySettings.MAX_EXPIRED);
     return log.query(group, appliedIndex, page.encode())
-        .thenComposeAsync(
-            answer ->
-                found.addAll(StampedEntry.decodeAll(answer)) && found.size() < MAX_FOUND
-                    ? findStamped(fromMillis, found)
-                    : CompletableFuture.completedStage(found));
+        .thenComposeAsync(answer ->
+            found.addAll(StampedEntry.decodeAll(answer)) && found.size() < MAX_FOUND
+                ? findStamped(fromMillis, found)
+                : CompletableFuture.completedStage(found));
   }
 
   /** Removes entries that {@link FutureEntries} has timed, page by page. */
@@ -104,11 +101,10 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
     return list(query)
         .thenCompose(
             due -> due.isEmpty() ? CompletableFuture.completedStage(0L) : drop(removal.apply(due)))
-        .thenCompose(
-            dropped ->
-                dropped == MemorySettings.MAX_EXPIRED
-                    ? dropAll(query, removal)
-                    : CompletableFuture.completedStage(null));
+        .thenCompose(dropped ->
+            dropped == MemorySettings.MAX_EXPIRED
+                ? dropAll(query, removal)
+                : CompletableFuture.completedStage(null));
   }
 
   private CompletionStage<Long> drop(MemoryCommand removal) {

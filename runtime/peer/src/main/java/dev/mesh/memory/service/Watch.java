@@ -96,11 +96,8 @@ record Watch(
     Step resumed = new Step(new Following(since, false), List.of());
     return replica
         .apply(new MemoryQuery.Totals())
-        .thenCompose(
-            near ->
-                hasReached(near, since)
-                    ? CompletableFuture.completedStage(near)
-                    : latestTotals.get())
+        .thenCompose(near ->
+            hasReached(near, since) ? CompletableFuture.completedStage(near) : latestTotals.get())
         .thenApply(totals -> hasReached(totals, since) ? resumed : restart());
   }
 

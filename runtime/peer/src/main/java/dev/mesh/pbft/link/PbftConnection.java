@@ -102,9 +102,8 @@ final class PbftConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
-    arrived.forEach(
-        (receiver, it) ->
-            receiver.receive(ends.other(), it.messages, () -> onProcessed(context, it.bytes)));
+    arrived.forEach((receiver, it) ->
+        receiver.receive(ends.other(), it.messages, () -> onProcessed(context, it.bytes)));
     arrived.clear();
   }
 

@@ -158,12 +158,11 @@ public final class PbftTransport implements AutoCloseable {
 
   private void adjust() {
     adjustPorts();
-    channels.forEach(
-        (ends, channel) -> {
-          if (!contacts.allows(ends)) {
-            channel.close();
-          }
-        });
+    channels.forEach((ends, channel) -> {
+      if (!contacts.allows(ends)) {
+        channel.close();
+      }
+    });
     attempts.values().removeIf(Attempt::isOver);
     for (Contacts.Dial wanted : contacts.dials()) {
       if (!channels.containsKey(wanted.ends())) {
@@ -194,10 +193,8 @@ public final class PbftTransport implements AutoCloseable {
 
   private List<InetSocketAddress> ownAddresses() {
     return contacts.ownAddresses().stream()
-        .map(
-            it ->
-                InetSocketAddress.createUnresolved(
-                    localHost.orElse(it.getHostString()), it.getPort()))
+        .map(it ->
+            InetSocketAddress.createUnresolved(localHost.orElse(it.getHostString()), it.getPort()))
         .distinct()
         .toList();
   }

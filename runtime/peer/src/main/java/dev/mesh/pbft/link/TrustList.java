@@ -77,9 +77,8 @@ public record TrustList(
       return new Participant(
           new PeerId(parts.group(1)),
           Optional.ofNullable(parts.group(2))
-              .map(
-                  host ->
-                      InetSocketAddress.createUnresolved(host, Integer.parseInt(parts.group(3)))),
+              .map(host ->
+                  InetSocketAddress.createUnresolved(host, Integer.parseInt(parts.group(3)))),
           Bytes.wrap(Base64.getDecoder().decode(parts.group(4))));
     }
 

@@ -47,10 +47,9 @@ public final class Adoption {
   public Optional<String> adopt(Refusal refusal) {
     Optional<JoinTerms> offer = Optional.ofNullable(offers.get(refusal.address()));
     offer.ifPresent(this::save);
-    return offer.map(
-        it ->
-            "this witness takes the settings of the application '%s' at %s"
-                .formatted(it.system(), it.address()));
+    return offer.map(it ->
+        "this witness takes the settings of the application '%s' at %s"
+            .formatted(it.system(), it.address()));
   }
 
   /**

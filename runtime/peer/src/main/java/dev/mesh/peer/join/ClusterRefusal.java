@@ -94,21 +94,19 @@ public final class ClusterRefusal implements Extension {
         .toCompletableFuture()
         .copy() // the time-out must not cancel the listener's call
         .orTimeout(PEER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-        .handle(
-            (told, noPeer) -> {
-              isTooLate = noPeer != null;
-              return Done.getInstance();
-            });
+        .handle((told, noPeer) -> {
+          isTooLate = noPeer != null;
+          return Done.getInstance();
+        });
   }
 
   private CompletionStage<Optional<String>> compareWith(Address other) {
     ActorRef<JoinActor.Question> forwarder =
         system.systemActorOf(
-            Behaviors.receiveMessage(
-                question -> {
-                  new PeerRefs(system).tellAt(JoinCheck.hostPort(other), PeerActor.JOIN, question);
-                  return Behaviors.stopped();
-                }),
+            Behaviors.receiveMessage(question -> {
+              new PeerRefs(system).tellAt(JoinCheck.hostPort(other), PeerActor.JOIN, question);
+              return Behaviors.stopped();
+            }),
             "refused-join",
             Props.empty());
     return OpenCalls.get(system)

@@ -67,11 +67,10 @@ final class ConnectionWatch extends AbstractBehavior<ConnectionWatch.Command> {
 
   /** Creates the actor, which checks the connections once in each {@code interval}. */
   static Behavior<Command> create(ArteryConnections connections, Duration interval) {
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startTimerWithFixedDelay(Tick.INSTANCE, interval);
-          return Behaviors.setup(context -> new ConnectionWatch(context, connections));
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay(Tick.INSTANCE, interval);
+      return Behaviors.setup(context -> new ConnectionWatch(context, connections));
+    });
   }
 
   private ConnectionWatch(ActorContext<Command> context, ArteryConnections connections) {
@@ -121,18 +120,15 @@ final class ConnectionWatch extends AbstractBehavior<ConnectionWatch.Command> {
   private void lookUp(Address address) {
     ActorRef<Command> self = getContext().getSelf();
     Behavior<Object> receiver =
-        Behaviors.withTimers(
-            timers -> {
-              timers.startSingleTimer(Tick.INSTANCE, LOOKUP_TIMEOUT);
-              return Behaviors.receiveMessage(
-                  answer -> {
-                    self.tell(
-                        new LookedUp(
-                            address,
-                            answer instanceof DnsProtocol.Resolved it ? ips(it) : Set.of()));
-                    return Behaviors.stopped();
-                  });
-            });
+        Behaviors.withTimers(timers -> {
+          timers.startSingleTimer(Tick.INSTANCE, LOOKUP_TIMEOUT);
+          return Behaviors.receiveMessage(answer -> {
+            self.tell(
+                new LookedUp(
+                    address, answer instanceof DnsProtocol.Resolved it ? ips(it) : Set.of()));
+            return Behaviors.stopped();
+          });
+        });
     Dns.get(getContext().getSystem())
         .manager()
         .tell(

@@ -125,20 +125,15 @@ final class SharedSettings {
     String differences =
         compared(own).entrySet().stream()
             .filter(it -> isEnforced(own, it.getKey()))
-            .filter(
-                it ->
-                    !theirs
-                        .settings()
-                        .getOrDefault(it.getKey(), it.getValue())
-                        .equals(it.getValue()))
-            .map(
-                it ->
-                    "%s is %s at %s and %s at this peer"
-                        .formatted(
-                            it.getKey(),
-                            theirs.settings().get(it.getKey()),
-                            theirs.address(),
-                            it.getValue()))
+            .filter(it ->
+                !theirs.settings().getOrDefault(it.getKey(), it.getValue()).equals(it.getValue()))
+            .map(it ->
+                "%s is %s at %s and %s at this peer"
+                    .formatted(
+                        it.getKey(),
+                        theirs.settings().get(it.getKey()),
+                        theirs.address(),
+                        it.getValue()))
             .collect(Collectors.joining(", and "));
     return differences.isEmpty()
         ? Optional.empty()

@@ -67,13 +67,11 @@ public final class Decommission extends AbstractBehavior<Decommission.Command> {
   private int blockedChecks;
 
   public static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> {
-                  timers.startTimerWithFixedDelay(Check.INSTANCE, Duration.ZERO, CHECK_EVERY);
-                  return new Decommission(context, environment);
-                }));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> {
+          timers.startTimerWithFixedDelay(Check.INSTANCE, Duration.ZERO, CHECK_EVERY);
+          return new Decommission(context, environment);
+        }));
   }
 
   private Decommission(ActorContext<Command> context, Environment environment) {

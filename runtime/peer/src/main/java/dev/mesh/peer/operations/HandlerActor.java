@@ -17,10 +17,9 @@ public final class HandlerActor {
   record Answer(RunningHandler handler) implements WireMessage {}
 
   public static Behavior<Ask> create(Function<String, RunningHandler> handlerOfTask) {
-    return Behaviors.receiveMessage(
-        ask -> {
-          ask.replyTo().tell(new Answer(handlerOfTask.apply(ask.task())));
-          return Behaviors.same();
-        });
+    return Behaviors.receiveMessage(ask -> {
+      ask.replyTo().tell(new Answer(handlerOfTask.apply(ask.task())));
+      return Behaviors.same();
+    });
   }
 }

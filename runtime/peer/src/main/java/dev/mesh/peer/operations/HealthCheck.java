@@ -114,13 +114,12 @@ public final class HealthCheck {
   /** Asks a peer for the state of a task's handler. The stage does not fail. */
   public CompletionStage<RunningHandler> handlerOf(PeerId peer, String task) {
     return refs.<HandlerActor.Ask>at(peer, PeerActor.HANDLERS)
-        .map(
-            there ->
-                calls
-                    .<HandlerActor.Ask, HandlerActor.Answer>ask(
-                        there, replyTo -> new HandlerActor.Ask(task, replyTo), timeout)
-                    .thenApply(HandlerActor.Answer::handler)
-                    .exceptionally(silence -> RunningHandler.NONE))
+        .map(there ->
+            calls
+                .<HandlerActor.Ask, HandlerActor.Answer>ask(
+                    there, replyTo -> new HandlerActor.Ask(task, replyTo), timeout)
+                .thenApply(HandlerActor.Answer::handler)
+                .exceptionally(silence -> RunningHandler.NONE))
         .orElse(CompletableFuture.completedStage(RunningHandler.NONE));
   }
 

@@ -19,11 +19,10 @@ public final class LeaderWarnings {
         .leaders()
         .preferredZone()
         .filter(zone -> !directory.ringZones().containsValue(zone))
-        .map(
-            zone ->
-                new Finding(
-                    "the zone '%s' is preferred for leaders, but has no peers".formatted(zone),
-                    "start a peer there, or run: mesh consensus prefer --undo"))
+        .map(zone ->
+            new Finding(
+                "the zone '%s' is preferred for leaders, but has no peers".formatted(zone),
+                "start a peer there, or run: mesh consensus prefer --undo"))
         .ifPresent(warnings::add);
     return warnings;
   }

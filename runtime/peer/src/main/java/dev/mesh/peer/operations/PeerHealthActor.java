@@ -88,14 +88,13 @@ public final class PeerHealthActor {
               CompletableFuture<EventLoop> loop = EventLoop.of(context.getSystem());
               PeerHealthActor actor =
                   new PeerHealthActor(state, store, keys, shards, context.getSystem());
-              return Behaviors.withTimers(
-                  timers -> {
-                    timers.startTimerWithFixedDelay(Sample.NOW, SAMPLE_INTERVAL);
-                    return Behaviors.receive(Object.class)
-                        .onMessage(Ask.class, ask -> actor.answer(ask, stalls.get()))
-                        .onMessageEquals(Sample.NOW, () -> actor.sample(loop.join()))
-                        .build();
-                  });
+              return Behaviors.withTimers(timers -> {
+                timers.startTimerWithFixedDelay(Sample.NOW, SAMPLE_INTERVAL);
+                return Behaviors.receive(Object.class)
+                    .onMessage(Ask.class, ask -> actor.answer(ask, stalls.get()))
+                    .onMessageEquals(Sample.NOW, () -> actor.sample(loop.join()))
+                    .build();
+              });
             })
         .narrow();
   }

@@ -46,12 +46,11 @@ public final class RevocationWatch {
   public static void start(
       ActorSystem<?> system, MemoryService memory, Path dataFolder, CompletionStage<?> ready) {
     PeerKeys.of(system.settings().config())
-        .ifPresent(
-            keys -> {
-              keys.revoked().load(dataFolder);
-              RevocationWatch watch = new RevocationWatch(system, keys.revoked(), dataFolder);
-              ready.thenRun(() -> watch.follow(memory.namespace(RevokedKeys.NAMESPACE)));
-            });
+        .ifPresent(keys -> {
+          keys.revoked().load(dataFolder);
+          RevocationWatch watch = new RevocationWatch(system, keys.revoked(), dataFolder);
+          ready.thenRun(() -> watch.follow(memory.namespace(RevokedKeys.NAMESPACE)));
+        });
   }
 
   private void follow(Memory list) {

@@ -71,11 +71,10 @@ public final class RoundTripActor extends AbstractBehavior<RoundTripActor.Comman
 
   /** Creates the actor. Other work on its thread would count as delay. */
   public static Behavior<Command> create(PeerContext peer) {
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startTimerWithFixedDelay(Tick.INSTANCE, Duration.ofMillis(LinkMeter.TICK_MILLIS));
-          return Behaviors.setup(context -> new RoundTripActor(context, peer));
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay(Tick.INSTANCE, Duration.ofMillis(LinkMeter.TICK_MILLIS));
+      return Behaviors.setup(context -> new RoundTripActor(context, peer));
+    });
   }
 
   private RoundTripActor(ActorContext<Command> context, PeerContext peer) {

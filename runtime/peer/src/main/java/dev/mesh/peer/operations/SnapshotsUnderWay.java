@@ -27,14 +27,13 @@ final class SnapshotsUnderWay {
     return member
         .follower()
         .flatMap(FollowerStatus::snapshot)
-        .map(
-            snapshot ->
-                new Finding(
-                    "%s gets a snapshot of %s: %s"
-                        .formatted(member.peer(), group.group().describe(), snapshot.describe()),
-                    isInReach
-                        ? "wait until it has caught up"
-                        : "the leader has no room for the writes since then, so another snapshot will follow; free disk space at the leader, write less, or give %s a faster link"
-                            .formatted(member.peer())));
+        .map(snapshot ->
+            new Finding(
+                "%s gets a snapshot of %s: %s"
+                    .formatted(member.peer(), group.group().describe(), snapshot.describe()),
+                isInReach
+                    ? "wait until it has caught up"
+                    : "the leader has no room for the writes since then, so another snapshot will follow; free disk space at the leader, write less, or give %s a faster link"
+                        .formatted(member.peer())));
   }
 }

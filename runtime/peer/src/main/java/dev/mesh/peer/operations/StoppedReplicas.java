@@ -47,10 +47,9 @@ final class StoppedReplicas {
   /** Returns whether a replica of the group has applied an entry. */
   static boolean isPassed(GroupOverview group, long index) {
     return group.members().stream()
-        .anyMatch(
-            it ->
-                it.applied().orElse(0) >= index
-                    || it.stop().map(ReplicaStop::index).orElse(0L) > index);
+        .anyMatch(it ->
+            it.applied().orElse(0) >= index
+                || it.stop().map(ReplicaStop::index).orElse(0L) > index);
   }
 
   private static Finding finding(Stop stop, List<PeerId> peers, Directory mesh) {

@@ -42,14 +42,13 @@ public final class CloneCheckActor {
   }
 
   public static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context ->
-            environment
-                .metadata()
-                .lastRun()
-                .filter(former -> former.needsCheck(environment.peer().address()))
-                .map(former -> new CloneCheckActor(environment, former).checking())
-                .orElseGet(() -> discovering(environment)));
+    return Behaviors.setup(context ->
+        environment
+            .metadata()
+            .lastRun()
+            .filter(former -> former.needsCheck(environment.peer().address()))
+            .map(former -> new CloneCheckActor(environment, former).checking())
+            .orElseGet(() -> discovering(environment)));
   }
 
   /**
@@ -61,15 +60,14 @@ public final class CloneCheckActor {
   }
 
   private Behavior<Command> checking() {
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startSingleTimer(Event.TICK, Duration.ZERO);
-          return Behaviors.receive(Command.class)
-              .onMessage(Greeting.class, this::onGreeting)
-              .onMessageEquals(Event.TICK, () -> onTick(timers))
-              .onAnyMessage(other -> Behaviors.same())
-              .build();
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startSingleTimer(Event.TICK, Duration.ZERO);
+      return Behaviors.receive(Command.class)
+          .onMessage(Greeting.class, this::onGreeting)
+          .onMessageEquals(Event.TICK, () -> onTick(timers))
+          .onAnyMessage(other -> Behaviors.same())
+          .build();
+    });
   }
 
   private Behavior<Command> onGreeting(Greeting greeting) {

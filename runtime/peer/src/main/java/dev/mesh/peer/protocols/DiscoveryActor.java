@@ -148,9 +148,8 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
   private boolean hasGivenUp;
 
   public static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new DiscoveryActor(context, timers, environment)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new DiscoveryActor(context, timers, environment)));
   }
 
   private DiscoveryActor(
@@ -264,11 +263,10 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
       return false;
     }
     Optional<Refusal> refusal = check.findRefusal(theirs, calledAs);
-    refusal.ifPresent(
-        it -> {
-          adoption.onRefused(it, theirs);
-          handle(new Discovery.Input.Refused(monotonicMillis(), it, wantsAnswer));
-        });
+    refusal.ifPresent(it -> {
+      adoption.onRefused(it, theirs);
+      handle(new Discovery.Input.Refused(monotonicMillis(), it, wantsAnswer));
+    });
     return refusal.isPresent();
   }
 

@@ -78,10 +78,9 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
    */
   public static Behavior<Command> create(
       PeerContext peer, GossipHub hub, Supplier<PeerFacts> ownFacts, ReputationRecorder recorder) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> new GossipActor(context, timers, peer, hub, ownFacts, recorder)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(
+            timers -> new GossipActor(context, timers, peer, hub, ownFacts, recorder)));
   }
 
   private GossipActor(

@@ -69,22 +69,20 @@ public final class GossipHub implements MeshGossip {
             there.get().actor(),
             replyTo -> new GossipActor.Write(key, value, replyTo),
             WRITE_TIMEOUT)
-        .handle(
-            (written, silence) -> {
-              if (silence != null) {
-                throw GossipException.unavailable(
-                    "it is unknown whether '%s' was published (%s); publish it again"
-                        .formatted(key, silence.getMessage()),
-                    false);
-              }
-              written
-                  .refusal()
-                  .ifPresent(
-                      why -> {
-                        throw new GossipException("'" + key + "' was not published: " + why);
-                      });
-              return null;
-            });
+        .handle((written, silence) -> {
+          if (silence != null) {
+            throw GossipException.unavailable(
+                "it is unknown whether '%s' was published (%s); publish it again"
+                    .formatted(key, silence.getMessage()),
+                false);
+          }
+          written
+              .refusal()
+              .ifPresent(why -> {
+                throw new GossipException("'" + key + "' was not published: " + why);
+              });
+          return null;
+        });
   }
 
   @Override
@@ -95,12 +93,11 @@ public final class GossipHub implements MeshGossip {
   @Override
   public SortedMap<String, byte[]> list(String prefix) {
     SortedMap<String, byte[]> found = new TreeMap<>();
-    entries.forEach(
-        entry ->
-            entry
-                .value()
-                .filter(value -> entry.key().startsWith(prefix))
-                .ifPresent(value -> found.put(entry.key(), value.toArray())));
+    entries.forEach(entry ->
+        entry
+            .value()
+            .filter(value -> entry.key().startsWith(prefix))
+            .ifPresent(value -> found.put(entry.key(), value.toArray())));
     return found;
   }
 
@@ -111,12 +108,11 @@ public final class GossipHub implements MeshGossip {
           "there are " + MAX_SUBSCRIPTIONS + " subscriptions; close one first");
     }
     GossipSubscription added = new GossipSubscription(prefix, listener, subscriptions::remove);
-    entries.forEach(
-        entry -> {
-          if (!entry.isTombstone()) {
-            added.offer(entry);
-          }
-        });
+    entries.forEach(entry -> {
+      if (!entry.isTombstone()) {
+        added.offer(entry);
+      }
+    });
     subscriptions.add(added);
     return added;
   }
@@ -146,13 +142,12 @@ public final class GossipHub implements MeshGossip {
    */
   Map<String, Double> contributions() {
     Map<String, Double> values = new HashMap<>();
-    contributions.forEach(
-        (name, contribution) -> {
-          double value = contribution.poll();
-          if (Double.isFinite(value)) {
-            values.put(name, value);
-          }
-        });
+    contributions.forEach((name, contribution) -> {
+      double value = contribution.poll();
+      if (Double.isFinite(value)) {
+        values.put(name, value);
+      }
+    });
     return values;
   }
 

@@ -114,9 +114,8 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   }
 
   static Behavior<Command> create(Environment environment) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new HeartbeatActor(context, timers, environment)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new HeartbeatActor(context, timers, environment)));
   }
 
   /**

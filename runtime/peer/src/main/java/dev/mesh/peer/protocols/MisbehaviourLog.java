@@ -35,10 +35,9 @@ final class MisbehaviourLog {
     warnings
         .admit("refused a %s message from %s".formatted(protocol, sender)) // the sender chooses why
         .map(line -> line + ": " + why)
-        .ifPresent(
-            line -> {
-              LOG.warn("{}", line);
-              peer.record(new MeshEvent.PeerRefused(line));
-            });
+        .ifPresent(line -> {
+          LOG.warn("{}", line);
+          peer.record(new MeshEvent.PeerRefused(line));
+        });
   }
 }

@@ -99,10 +99,8 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
    */
   public static Behavior<Command> create(
       PeerContext peer, ReputationRecorder recorder, Duration round) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> new OverlayActor(context, timers, peer, recorder, round)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new OverlayActor(context, timers, peer, recorder, round)));
   }
 
   private OverlayActor(

@@ -85,9 +85,8 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
    * @param onVerdict called with each new verdict, by the actor's thread
    */
   public static Behavior<Command> create(PeerContext peer, Consumer<Verdict> onVerdict) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new PartitionActor(context, timers, peer, onVerdict)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new PartitionActor(context, timers, peer, onVerdict)));
   }
 
   private PartitionActor(

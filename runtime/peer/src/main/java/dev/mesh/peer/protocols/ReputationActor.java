@@ -126,11 +126,10 @@ public final class ReputationActor extends AbstractBehavior<ReputationActor.Comm
 
   private void readOpinions() {
     List<PeerId> reporters = new ArrayList<>();
-    facts.forEach(
-        of -> {
-          reporters.add(of.peer());
-          reputation.updateOpinions(of.peer(), of.opinions());
-        });
+    facts.forEach(of -> {
+      reporters.add(of.peer());
+      reputation.updateOpinions(of.peer(), of.opinions());
+    });
     reputation.retainReporters(reporters);
   }
 }

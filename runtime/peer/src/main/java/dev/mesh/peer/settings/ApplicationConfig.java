@@ -56,11 +56,10 @@ public final class ApplicationConfig {
   static List<SettingWarning> findStrayBytes(Config root) {
     return root.withOnlyPath("mesh").entrySet().stream()
         .filter(it -> it.getValue().unwrapped().toString().contains(TextFile.STRAY))
-        .map(
-            it ->
-                new SettingWarning(
-                    "%s: %s had bytes that are not UTF-8, and has U+FFFD in their place; save the file as UTF-8"
-                        .formatted(it.getValue().origin().description(), it.getKey())))
+        .map(it ->
+            new SettingWarning(
+                "%s: %s had bytes that are not UTF-8, and has U+FFFD in their place; save the file as UTF-8"
+                    .formatted(it.getValue().origin().description(), it.getKey())))
         .toList();
   }
 

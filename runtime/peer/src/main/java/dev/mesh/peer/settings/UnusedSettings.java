@@ -105,13 +105,12 @@ public final class UnusedSettings {
             .formatted(peer.self(), peer.self().name()));
     int expect = config.getInt("mesh.expect");
     peer.founders()
-        .ifPresent(
-            founders ->
-                rule(
-                    expect != 0 && expect != founders,
-                    "expect",
-                    "this peer's mesh was already founded, with %d; set it to 0 and name mesh.seeds, and resize the mesh by starting peers or with 'mesh leave'"
-                        .formatted(founders)));
+        .ifPresent(founders ->
+            rule(
+                expect != 0 && expect != founders,
+                "expect",
+                "this peer's mesh was already founded, with %d; set it to 0 and name mesh.seeds, and resize the mesh by starting peers or with 'mesh leave'"
+                    .formatted(founders)));
   }
 
   private void findDependent() {

@@ -49,11 +49,10 @@ final class HomeAllocation extends AbstractShardAllocationStrategy {
     // A hand-off waits for an answer from every region, and holds the shard's messages meanwhile.
     boolean allAnswer = now.answering().containsAll(regions.keySet());
     if (underWay.isEmpty() && allAnswer && now.obstacle().isEmpty()) {
-      current.forEach(
-          (region, shards) ->
-              CollectionConverters.asJava(shards).stream()
-                  .filter(shard -> !home(now, shard, regions).orElse(region).equals(region))
-                  .forEach(moves::add));
+      current.forEach((region, shards) ->
+          CollectionConverters.asJava(shards).stream()
+              .filter(shard -> !home(now, shard, regions).orElse(region).equals(region))
+              .forEach(moves::add));
     }
     return Futures.successful(moves);
   }

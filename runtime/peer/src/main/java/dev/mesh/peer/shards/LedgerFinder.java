@@ -55,11 +55,10 @@ public final class LedgerFinder {
                 ledgers.leader()));
     this.answers =
         guardian.spawn(
-            Behaviors.receiveMessage(
-                location -> {
-                  onFound.accept(location);
-                  return Behaviors.same();
-                }),
+            Behaviors.receiveMessage(location -> {
+              onFound.accept(location);
+              return Behaviors.same();
+            }),
             "ledger-finder");
   }
 
@@ -70,14 +69,13 @@ public final class LedgerFinder {
 
   /** Returns an entity that answers from its peer's replica, and otherwise stays silent. */
   private static Behavior<Locate> entity(int number, Ledgers ledgers) {
-    return Behaviors.receiveMessage(
-        locate -> {
-          ledgers
-              .replica()
-              .apply(ledgers.groups().get(number))
-              .flatMap(it -> it.leader().map(leader -> new Location(number, leader, it.term())))
-              .ifPresent(locate.replyTo()::tell);
-          return Behaviors.same();
-        });
+    return Behaviors.receiveMessage(locate -> {
+      ledgers
+          .replica()
+          .apply(ledgers.groups().get(number))
+          .flatMap(it -> it.leader().map(leader -> new Location(number, leader, it.term())))
+          .ifPresent(locate.replyTo()::tell);
+      return Behaviors.same();
+    });
   }
 }

@@ -55,11 +55,10 @@ final class LocalEntities<M> {
 
   /** Returns an entity that tells the keeper of its start. Called by the thread of a shard. */
   private Behavior<M> announcing(int number, ActorRef<ShardKeeper.Command> keeper) {
-    return Behaviors.setup(
-        entity -> {
-          keeper.tell(new ShardKeeper.Started(type.name(), number, entity.getSelf()));
-          return type.behavior().apply(number);
-        });
+    return Behaviors.setup(entity -> {
+      keeper.tell(new ShardKeeper.Started(type.name(), number, entity.getSelf()));
+      return type.behavior().apply(number);
+    });
   }
 
   void onStarted(int number, ActorRef<?> entity) {

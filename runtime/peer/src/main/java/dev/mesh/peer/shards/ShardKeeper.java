@@ -88,13 +88,11 @@ final class ShardKeeper extends AbstractBehavior<ShardKeeper.Command> {
   private boolean isReviewNear;
 
   static Behavior<Command> create(PeerContext peer, Consumer<Optional<Finding>> onObstacle) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers ->
-                    Behaviors.withStash(
-                        MAX_EARLY_MESSAGES,
-                        early -> new ShardKeeper(context, timers, early, peer, onObstacle))));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers ->
+            Behaviors.withStash(
+                MAX_EARLY_MESSAGES,
+                early -> new ShardKeeper(context, timers, early, peer, onObstacle))));
   }
 
   private ShardKeeper(

@@ -46,11 +46,10 @@ public final class Shards {
             ShardKeeper.NAME,
             ReplicaManager.dispatcher());
     guardian.spawn(
-        Behaviors.<ShardingEnvelope<Object>>receiveMessage(
-            envelope -> {
-              keeper.tell(ShardKeeper.Deliver.of(envelope));
-              return Behaviors.same();
-            }),
+        Behaviors.<ShardingEnvelope<Object>>receiveMessage(envelope -> {
+          keeper.tell(ShardKeeper.Deliver.of(envelope));
+          return Behaviors.same();
+        }),
         PeerActor.STAND_INS.path());
   }
 

@@ -36,10 +36,8 @@ public final class Diagnoses {
         .thenApply(it -> it.with(peer.shards().obstacle().stream().toList()))
         .thenApply(it -> it.with(LeaderWarnings.of(peer.state().directory())))
         .thenApply(it -> it.with(ZoneWarning.of(peer.state().directory()).stream().toList()))
-        .thenApply(
-            it ->
-                it.withCauses(
-                    peer.state().directory().seal().finding().stream().toList(), it.stalls()))
+        .thenApply(it ->
+            it.withCauses(peer.state().directory().seal().finding().stream().toList(), it.stalls()))
         .thenCombine(peer.memory().usage(), Diagnoses::withFullGroups)
         .thenCombine(
             counts, (it, tasks) -> tasks.map(known -> FullKinds.addTo(it, known)).orElse(it));
@@ -49,13 +47,12 @@ public final class Diagnoses {
     return diagnosis.with(
         groups.stream()
             .filter(it -> it.share() > MEMORY_WARNING)
-            .map(
-                it ->
-                    new Finding(
-                        "the shared memory of Raft group %d is %d%% full"
-                            .formatted(it.group(), (int) (PERCENT * it.share())),
-                        "delete entries that are not needed ('mesh kv usage -n NAMESPACE' shows the size), or"
-                            + " raise mesh.memory.max-keys and max-bytes at all peers"))
+            .map(it ->
+                new Finding(
+                    "the shared memory of Raft group %d is %d%% full"
+                        .formatted(it.group(), (int) (PERCENT * it.share())),
+                    "delete entries that are not needed ('mesh kv usage -n NAMESPACE' shows the size), or"
+                        + " raise mesh.memory.max-keys and max-bytes at all peers"))
             .toList());
   }
 }

@@ -79,12 +79,11 @@ public record PbftOverview(
   private static Optional<Finding> divergence(PbftGroup group) {
     return group
         .divergence()
-        .map(
-            sequence ->
-                new Finding(
-                    "the replicas of the pBFT group '%s' have reached different states at checkpoint %s"
-                        .formatted(group.name(), sequence),
-                    "run the same build at all replicas, with a deterministic machine"));
+        .map(sequence ->
+            new Finding(
+                "the replicas of the pBFT group '%s' have reached different states at checkpoint %s"
+                    .formatted(group.name(), sequence),
+                "run the same build at all replicas, with a deterministic machine"));
   }
 
   private Optional<Finding> problem(PbftGroup group) {

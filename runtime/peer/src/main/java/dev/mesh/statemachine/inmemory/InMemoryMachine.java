@@ -187,20 +187,19 @@ public final class InMemoryMachine implements StateMachine {
 
   @Override
   public SnapshotWriter beginInstall() {
-    return saver.beginInstall(
-        switched -> {
-          installing = true;
-          return switched
-              .whenComplete((index, refusal) -> installing = refusal == null)
-              .thenApplyAsync(
-                  index -> {
-                    load();
-                    saver.onInstalled(index);
-                    installing = false;
-                    return index;
-                  },
-                  loader);
-        });
+    return saver.beginInstall(switched -> {
+      installing = true;
+      return switched
+          .whenComplete((index, refusal) -> installing = refusal == null)
+          .thenApplyAsync(
+              index -> {
+                load();
+                saver.onInstalled(index);
+                installing = false;
+                return index;
+              },
+              loader);
+    });
   }
 
   private void load() {

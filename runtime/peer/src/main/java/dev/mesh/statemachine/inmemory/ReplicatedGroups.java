@@ -75,24 +75,22 @@ public final class ReplicatedGroups {
     }
     return ready
         .thenCompose(done -> underBothNames(open(name)))
-        .whenComplete(
-            (group, failure) -> {
-              if (failure != null) {
-                unanswered.add(name);
-              }
-            });
+        .whenComplete((group, failure) -> {
+          if (failure != null) {
+            unanswered.add(name);
+          }
+        });
   }
 
   private CompletionStage<Replicated> open(String name) {
     Repeat repeat = calls.repeat(RETRY_INTERVAL).within(timeout);
     return retry(repeat, () -> create(name))
-        .thenCompose(
-            group ->
-                retry(repeat, () -> logs.log().readIndex(group))
-                    .thenCombine(
-                        EventLoop.of(system),
-                        (index, loop) ->
-                            new ReplicatedGroup(name, group, logs::log, status, loop.group())));
+        .thenCompose(group ->
+            retry(repeat, () -> logs.log().readIndex(group))
+                .thenCombine(
+                    EventLoop.of(system),
+                    (index, loop) ->
+                        new ReplicatedGroup(name, group, logs::log, status, loop.group())));
   }
 
   /** Waits until a new group has elected its leader. */

@@ -195,20 +195,16 @@ public final class ServiceGroup {
     // Another peer may just have created the group, so this peer's directory proves nothing.
     return new DirectoryClient(logs)
         .latest()
-        .thenCompose(
-            latest ->
-                latest.groupNamed(name).isPresent()
-                    ? read(query)
-                    : CompletableFuture.completedStage(ifUnused.get()));
+        .thenCompose(latest ->
+            latest.groupNamed(name).isPresent()
+                ? read(query)
+                : CompletableFuture.completedStage(ifUnused.get()));
   }
 
   private CompletionStage<Bytes> read(Bytes query) {
     return open()
-        .thenCompose(
-            group ->
-                logs.log()
-                    .readIndex(group)
-                    .thenCompose(index -> logs.log().query(group, index, query)))
+        .thenCompose(group ->
+            logs.log().readIndex(group).thenCompose(index -> logs.log().query(group, index, query)))
         .thenApply(MachineAnswer::read);
   }
 
@@ -251,13 +247,12 @@ public final class ServiceGroup {
     private CompletionStage<Void> readOrWait(GroupId group) {
       CompletionStage<Void> commit = CommitSignals.get(system).next(group);
       return read.get()
-          .thenCompose(
-              value -> {
-                if (isWanted.test(value)) {
-                  answer.complete(value);
-                }
-                return answer.isDone() ? CompletableFuture.completedStage(null) : commit;
-              });
+          .thenCompose(value -> {
+            if (isWanted.test(value)) {
+              answer.complete(value);
+            }
+            return answer.isDone() ? CompletableFuture.completedStage(null) : commit;
+          });
     }
 
     private void attempted(Throwable failure) {

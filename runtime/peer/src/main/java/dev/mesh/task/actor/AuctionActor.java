@@ -194,11 +194,10 @@ final class AuctionActor extends BatchingActor {
     updateSeal();
     host.checkProgress();
     host.desk()
-        .ifPresent(
-            desk -> {
-              desk.tick(peer.present().get(), now()).ifPresent(it -> check(it, desk));
-              desk.takeRuns().forEach(peer.recordRuns());
-            });
+        .ifPresent(desk -> {
+          desk.tick(peer.present().get(), now()).ifPresent(it -> check(it, desk));
+          desk.takeRuns().forEach(peer.recordRuns());
+        });
   }
 
   /**

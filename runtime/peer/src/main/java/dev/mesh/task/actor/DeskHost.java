@@ -149,11 +149,10 @@ final class DeskHost implements LeaderService {
       AnswerGate asking = gate;
       long mark = asking.mark();
       log.orElseThrow()
-          .confirmLeadership(
-              () -> {
-                asking.confirmed(mark);
-                wake.run();
-              });
+          .confirmLeadership(() -> {
+            asking.confirmed(mark);
+            wake.run();
+          });
     }
   }
 
@@ -188,13 +187,12 @@ final class DeskHost implements LeaderService {
     if (desk.get().isEntryDue(now - lastEntryAt)) {
       desk.get()
           .takeEntry(now - lastEntryAt)
-          .ifPresent(
-              entry -> {
-                proposing = true;
-                lastEntryAt = now;
-                unsettled++;
-                log.orElseThrow().propose(entry, new ProposedEntry(desk.get()));
-              });
+          .ifPresent(entry -> {
+            proposing = true;
+            lastEntryAt = now;
+            unsettled++;
+            log.orElseThrow().propose(entry, new ProposedEntry(desk.get()));
+          });
       // An entry that is not due follows a commit, and that gives the auction its next turn.
       desk.map(Desk::millisUntilDue)
           .filter(it -> it <= MAX_ALARM_MILLIS)

@@ -83,14 +83,13 @@ public final class LedgerClient {
         ? calls.get()
         : CompletableFuture.failedStage(
             refusal()
-                .orElseGet(
-                    () ->
-                        new InvalidTaskException(
-                            "peers of %s know no %s; finish the upgrade first, so that all peers have %s"
-                                .formatted(
-                                    RELEASES.get(behaviour.level() - 1),
-                                    feature,
-                                    RELEASES.get(behaviour.level())))));
+                .orElseGet(() ->
+                    new InvalidTaskException(
+                        "peers of %s know no %s; finish the upgrade first, so that all peers have %s"
+                            .formatted(
+                                RELEASES.get(behaviour.level() - 1),
+                                feature,
+                                RELEASES.get(behaviour.level())))));
   }
 
   /** Returns the numbers of all ledgers. */
@@ -130,13 +129,12 @@ public final class LedgerClient {
         .repeat(MAJORITY_CHECK_PAUSE)
         .within(bounded(wait))
         .until(Optional::isEmpty, () -> CompletableFuture.completedStage(readOnly.get()))
-        .thenApply(
-            why -> {
-              if (why.isPresent()) {
-                throw readOnlyRefusal(why.get());
-              }
-              return bounded(wait.minusNanos(System.nanoTime() - startNanos));
-            });
+        .thenApply(why -> {
+          if (why.isPresent()) {
+            throw readOnlyRefusal(why.get());
+          }
+          return bounded(wait.minusNanos(System.nanoTime() - startNanos));
+        });
   }
 
   /** Returns a caller's wait in the range that the ledger takes. */

@@ -46,16 +46,14 @@ final class StallWatch {
 
   Optional<LedgerStall> stall(PeerId self, int ledger) {
     long now = millis.getAsLong();
-    return wait.filter(
-            it ->
-                !it.isForgotten(now) && it.lastMillis() - it.firstMillis() >= STALLED_AFTER_MILLIS)
-        .map(
-            it ->
-                new LedgerStall(
-                    self,
-                    ledger,
-                    it.cause(),
-                    TimeUnit.MILLISECONDS.toSeconds(now - it.firstMillis()),
-                    it.detail()));
+    return wait.filter(it ->
+            !it.isForgotten(now) && it.lastMillis() - it.firstMillis() >= STALLED_AFTER_MILLIS)
+        .map(it ->
+            new LedgerStall(
+                self,
+                ledger,
+                it.cause(),
+                TimeUnit.MILLISECONDS.toSeconds(now - it.firstMillis()),
+                it.detail()));
   }
 }

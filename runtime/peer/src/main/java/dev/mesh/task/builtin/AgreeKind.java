@@ -113,9 +113,8 @@ public final class AgreeKind implements TaskHandler {
     String detail = "its result of task '%s' differs from the agreed one".formatted(id);
     compared
         .dissent()
-        .forEach(
-            (peer, run) ->
-                onDissent.accept(new Offence(Offence.Kind.DISSENT, peer, detail, run.proof())));
+        .forEach((peer, run) ->
+            onDissent.accept(new Offence(Offence.Kind.DISSENT, peer, detail, run.proof())));
     return runs.agreed().orElseThrow();
   }
 }

@@ -53,13 +53,12 @@ public final class Builtins {
       return Duration.ofMillis(Long.parseLong(text));
     }
     return DurationText.parse(text)
-        .orElseThrow(
-            () ->
-                new PermanentFailure(
-                    "the payload of a 'sleep' is a duration like 20s or PT1.5S, or milliseconds;"
-                        + " not '"
-                        + text
-                        + "'"));
+        .orElseThrow(() ->
+            new PermanentFailure(
+                "the payload of a 'sleep' is a duration like 20s or PT1.5S, or milliseconds;"
+                    + " not '"
+                    + text
+                    + "'"));
   }
 
   static String text(TaskContext context) {

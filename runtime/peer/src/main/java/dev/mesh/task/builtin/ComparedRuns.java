@@ -68,14 +68,13 @@ record ComparedRuns(Agreement rule, List<RunCopy> runs) {
    */
   String describe(String prefix) {
     return runs.stream()
-        .map(
-            run ->
-                "%s%d is %s%s"
-                    .formatted(
-                        prefix,
-                        run.number(),
-                        run.status().map(TaskStatus::text).orElse("no longer kept"),
-                        run.peer().map(" at %s"::formatted).orElse("")))
+        .map(run ->
+            "%s%d is %s%s"
+                .formatted(
+                    prefix,
+                    run.number(),
+                    run.status().map(TaskStatus::text).orElse("no longer kept"),
+                    run.peer().map(" at %s"::formatted).orElse("")))
         .collect(Collectors.joining(", "));
   }
 }

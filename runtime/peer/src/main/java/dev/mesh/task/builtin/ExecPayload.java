@@ -55,11 +55,10 @@ record ExecPayload(
     JsonNode json =
         Json.object(bytes)
             .filter(it -> it.path("command").isArray() && !it.path("command").isEmpty())
-            .orElseThrow(
-                () ->
-                    refusal(
-                        "the payload of an 'exec' is {\"command\": [\"program\", \"argument\", ...]}; not '%s'",
-                        Bytes.wrap(bytes).asUtf8().trim()));
+            .orElseThrow(() ->
+                refusal(
+                    "the payload of an 'exec' is {\"command\": [\"program\", \"argument\", ...]}; not '%s'",
+                    Bytes.wrap(bytes).asUtf8().trim()));
     List<Bytes> words = new ArrayList<>();
     json.path("command").forEach(it -> words.add(word(it, "a word of the command")));
     return new ExecPayload(
@@ -106,11 +105,10 @@ record ExecPayload(
   static Bytes word(JsonNode json, String what) {
     return bytesOf(json)
         .filter(it -> !Command.hasZero(it))
-        .orElseThrow(
-            () ->
-                refusal(
-                    "%s is %s; give a string or {\"base64\": \"...\"}, without a zero byte",
-                    what, json.isMissingNode() ? "missing" : json));
+        .orElseThrow(() ->
+            refusal(
+                "%s is %s; give a string or {\"base64\": \"...\"}, without a zero byte",
+                what, json.isMissingNode() ? "missing" : json));
   }
 
   private static Optional<Bytes> bytesOf(JsonNode json) {

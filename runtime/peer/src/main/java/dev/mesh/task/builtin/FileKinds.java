@@ -54,12 +54,11 @@ final class FileKinds {
   CompletionStage<byte[]> wordCount(TaskContext context) throws IOException {
     Path file =
         file(context)
-            .orElseThrow(
-                () ->
-                    new PermanentFailure(
-                        "the payload of a 'wordcount' is {\"file\": \"...\"}; not '"
-                            + Builtins.text(context)
-                            + "'"));
+            .orElseThrow(() ->
+                new PermanentFailure(
+                    "the payload of a 'wordcount' is {\"file\": \"...\"}; not '"
+                        + Builtins.text(context)
+                        + "'"));
     Count count = new Count();
     try (InputStream in = open(file)) {
       read(in, context, count);

@@ -89,12 +89,11 @@ public final class NotifyKind implements TypedHandler<Notification> {
     // A request's own time-out ends with the headers of the answer.
     return call.thenApply(response -> checkedStatus(url, response))
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-        .exceptionallyCompose(
-            failure -> {
-              call.cancel(true); // closes the connection
-              return CompletableFuture.failedStage(
-                  failure instanceof TimeoutException ? late(url) : failure);
-            });
+        .exceptionallyCompose(failure -> {
+          call.cancel(true); // closes the connection
+          return CompletableFuture.failedStage(
+              failure instanceof TimeoutException ? late(url) : failure);
+        });
   }
 
   private HttpTimeoutException late(URI url) {

@@ -57,10 +57,8 @@ final class SentFile implements AutoCloseable {
     try {
       Optional<KeyValue> chunk = chunks.get(key).toCompletableFuture().join();
       return chunk
-          .orElseThrow(
-              () ->
-                  new PermanentFailure(
-                      "the mesh no longer has the file '" + name + "'; send it again"))
+          .orElseThrow(() ->
+              new PermanentFailure("the mesh no longer has the file '" + name + "'; send it again"))
           .value()
           .toArray();
     } catch (CompletionException e) {

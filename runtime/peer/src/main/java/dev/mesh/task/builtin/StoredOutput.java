@@ -19,12 +19,11 @@ public record StoredOutput(long token, long stdoutBytes, long stderrBytes) {
   /** Reads the field {@code stored} of a result. */
   public static Optional<StoredOutput> of(JsonNode result) {
     return Optional.ofNullable(result.get(FIELD))
-        .map(
-            it ->
-                new StoredOutput(
-                    it.path("token").asLong(),
-                    it.path("stdoutBytes").asLong(),
-                    it.path("stderrBytes").asLong()));
+        .map(it ->
+            new StoredOutput(
+                it.path("token").asLong(),
+                it.path("stdoutBytes").asLong(),
+                it.path("stderrBytes").asLong()));
   }
 
   JsonNode toJson() {

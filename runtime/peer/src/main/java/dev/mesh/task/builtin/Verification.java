@@ -102,10 +102,9 @@ final class Verification {
     }
     List<RunCopy> changed =
         runs.values().stream()
-            .filter(
-                it ->
-                    !stored.containsKey(it.number())
-                        || (it.hasEnded() && !it.equals(stored.get(it.number()))))
+            .filter(it ->
+                !stored.containsKey(it.number())
+                    || (it.hasEnded() && !it.equals(stored.get(it.number()))))
             .toList();
     return new Look(
         stage,

@@ -138,23 +138,21 @@ record CallValues(
         ? CompletableFuture.completedStage(Optional.empty())
         : shown(task.view().id(), task.payload().get())
             .thenApply(Optional::of)
-            .exceptionallyCompose(
-                failure ->
-                    Failures.unwrap(failure) instanceof TasksException it
-                            && (it.code() == Code.NOT_FOUND || it.code() == Code.GONE)
-                        ? CompletableFuture.completedStage(Optional.empty())
-                        : CompletableFuture.failedStage(failure));
+            .exceptionallyCompose(failure ->
+                Failures.unwrap(failure) instanceof TasksException it
+                        && (it.code() == Code.NOT_FOUND || it.code() == Code.GONE)
+                    ? CompletableFuture.completedStage(Optional.empty())
+                    : CompletableFuture.failedStage(failure));
   }
 
   /** Returns a task whose result is at hand. */
   TaskView withResult(TaskView task, Optional<Bytes> result) {
     List<TaskView.Step> steps =
         task.output().steps().stream()
-            .map(
-                it ->
-                    EntryKind.STATE.matches(it.name())
-                        ? it
-                        : new TaskView.Step(it.name(), it.time(), it.peer(), preview(it.preview())))
+            .map(it ->
+                EntryKind.STATE.matches(it.name())
+                    ? it
+                    : new TaskView.Step(it.name(), it.time(), it.peer(), preview(it.preview())))
             .toList();
     return new TaskView(
         task.id(),

@@ -60,13 +60,12 @@ final class ClaimSearch {
     if (ledgers.count() == 1 || claim.task().isPresent()) {
       Sent only = send(claim.task().map(ledgers::ledgerOf).orElse(0), claim.max(), claim.maxWait());
       return only.answer()
-          .thenApply(
-              answer -> {
-                if (only.tasks().isEmpty() && ledgers.count() > 1) {
-                  ledgers.find(claim.task().orElseThrow()).thenAccept(this::announce);
-                }
-                return only.tasks();
-              });
+          .thenApply(answer -> {
+            if (only.tasks().isEmpty() && ledgers.count() > 1) {
+              ledgers.find(claim.task().orElseThrow()).thenAccept(this::announce);
+            }
+            return only.tasks();
+          });
     }
     return tryFrom(ThreadLocalRandom.current().nextInt(ledgers.count()), ledgers.count());
   }
@@ -98,11 +97,10 @@ final class ClaimSearch {
     Sent attempt = send(ledger, claim.max(), Duration.ZERO);
     return attempt
         .answer()
-        .thenCompose(
-            answer ->
-                attempt.tasks().isEmpty()
-                    ? tryFrom((ledger + 1) % ledgers.count(), untried - 1)
-                    : CompletableFuture.completedStage(attempt.tasks()));
+        .thenCompose(answer ->
+            attempt.tasks().isEmpty()
+                ? tryFrom((ledger + 1) % ledgers.count(), untried - 1)
+                : CompletableFuture.completedStage(attempt.tasks()));
   }
 
   private CompletionStage<List<AwardedTask>> watch() {

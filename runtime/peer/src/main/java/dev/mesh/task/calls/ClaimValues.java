@@ -21,18 +21,17 @@ final class ClaimValues {
   static CompletionStage<TaskClaims.Claimed> shown(CallValues values, TaskClaims.Claimed task) {
     return values
         .shown(task.id(), task.payload())
-        .thenApply(
-            payload ->
-                new TaskClaims.Claimed(
-                    task.id(),
-                    task.kind(),
-                    payload,
-                    task.attempt(),
-                    task.token(),
-                    task.deadline(),
-                    task.traceparent(),
-                    task.tracestate(),
-                    task.metadata()));
+        .thenApply(payload ->
+            new TaskClaims.Claimed(
+                task.id(),
+                task.kind(),
+                payload,
+                task.attempt(),
+                task.token(),
+                task.deadline(),
+                task.traceparent(),
+                task.tracestate(),
+                task.metadata()));
   }
 
   /** Returns the result in a report, or the payload with which the task continues. */
@@ -64,12 +63,11 @@ final class ClaimValues {
         resultOf(report)
             .map(it -> values.stored(id, "", it))
             .orElse(CompletableFuture.completedStage(report.output()))
-            .thenApply(
-                it ->
-                    report.outcome() == Outcome.CONTINUED
-                        ? new Continuation(it, Continuation.fromBytes(report.output()).lastTaken())
-                            .toBytes()
-                        : it);
+            .thenApply(it ->
+                report.outcome() == Outcome.CONTINUED
+                    ? new Continuation(it, Continuation.fromBytes(report.output()).lastTaken())
+                        .toBytes()
+                    : it);
     return output.thenCombine(
         Stages.each(report.requests(), it -> stored(values, id, it)),
         (bytes, requests) -> new RunOutput(report.outcome(), bytes, requests));

@@ -21,9 +21,8 @@ record CompatCalls(LedgerClient ledgers) {
             Behaviour.COMPAT_KINDS,
             FEATURE,
             () -> ledgers.callAll(number -> new OperatorCall.SetCompat(number, kind, compat)))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(RetentionCalls.explain("rules", kind, failure)))
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(RetentionCalls.explain("rules", kind, failure)))
         .thenRun(() -> {});
   }
 
@@ -43,12 +42,11 @@ record CompatCalls(LedgerClient ledgers) {
             Behaviour.COMPAT_KINDS,
             FEATURE,
             () -> ledgers.callAll(OperatorCall.GetCompatKinds::new))
-        .thenApply(
-            all ->
-                all.stream()
-                    .flatMap(it -> ((Answer.CompatKinds) it).kinds().stream())
-                    .distinct()
-                    .sorted()
-                    .toList());
+        .thenApply(all ->
+            all.stream()
+                .flatMap(it -> ((Answer.CompatKinds) it).kinds().stream())
+                .distinct()
+                .sorted()
+                .toList());
   }
 }

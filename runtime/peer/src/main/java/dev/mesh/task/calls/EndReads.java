@@ -56,11 +56,10 @@ final class EndReads {
   private EndsCursor parse(String text) {
     return EndsCursor.parse(text)
         .filter(it -> it.progress().map(this::fits).orElse(true))
-        .orElseThrow(
-            () ->
-                new InvalidTaskException(
-                    "'%.60s' is no cursor of this mesh; use the one with which the previous export has ended"
-                        .formatted(text)));
+        .orElseThrow(() ->
+            new InvalidTaskException(
+                "'%.60s' is no cursor of this mesh; use the one with which the previous export has ended"
+                    .formatted(text)));
   }
 
   private boolean fits(Progress it) {
@@ -72,15 +71,14 @@ final class EndReads {
     return ledgers
         .callAll(ListCall.MarkEnds::new)
         .thenApply(all -> Marks.of(all.stream().map(Answer.EndMark.class::cast).toList()))
-        .thenApply(
-            to -> {
-              if (ledgers.all().stream().anyMatch(it -> from.in(it, count) > to.in(it, count))) {
-                throw new InvalidTaskException(
-                    "the cursor is of %s, which is ahead of this mesh; use the cursor of an export of this mesh, or none"
-                        .formatted(Instant.ofEpochMilli(from.wall())));
-              }
-              return new Progress(to, 0, EndPlace.FIRST);
-            });
+        .thenApply(to -> {
+          if (ledgers.all().stream().anyMatch(it -> from.in(it, count) > to.in(it, count))) {
+            throw new InvalidTaskException(
+                "the cursor is of %s, which is ahead of this mesh; use the cursor of an export of this mesh, or none"
+                    .formatted(Instant.ofEpochMilli(from.wall())));
+          }
+          return new Progress(to, 0, EndPlace.FIRST);
+        });
   }
 
   private CompletionStage<Answers.Ends> page(Marks from, Progress at) {
@@ -92,15 +90,14 @@ final class EndReads {
             number -> new ListCall.ListEnds(number, kinds, start, end, at.after()),
             Duration.ZERO)
         .thenApply(Answer.Ends.class::cast)
-        .thenApply(
-            it -> {
-              Optional<Progress> next = following(at, it);
-              return new Answers.Ends(
-                  it.tasks().stream().map(EndReads::endOf).toList(),
-                  it.deleted().stream().map(EndReads::deletionOf).toList(),
-                  new EndsCursor(next.isPresent() ? from : at.to(), next).toText(),
-                  next.isPresent());
-            });
+        .thenApply(it -> {
+          Optional<Progress> next = following(at, it);
+          return new Answers.Ends(
+              it.tasks().stream().map(EndReads::endOf).toList(),
+              it.deleted().stream().map(EndReads::deletionOf).toList(),
+              new EndsCursor(next.isPresent() ? from : at.to(), next).toText(),
+              next.isPresent());
+        });
   }
 
   private Optional<Progress> following(Progress at, Answer.Ends page) {

@@ -44,15 +44,14 @@ final class GroupCalls {
       String name, long startMillis, Duration wait, Optional<TaskGroup> before, int lateRounds) {
     long left = Math.max(0, wait.toMillis() - (MeshClock.monotonicMillis() - startMillis));
     return askAll(name, number -> new Call.GetGroup(number, name, left), Duration.ofMillis(left))
-        .thenCompose(
-            group -> {
-              boolean hasEnded = group.open() == 0 && before.equals(Optional.of(group));
-              boolean isOver = left == 0 && (group.open() > 0 || lateRounds == 1);
-              int rounds = left == 0 ? lateRounds - 1 : lateRounds;
-              return ledgers.count() == 1 || hasEnded || isOver
-                  ? CompletableFuture.completedStage(group)
-                  : await(name, startMillis, wait, Optional.of(group), rounds);
-            });
+        .thenCompose(group -> {
+          boolean hasEnded = group.open() == 0 && before.equals(Optional.of(group));
+          boolean isOver = left == 0 && (group.open() > 0 || lateRounds == 1);
+          int rounds = left == 0 ? lateRounds - 1 : lateRounds;
+          return ledgers.count() == 1 || hasEnded || isOver
+              ? CompletableFuture.completedStage(group)
+              : await(name, startMillis, wait, Optional.of(group), rounds);
+        });
   }
 
   /**
@@ -69,13 +68,11 @@ final class GroupCalls {
   private CompletionStage<TaskGroup> cancel(
       String name, Function<Long, Call> make, long startMillis) {
     return askAll(name, make, Duration.ZERO)
-        .thenCompose(
-            group ->
-                group.open() == 0
-                        || MeshClock.monotonicMillis() - startMillis >= CANCEL_WAIT.toMillis()
-                    ? CompletableFuture.completedStage(group)
-                    : cancel(name, make, startMillis)
-                        .exceptionallyCompose(failure -> unlessForgotten(failure, group)));
+        .thenCompose(group ->
+            group.open() == 0 || MeshClock.monotonicMillis() - startMillis >= CANCEL_WAIT.toMillis()
+                ? CompletableFuture.completedStage(group)
+                : cancel(name, make, startMillis)
+                    .exceptionallyCompose(failure -> unlessForgotten(failure, group)));
   }
 
   /** A group may be forgotten as soon as it has ended, if ended tasks have little space. */

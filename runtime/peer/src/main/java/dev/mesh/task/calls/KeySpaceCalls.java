@@ -62,10 +62,8 @@ record KeySpaceCalls(LedgerClient ledgers) {
             Behaviour.KEY_SPACE,
             "lists of keys",
             () ->
-                ledgers.callAll(
-                    number ->
-                        new KeyCall.ListKeys(
-                            number, search.prefix(), isBySize, after, search.limit())))
+                ledgers.callAll(number ->
+                    new KeyCall.ListKeys(number, search.prefix(), isBySize, after, search.limit())))
         .thenApply(all -> all.stream().map(Answer.Keys.class::cast).toList())
         .thenApply(all -> pageOf(Answer.Keys.merge(all, isBySize, search.limit()), isBySize));
   }
@@ -105,9 +103,8 @@ record KeySpaceCalls(LedgerClient ledgers) {
     return call(
             key, "lists of queues", number -> new KeyCall.ListQueue(number, key, after, QUEUE_PAGE))
         .thenApply(Answer.Queue.class::cast)
-        .thenApply(
-            it ->
-                new Answers.KeyQueue(it.tasks(), Optional.of(it.next()).filter(next -> next > 0)));
+        .thenApply(it ->
+            new Answers.KeyQueue(it.tasks(), Optional.of(it.next()).filter(next -> next > 0)));
   }
 
   CompletionStage<Void> deleteState(String key, long version) {

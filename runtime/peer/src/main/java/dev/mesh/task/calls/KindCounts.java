@@ -33,14 +33,13 @@ final class KindCounts {
   CompletionStage<List<KindActivity>> activity(List<String> kinds) {
     return ledgers
         .callAll(number -> new ListCall.GetActivity(number, kinds))
-        .thenApply(
-            all -> {
-              Map<String, KindActivity> sums = new LinkedHashMap<>();
-              all.stream()
-                  .flatMap(part -> ((Answer.Activity) part).kinds().stream())
-                  .forEach(it -> sums.merge(it.kind(), it, KindActivity::plus));
-              return List.copyOf(sums.values());
-            });
+        .thenApply(all -> {
+          Map<String, KindActivity> sums = new LinkedHashMap<>();
+          all.stream()
+              .flatMap(part -> ((Answer.Activity) part).kinds().stream())
+              .forEach(it -> sums.merge(it.kind(), it, KindActivity::plus));
+          return List.copyOf(sums.values());
+        });
   }
 
   /** Adds the kinds after a name to {@code found}. Very many kinds take several answers. */
@@ -49,14 +48,13 @@ final class KindCounts {
         .callAll(number -> new ListCall.GetCounts(number, name))
         .thenApply(
             all -> Answer.Counted.merge(all.stream().map(Answer.Counted.class::cast).toList()))
-        .thenCompose(
-            part -> {
-              part.kinds().forEach(it -> found.add(kind(it)));
-              return part.isCut()
-                  ? addAfter(found.get(found.size() - 1).name(), found)
-                  : CompletableFuture.completedStage(
-                      new TaskCounts(found, retention(part.retention())));
-            });
+        .thenCompose(part -> {
+          part.kinds().forEach(it -> found.add(kind(it)));
+          return part.isCut()
+              ? addAfter(found.get(found.size() - 1).name(), found)
+              : CompletableFuture.completedStage(
+                  new TaskCounts(found, retention(part.retention())));
+        });
   }
 
   private static TaskCounts.Kind kind(Answer.KindCounts kind) {

@@ -57,12 +57,11 @@ record LimitCalls(LedgerClient ledgers) {
 
   private CompletionStage<List<LimitUse>> read(String prefix, String after, int maxKeys) {
     return callAll(number -> new OperatorCall.ListLimits(number, prefix, after, maxKeys))
-        .thenApply(
-            all ->
-                all.stream()
-                    .flatMap(it -> ((Answer.Limits) it).limits().stream())
-                    .sorted(Comparator.comparing(LimitUse::key))
-                    .toList());
+        .thenApply(all ->
+            all.stream()
+                .flatMap(it -> ((Answer.Limits) it).limits().stream())
+                .sorted(Comparator.comparing(LimitUse::key))
+                .toList());
   }
 
   private CompletionStage<List<Answer>> callAll(Function<Long, Call> make) {

@@ -124,13 +124,12 @@ final class MeshClaims implements StepClaims {
     ClaimSearch search = new ClaimSearch(ledgers, claim, load, session);
     CompletionStage<List<Run>> found = run(search, session, gone);
     return renewed
-        .exceptionallyCompose(
-            failure -> {
-              search.abandon();
-              return found
-                  .thenCompose(tasks -> giveBack(search, tasks))
-                  .thenCompose(none -> CompletableFuture.failedStage(failure));
-            })
+        .exceptionallyCompose(failure -> {
+          search.abandon();
+          return found
+              .thenCompose(tasks -> giveBack(search, tasks))
+              .thenCompose(none -> CompletableFuture.failedStage(failure));
+        })
         .thenCompose(alive -> found)
         .thenCompose(tasks -> unlessGone(search, tasks, gone))
         .exceptionallyCompose(MeshClaims::translate);
@@ -143,14 +142,13 @@ final class MeshClaims implements StepClaims {
   private CompletionStage<List<Run>> claimUnder(
       KeptSession session, Claim claim, Load load, Optional<CompletionStage<?>> gone) {
     return claimUnder(session.id(), claim, load, gone)
-        .whenComplete(
-            (tasks, failure) -> {
-              if (failure == null && !tasks.isEmpty()) {
-                session.handOver();
-              } else {
-                session.close();
-              }
-            });
+        .whenComplete((tasks, failure) -> {
+          if (failure == null && !tasks.isEmpty()) {
+            session.handOver();
+          } else {
+            session.close();
+          }
+        });
   }
 
   /**
@@ -161,10 +159,9 @@ final class MeshClaims implements StepClaims {
       String session, Claim claim, Load load, Optional<CompletionStage<?>> gone) {
     ClaimSearch search = new ClaimSearch(ledgers, claim, load, session);
     return run(search, session, gone)
-        .thenCompose(
-            tasks ->
-                renewSession(session)
-                    .<List<Run>>handle((renewed, failure) -> hasEnded(failure) ? List.of() : tasks))
+        .thenCompose(tasks ->
+            renewSession(session)
+                .<List<Run>>handle((renewed, failure) -> hasEnded(failure) ? List.of() : tasks))
         .thenCompose(tasks -> unlessGone(search, tasks, gone));
   }
 
@@ -202,11 +199,10 @@ final class MeshClaims implements StepClaims {
     long now = MeshClock.monotonicMillis();
     return sessions
         .keep("worker " + claim.worker(), LeaseMargins.timeoutFor(claim.lease()))
-        .thenApply(
-            session -> {
-              margins.add(session.id(), claim.lease(), now);
-              return session;
-            });
+        .thenApply(session -> {
+          margins.add(session.id(), claim.lease(), now);
+          return session;
+        });
   }
 
   /** Renews a session, unless that would make no difference. */
@@ -253,13 +249,12 @@ final class MeshClaims implements StepClaims {
   public CompletionStage<Claimable> claimable(
       Set<String> kinds, Set<String> capabilities, Optional<String> session) {
     return listReady(kinds, Optional.of(Set.copyOf(capabilities)), session)
-        .thenApply(
-            answer ->
-                new Claimable(
-                    previews(answer.ready()),
-                    answer.ready().size() > MAX_READY,
-                    previews(answer.held()),
-                    answer.held().size() > MAX_READY));
+        .thenApply(answer ->
+            new Claimable(
+                previews(answer.ready()),
+                answer.ready().size() > MAX_READY,
+                previews(answer.held()),
+                answer.held().size() > MAX_READY));
   }
 
   /** Asks for one task more than a list may have, to learn whether the list is whole. */
@@ -309,9 +304,8 @@ final class MeshClaims implements StepClaims {
 
   private CompletionStage<TaskView> renew(String id, long token, Function<Long, Call> call) {
     return change(Task.checkId(id), token, call, HELD)
-        .thenCompose(
-            task ->
-                renewSession(task).thenCompose(renewed -> values.shown(TaskViews.of(task, true))))
+        .thenCompose(task ->
+            renewSession(task).thenCompose(renewed -> values.shown(TaskViews.of(task, true))))
         .exceptionallyCompose(MeshClaims::translate);
   }
 
@@ -336,12 +330,11 @@ final class MeshClaims implements StepClaims {
   private CompletionStage<TaskView> finish(String id, long token, Outcome how, Bytes output) {
     return report(id, token, new RunOutput(how, output, List.of()))
         .thenApply(Optional::orElseThrow)
-        .thenApply(
-            task ->
-                values.keepsReferences()
-                    ? task
-                    : values.withResult(
-                        task, task.result().map(it -> values.needsUpload(output) ? output : it)));
+        .thenApply(task ->
+            values.keepsReferences()
+                ? task
+                : values.withResult(
+                    task, task.result().map(it -> values.needsUpload(output) ? output : it)));
   }
 
   @Override
@@ -374,12 +367,11 @@ final class MeshClaims implements StepClaims {
     CompletionStage<?> stored = CompletableFuture.completedStage(null);
     for (Result part : parts.subList(0, parts.size() - 1)) {
       stored =
-          stored.thenCompose(
-              any ->
-                  ledgers.call(
-                      ledgers.ledgerOf(id),
-                      number -> new WorkerCall.Finish(number, part),
-                      Duration.ZERO));
+          stored.thenCompose(any ->
+              ledgers.call(
+                  ledgers.ledgerOf(id),
+                  number -> new WorkerCall.Finish(number, part),
+                  Duration.ZERO));
     }
     return stored.thenCompose(any -> last.apply(parts.get(parts.size() - 1)));
   }
@@ -400,15 +392,14 @@ final class MeshClaims implements StepClaims {
             ledgers.ledgerOf(result.id()),
             number -> new WorkerCall.FinishBriefly(new WorkerCall.Finish(number, result)),
             Duration.ZERO)
-        .thenApply(
-            answer -> {
-              if (answer instanceof Answer.Found it) {
-                // A copy of this call may have completed the task.
-                checkEffect(it.task(), result.token(), statesAfter(result));
-              }
-              renewSession(session.get());
-              return false;
-            });
+        .thenApply(answer -> {
+          if (answer instanceof Answer.Found it) {
+            // A copy of this call may have completed the task.
+            checkEffect(it.task(), result.token(), statesAfter(result));
+          }
+          renewSession(session.get());
+          return false;
+        });
   }
 
   /** Drops a result of the batch that is too large, so that its task fails in a run of its own. */
@@ -432,11 +423,10 @@ final class MeshClaims implements StepClaims {
       return store(result).thenApply(isStopping -> Optional.empty());
     }
     return change(id, token, finish, statesAfter(result))
-        .thenApply(
-            task -> {
-              renewSession(task); // the program may hold other tasks under this session
-              return Optional.of(TaskViews.of(task, true));
-            });
+        .thenApply(task -> {
+          renewSession(task); // the program may hold other tasks under this session
+          return Optional.of(TaskViews.of(task, true));
+        });
   }
 
   /** Sends a report after which the task stays open, and returns whether its run must stop. */
@@ -446,11 +436,10 @@ final class MeshClaims implements StepClaims {
             ledgers.ledgerOf(result.id()),
             number -> new WorkerCall.Finish(number, result),
             Duration.ZERO)
-        .thenApply(
-            answer -> {
-              keepAlive(result.id(), result.token(), result.outcome());
-              return answer instanceof Answer.Stopping;
-            });
+        .thenApply(answer -> {
+          keepAlive(result.id(), result.token(), result.outcome());
+          return answer instanceof Answer.Stopping;
+        });
   }
 
   private static Set<TaskStatus> statesAfter(Result result) {

@@ -315,13 +315,12 @@ public final class MeshTasks
   @Override
   public CompletionStage<TaskView> signal(String id, String name, byte[] value) {
     return send(OutgoingSignal.copyOf(id, name, value), false)
-        .thenApply(
-            sent -> {
-              if (sent.isRepeat()) {
-                SignalFields.logRepeat(id, name);
-              }
-              return sent.view();
-            });
+        .thenApply(sent -> {
+          if (sent.isRepeat()) {
+            SignalFields.logRepeat(id, name);
+          }
+          return sent.view();
+        });
   }
 
   @Override

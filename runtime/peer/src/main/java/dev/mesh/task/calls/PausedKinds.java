@@ -41,10 +41,9 @@ final class PausedKinds {
     CompletionStage<List<String>> first = write(0, kind, paused);
     return ledgers.count() == 1
         ? first
-        : first.thenCompose(
-            kinds ->
-                copy(kind, paused, MAX_COPIES)
-                    .exceptionallyCompose(failure -> incomplete(kind, Failures.describe(failure))));
+        : first.thenCompose(kinds ->
+            copy(kind, paused, MAX_COPIES)
+                .exceptionallyCompose(failure -> incomplete(kind, Failures.describe(failure))));
   }
 
   private CompletionStage<List<String>> copy(String kind, boolean paused, int copiesLeft) {
@@ -55,11 +54,10 @@ final class PausedKinds {
     return Stages.each(ledgers.all().subList(1, ledgers.count()), it -> write(it, kind, paused))
         .thenCompose(written -> ledgers.call(0, OperatorCall.GetPaused::new, Duration.ZERO))
         .thenApply(PausedKinds::kinds)
-        .thenCompose(
-            kinds ->
-                kinds.contains(kind) == paused
-                    ? CompletableFuture.completedStage(kinds)
-                    : copy(kind, !paused, copiesLeft - 1));
+        .thenCompose(kinds ->
+            kinds.contains(kind) == paused
+                ? CompletableFuture.completedStage(kinds)
+                : copy(kind, !paused, copiesLeft - 1));
   }
 
   private static CompletionStage<List<String>> incomplete(String kind, String cause) {

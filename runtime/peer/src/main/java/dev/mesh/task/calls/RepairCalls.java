@@ -121,29 +121,26 @@ final class RepairCalls {
                 || repair.action() == Repair.Action.COPY
                 || repair.action() == Repair.Action.TERMINATE);
     return repair(id, repair, mayReplan ? MAX_PLANS : 1)
-        .thenApply(
-            plan -> {
-              if (repair.action() == Repair.Action.DELETE) {
-                LOG.info("Task '{}' was deleted by {}", id, repair.by());
-              }
-              plan.warnings().forEach(it -> LOG.warn("After the repair of task '{}': {}", id, it));
-              return TaskRepair.Plan.of(plan, true);
-            });
+        .thenApply(plan -> {
+          if (repair.action() == Repair.Action.DELETE) {
+            LOG.info("Task '{}' was deleted by {}", id, repair.by());
+          }
+          plan.warnings().forEach(it -> LOG.warn("After the repair of task '{}': {}", id, it));
+          return TaskRepair.Plan.of(plan, true);
+        });
   }
 
   private CompletionStage<RepairPlan> repair(String id, Repair repair, int plansLeft) {
     return plan(id, repair)
-        .thenCompose(
-            plan -> {
-              Repair planned = repair.following(plan);
-              return call(id, number -> new OperatorCall.RepairTask(number, id, planned))
-                  .thenApply(taken -> plan)
-                  .exceptionallyCompose(
-                      failure ->
-                          plansLeft > 1 && isConflict(failure)
-                              ? repair(id, repair, plansLeft - 1)
-                              : CompletableFuture.failedStage(failure));
-            });
+        .thenCompose(plan -> {
+          Repair planned = repair.following(plan);
+          return call(id, number -> new OperatorCall.RepairTask(number, id, planned))
+              .thenApply(taken -> plan)
+              .exceptionallyCompose(failure ->
+                  plansLeft > 1 && isConflict(failure)
+                      ? repair(id, repair, plansLeft - 1)
+                      : CompletableFuture.failedStage(failure));
+        });
   }
 
   private static boolean isConflict(Throwable failure) {

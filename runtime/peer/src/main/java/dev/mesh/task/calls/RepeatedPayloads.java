@@ -48,12 +48,11 @@ final class RepeatedPayloads {
             number -> new Call.Get(number, task.id(), 0),
             Duration.ZERO)
         .thenApply(answer -> ((Answer.Found) answer).task().record().content())
-        .thenApply(
-            stored ->
-                forms(task.payload(), json, stored.payload())
-                    .map(it -> TaskContents.of(task.payload(it)))
-                    .filter(stored::mayBeRepeatedBy)
-                    .findAny());
+        .thenApply(stored ->
+            forms(task.payload(), json, stored.payload())
+                .map(it -> TaskContents.of(task.payload(it)))
+                .filter(stored::mayBeRepeatedBy)
+                .findAny());
   }
 
   /**
@@ -63,14 +62,13 @@ final class RepeatedPayloads {
   static CompletionStage<Answer> sendSignal(
       Bytes value, Function<Bytes, CompletionStage<Answer>> send) {
     return send.apply(value)
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof TasksException it
-                        && it.code() == TasksException.Code.CONFLICT
-                        && !typesOf(value).isEmpty()
-                        && !parse(value).isMissingNode()
-                    ? send.apply(withoutTypes(value))
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            Failures.unwrap(failure) instanceof TasksException it
+                    && it.code() == TasksException.Code.CONFLICT
+                    && !typesOf(value).isEmpty()
+                    && !parse(value).isMissingNode()
+                ? send.apply(withoutTypes(value))
+                : CompletableFuture.failedStage(failure));
   }
 
   /**

@@ -44,9 +44,8 @@ record RetentionCalls(LedgerClient ledgers) {
             Behaviour.ARCHIVE,
             FEATURE,
             () -> ledgers.callAll(number -> new OperatorCall.SetRetention(number, retention)))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(explain("retention", retention.kind(), failure)))
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(explain("retention", retention.kind(), failure)))
         .thenRun(() -> {});
   }
 

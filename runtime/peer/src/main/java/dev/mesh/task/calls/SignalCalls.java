@@ -64,10 +64,8 @@ final class SignalCalls {
 
   CompletionStage<Optional<Bytes>> request(OutgoingSignal request, Duration wait, Compat compat) {
     return sendRequest(request)
-        .thenCompose(
-            sent ->
-                awaitReply(
-                    request.taskId(), request.name(), request.id().orElseThrow(), wait, compat));
+        .thenCompose(sent ->
+            awaitReply(request.taskId(), request.name(), request.id().orElseThrow(), wait, compat));
   }
 
   /** Waits for the reply to an earlier request, and sends no signal. */
@@ -178,9 +176,8 @@ final class SignalCalls {
   private Optional<TasksException> refusal(OutgoingSignal signal) {
     return ledgers
         .refusal()
-        .or(
-            () ->
-                settings.sizeRefusal("the signal", signal.name(), signal.value(), ledgers.level()))
+        .or(() ->
+            settings.sizeRefusal("the signal", signal.name(), signal.value(), ledgers.level()))
         .or(() -> SignalMessages.refusal(signal, ledgers.level()));
   }
 }

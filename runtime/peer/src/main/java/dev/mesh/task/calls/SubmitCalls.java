@@ -151,19 +151,14 @@ final class SubmitCalls {
               accepted.set(first);
               onAccepted.accept(() -> submitted(task.id(), task.kind(), first).view());
             })
-        .exceptionally(
-            failure ->
-                Optional.ofNullable(accepted.get())
-                    .orElseThrow(() -> (TasksException) Failures.unwrap(failure)))
-        .thenCompose(
-            last ->
-                accepted.get() == null
-                    ? unwatched(withoutWatch(task, last), wait)
-                    : watched(
-                        task,
-                        accepted.get(),
-                        last,
-                        wait.minusNanos(System.nanoTime() - startNanos)));
+        .exceptionally(failure ->
+            Optional.ofNullable(accepted.get())
+                .orElseThrow(() -> (TasksException) Failures.unwrap(failure)))
+        .thenCompose(last ->
+            accepted.get() == null
+                ? unwatched(withoutWatch(task, last), wait)
+                : watched(
+                    task, accepted.get(), last, wait.minusNanos(System.nanoTime() - startNanos)));
   }
 
   private static CompletionStage<Watched> unwatched(
@@ -216,19 +211,18 @@ final class SubmitCalls {
     }
     List<Task> chunk = tasks.subList(first, endOfChunk(first, tasks));
     return Stages.each(chunk, task -> enqueueInOrder(task, refused))
-        .thenCompose(
-            done -> {
-              outcomes.addAll(done);
-              for (int i = 0; i < chunk.size(); i++) {
-                if (done.get(i)
-                    .refusal()
-                    .filter(it -> it.isTemporary() || it instanceof TasksException.NoRoom)
-                    .isPresent()) {
-                  refused.add(chunk.get(i));
-                }
-              }
-              return enqueueFrom(first + chunk.size(), tasks, outcomes, refused);
-            });
+        .thenCompose(done -> {
+          outcomes.addAll(done);
+          for (int i = 0; i < chunk.size(); i++) {
+            if (done.get(i)
+                .refusal()
+                .filter(it -> it.isTemporary() || it instanceof TasksException.NoRoom)
+                .isPresent()) {
+              refused.add(chunk.get(i));
+            }
+          }
+          return enqueueFrom(first + chunk.size(), tasks, outcomes, refused);
+        });
   }
 
   private CompletionStage<Outcome> enqueueInOrder(Task task, RefusedKeys refused) {
@@ -313,15 +307,13 @@ final class SubmitCalls {
   private CompletionStage<Answer> open(
       Task task, Optional<Trace> trace, boolean untilEnd, Optional<Duration> limit) {
     return send(task, TaskContents.of(task, trace), untilEnd, limit)
-        .thenCompose(
-            answer ->
-                answer instanceof Refused it && it.reason() == Answer.Reason.CONFLICT
-                    ? RepeatedPayloads.find(ledgers, task)
-                        .thenCompose(
-                            old ->
-                                old.map(same -> send(task, same, untilEnd, limit))
-                                    .orElse(CompletableFuture.completedStage(answer)))
-                    : CompletableFuture.completedStage(answer));
+        .thenCompose(answer ->
+            answer instanceof Refused it && it.reason() == Answer.Reason.CONFLICT
+                ? RepeatedPayloads.find(ledgers, task)
+                    .thenCompose(old ->
+                        old.map(same -> send(task, same, untilEnd, limit))
+                            .orElse(CompletableFuture.completedStage(answer)))
+                : CompletableFuture.completedStage(answer));
   }
 
   private CompletionStage<Answer> send(

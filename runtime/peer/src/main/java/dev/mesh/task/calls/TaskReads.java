@@ -107,18 +107,17 @@ final class TaskReads {
   /** Reads a task from the nearest replica. A task that the replica lacks may still exist. */
   private CompletionStage<Answer.Found> getStale(int ledger, Call.Get call, String why) {
     return askReplica(ledger, call)
-        .handle(
-            (answer, failure) -> {
-              if (answer instanceof Answer.Refused it && it.reason() == Answer.Reason.GONE) {
-                throw LedgerRefusals.exception(it);
-              } else if (answer instanceof Answer.Found found) {
-                return found;
-              }
-              throw new TasksException(
-                  Code.READ_ONLY,
-                  "%s; this peer has no copy of task '%s' either: ask another peer"
-                      .formatted(why, call.id()));
-            });
+        .handle((answer, failure) -> {
+          if (answer instanceof Answer.Refused it && it.reason() == Answer.Reason.GONE) {
+            throw LedgerRefusals.exception(it);
+          } else if (answer instanceof Answer.Found found) {
+            return found;
+          }
+          throw new TasksException(
+              Code.READ_ONLY,
+              "%s; this peer has no copy of task '%s' either: ask another peer"
+                  .formatted(why, call.id()));
+        });
   }
 
   CompletionStage<Tasks.StreamPage> stream(String id, long after, Duration wait) {
@@ -138,13 +137,12 @@ final class TaskReads {
                     number -> new ContentCall.ReadStream(number, id, after, wait.toMillis()),
                     wait))
         .thenApply(Answer.Streamed.class::cast)
-        .thenApply(
-            page ->
-                new Tasks.StreamPage(
-                    page.events().stream().map(StreamItem::of).toList(),
-                    page.last(),
-                    page.hasGap(),
-                    page.end().map(TaskViews::status)));
+        .thenApply(page ->
+            new Tasks.StreamPage(
+                page.events().stream().map(StreamItem::of).toList(),
+                page.last(),
+                page.hasGap(),
+                page.end().map(TaskViews::status)));
   }
 
   private static TaskView marked(TaskView view, boolean isStale) {
@@ -156,11 +154,8 @@ final class TaskReads {
         new ListCall.Filter(
             query.status().map(TaskViews::phase), query.limit(), query.after(), query.group());
     return list(filter, ListCall.ListTasks::new)
-        .thenApply(
-            found ->
-                found.stream()
-                    .map(TaskDetails::view)
-                    .collect(Collectors.toCollection(ArrayList::new)));
+        .thenApply(found ->
+            found.stream().map(TaskDetails::view).collect(Collectors.toCollection(ArrayList::new)));
   }
 
   /** Asks for one task more than the limit, which shows whether the list goes on. */
@@ -187,14 +182,13 @@ final class TaskReads {
   private static CompletionStage<TaskPage> pageOf(
       TaskSearch search, CompletionStage<List<TaskDetails>> listed) {
     int limit = search.limit();
-    return listed.thenApply(
-        found -> {
-          if (found.size() <= limit) {
-            return new TaskPage(found, Optional.empty());
-          }
-          String next = ListCursor.write(key(found.get(limit - 1)), search);
-          return new TaskPage(found.subList(0, limit), Optional.of(next));
-        });
+    return listed.thenApply(found -> {
+      if (found.size() <= limit) {
+        return new TaskPage(found, Optional.empty());
+      }
+      String next = ListCursor.write(key(found.get(limit - 1)), search);
+      return new TaskPage(found.subList(0, limit), Optional.of(next));
+    });
   }
 
   private CompletionStage<List<TaskDetails>> list(TaskSearch search, ListCall.Filter first) {
@@ -227,24 +221,18 @@ final class TaskReads {
       return CompletableFuture.failedStage(LedgerClient.readOnlyRefusal(readOnly.get()));
     }
     return askAll(number -> make.apply(number, filter), readOnly)
-        .thenApply(
-            parts ->
-                Answer.Listed.merge(parts.stream().map(Answer.Listed.class::cast).toList(), filter))
-        .thenCompose(
-            part -> {
-              for (Answer.TaskView task : part.tasks()) {
-                TaskView view = marked(TaskViews.of(task, false), isStale);
-                found.add(TaskViews.details(task, view, Optional.empty(), List.of()));
-              }
-              int rest = filter.limit() - part.tasks().size();
-              return part.isCut()
-                  ? list(
-                      filter.following(part.cutAfter().orElseThrow(), rest),
-                      make,
-                      mayBeStale,
-                      found)
-                  : CompletableFuture.completedStage(found);
-            });
+        .thenApply(parts ->
+            Answer.Listed.merge(parts.stream().map(Answer.Listed.class::cast).toList(), filter))
+        .thenCompose(part -> {
+          for (Answer.TaskView task : part.tasks()) {
+            TaskView view = marked(TaskViews.of(task, false), isStale);
+            found.add(TaskViews.details(task, view, Optional.empty(), List.of()));
+          }
+          int rest = filter.limit() - part.tasks().size();
+          return part.isCut()
+              ? list(filter.following(part.cutAfter().orElseThrow(), rest), make, mayBeStale, found)
+              : CompletableFuture.completedStage(found);
+        });
   }
 
   private static ListKey key(TaskDetails task) {
@@ -258,12 +246,11 @@ final class TaskReads {
       return ledgers.callAll(make);
     }
     return Stages.each(ledgers.all(), ledger -> askReplica(ledger, make.apply(0L)))
-        .exceptionally(
-            failure -> {
-              throw new TasksException(
-                  Code.READ_ONLY,
-                  readOnly.get() + "; this peer has no copy of all tasks either: ask another peer");
-            });
+        .exceptionally(failure -> {
+          throw new TasksException(
+              Code.READ_ONLY,
+              readOnly.get() + "; this peer has no copy of all tasks either: ask another peer");
+        });
   }
 
   /** Asks the nearest replica of a ledger. Fails if none can be reached. */

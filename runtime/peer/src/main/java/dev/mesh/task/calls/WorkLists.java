@@ -93,23 +93,20 @@ public final class WorkLists {
       int mayRead) {
     return pageAfter
         .apply(after)
-        .thenCompose(
-            page -> {
-              List<TaskGroup> open = page.groups().stream().filter(it -> it.open() > 0).toList();
-              if (open.size() > limit) {
-                return CompletableFuture.completedStage(
-                    new GroupPage(open.subList(0, limit), Optional.of(open.get(limit - 1).name())));
-              } else if (open.size() == limit || page.after().isEmpty() || mayRead <= MAX_GROUPS) {
-                return CompletableFuture.completedStage(new GroupPage(open, page.after()));
-              }
-              return searchOpen(
-                      pageAfter, page.after().get(), limit - open.size(), mayRead - MAX_GROUPS)
-                  .thenApply(
-                      rest ->
-                          new GroupPage(
-                              Stream.concat(open.stream(), rest.groups().stream()).toList(),
-                              rest.after()));
-            });
+        .thenCompose(page -> {
+          List<TaskGroup> open = page.groups().stream().filter(it -> it.open() > 0).toList();
+          if (open.size() > limit) {
+            return CompletableFuture.completedStage(
+                new GroupPage(open.subList(0, limit), Optional.of(open.get(limit - 1).name())));
+          } else if (open.size() == limit || page.after().isEmpty() || mayRead <= MAX_GROUPS) {
+            return CompletableFuture.completedStage(new GroupPage(open, page.after()));
+          }
+          return searchOpen(
+                  pageAfter, page.after().get(), limit - open.size(), mayRead - MAX_GROUPS)
+              .thenApply(rest ->
+                  new GroupPage(
+                      Stream.concat(open.stream(), rest.groups().stream()).toList(), rest.after()));
+        });
   }
 
   /** Adds up the first {@code limit + 1} groups of each ledger. */
@@ -150,11 +147,10 @@ public final class WorkLists {
     return !Behaviour.KEYS.isAt(ledgers.level())
         ? CompletableFuture.completedStage(List.of())
         : ledgers
-            .callAll(
-                number ->
-                    prefix.isEmpty()
-                        ? new KeyCall.GetBacklogs(number)
-                        : new KeyCall.GetBacklogsOf(number, prefix))
+            .callAll(number ->
+                prefix.isEmpty()
+                    ? new KeyCall.GetBacklogs(number)
+                    : new KeyCall.GetBacklogsOf(number, prefix))
             .thenApply(all -> all.stream().map(Answer.Backlogs.class::cast).toList());
   }
 
@@ -164,16 +160,15 @@ public final class WorkLists {
    */
   public CompletionStage<Answers.BlockedKeys> blockedKeys(String prefix) {
     return backlogs(prefix)
-        .thenApply(
-            all ->
-                new Answers.BlockedKeys(
-                    all.stream().mapToLong(Answer.Backlogs::blockedKeys).sum(),
-                    all.stream()
-                        .flatMap(it -> it.blockers().stream())
-                        .map(id -> new Answers.BlockedKey(Serial.keyOf(id).orElseThrow(), id))
-                        .sorted(Comparator.comparing(Answers.BlockedKey::key))
-                        .limit(Answer.Backlogs.MAX)
-                        .toList()));
+        .thenApply(all ->
+            new Answers.BlockedKeys(
+                all.stream().mapToLong(Answer.Backlogs::blockedKeys).sum(),
+                all.stream()
+                    .flatMap(it -> it.blockers().stream())
+                    .map(id -> new Answers.BlockedKey(Serial.keyOf(id).orElseThrow(), id))
+                    .sorted(Comparator.comparing(Answers.BlockedKey::key))
+                    .limit(Answer.Backlogs.MAX)
+                    .toList()));
   }
 
   /**
@@ -188,27 +183,24 @@ public final class WorkLists {
   /** Adds up the largest tenants of each ledger, with a prefix as in {@link #blockedKeys}. */
   public CompletionStage<Answers.Tenants> tenants(String prefix) {
     return backlogs(prefix)
-        .thenApply(
-            all -> {
-              Map<List<String>, TenantUse> sums = new HashMap<>();
-              all.forEach(
-                  part ->
-                      part.tenants()
-                          .forEach(
-                              it ->
-                                  sums.merge(
-                                      List.of(it.kind(), it.tenant()),
-                                      it,
-                                      (sum, more) -> sum.plus(more.tasks(), more.bytes()))));
-              return new Answers.Tenants(
-                  sums.values().stream()
-                      .sorted(
-                          Comparator.<TenantUse>comparingLong(it -> -it.tasks())
-                              .thenComparing(TenantUse::tenant))
-                      .limit(Answer.Backlogs.MAX)
-                      .map(it -> new Answers.Tenant(it.tenant(), it.kind(), it.tasks(), it.bytes()))
-                      .toList());
-            });
+        .thenApply(all -> {
+          Map<List<String>, TenantUse> sums = new HashMap<>();
+          all.forEach(part ->
+              part.tenants()
+                  .forEach(it ->
+                      sums.merge(
+                          List.of(it.kind(), it.tenant()),
+                          it,
+                          (sum, more) -> sum.plus(more.tasks(), more.bytes()))));
+          return new Answers.Tenants(
+              sums.values().stream()
+                  .sorted(
+                      Comparator.<TenantUse>comparingLong(it -> -it.tasks())
+                          .thenComparing(TenantUse::tenant))
+                  .limit(Answer.Backlogs.MAX)
+                  .map(it -> new Answers.Tenant(it.tenant(), it.kind(), it.tasks(), it.bytes()))
+                  .toList());
+        });
   }
 
   /**

@@ -40,13 +40,12 @@ final class Definitions {
         found.paused(),
         found.nextTime().filter(next -> !found.paused()),
         found.runs().stream()
-            .map(
-                run ->
-                    runOf(
-                        found.name(),
-                        run.outcome() == Run.Outcome.PENDING
-                            ? run.withKey(schedule.task().metadata().turns().key())
-                            : run))
+            .map(run ->
+                runOf(
+                    found.name(),
+                    run.outcome() == Run.Outcome.PENDING
+                        ? run.withKey(schedule.task().metadata().turns().key())
+                        : run))
             .toList());
   }
 

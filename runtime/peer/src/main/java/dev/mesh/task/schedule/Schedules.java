@@ -81,11 +81,9 @@ public final class Schedules {
     this(
         MemoryService.systemOf((Memory) Facade.unwrap(memory))
             .map(ScheduleClient::get)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "the memory %s belongs to no peer; use Mesh.schedules()"
-                            .formatted(memory))),
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "the memory %s belongs to no peer; use Mesh.schedules()".formatted(memory))),
         Callbacks.SHARED);
   }
 
@@ -116,20 +114,18 @@ public final class Schedules {
     Instant next =
         schedule
             .next(client.now())
-            .orElseThrow(
-                () ->
-                    new InvalidTaskException(
-                        "'%s' has no time in the future, up to the year 9999; choose other times"
-                            .formatted(schedule.when())));
-    return call(
-        () ->
-            client
-                .put(
-                    schedule.name(),
-                    Definitions.of(schedule),
-                    schedule.task().payload().length(),
-                    pauses)
-                .thenApply(stored -> stored.nextTime().orElse(next)));
+            .orElseThrow(() ->
+                new InvalidTaskException(
+                    "'%s' has no time in the future, up to the year 9999; choose other times"
+                        .formatted(schedule.when())));
+    return call(() ->
+        client
+            .put(
+                schedule.name(),
+                Definitions.of(schedule),
+                schedule.task().payload().length(),
+                pauses)
+            .thenApply(stored -> stored.nextTime().orElse(next)));
   }
 
   /**
@@ -222,12 +218,11 @@ public final class Schedules {
     Optional<String> last =
         found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1).name());
     return readPage(last, MAX_PAGE)
-        .thenCompose(
-            page -> {
-              page.schedules().forEach(it -> found.add(it.schedule()));
-              return page.more()
-                  ? listRest(found)
-                  : CompletableFuture.completedStage(List.copyOf(found));
-            });
+        .thenCompose(page -> {
+          page.schedules().forEach(it -> found.add(it.schedule()));
+          return page.more()
+              ? listRest(found)
+              : CompletableFuture.completedStage(List.copyOf(found));
+        });
   }
 }

@@ -82,15 +82,14 @@ final class DeclaredKinds {
   private static Declared follow(Property property, Object value, CompletionStage<Void> call) {
     CompletionStage<Boolean> isStored =
         call.thenApply(stored -> true)
-            .exceptionally(
-                failure -> {
-                  LOG.warn(
-                      "The {} of kind '{}' is not stored: {}",
-                      property.name(),
-                      property.kind(),
-                      Failures.describe(failure));
-                  return false;
-                });
+            .exceptionally(failure -> {
+              LOG.warn(
+                  "The {} of kind '{}' is not stored: {}",
+                  property.name(),
+                  property.kind(),
+                  Failures.describe(failure));
+              return false;
+            });
     return new Declared(value, MeshClock.monotonicMillis(), isStored.toCompletableFuture());
   }
 }

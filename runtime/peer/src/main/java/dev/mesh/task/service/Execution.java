@@ -425,10 +425,9 @@ final class Execution implements RunHost, Runnable {
   public Optional<String> obstacleToWait() {
     return locks
         .findHeld()
-        .map(
-            name ->
-                "the handler holds the lock '%s' and would now wait, which ends its run; release the lock before the wait, for example inside the step that needs it"
-                    .formatted(name));
+        .map(name ->
+            "the handler holds the lock '%s' and would now wait, which ends its run; release the lock before the wait, for example inside the step that needs it"
+                .formatted(name));
   }
 
   @Override

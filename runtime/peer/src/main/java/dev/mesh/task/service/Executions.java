@@ -205,16 +205,15 @@ public final class Executions implements AutoCloseable {
   private void ask(ParkedRun run) {
     calls()
         .glance(run.task())
-        .whenComplete(
-            (task, failure) -> {
-              if (failure == null && !task.stale()) {
-                run.judge(!task.status().terminal(), task.token());
-              } else if (failure != null
-                  && Failures.unwrap(failure) instanceof TasksException it
-                  && Set.of(Code.NOT_FOUND, Code.GONE).contains(it.code())) {
-                run.judge(false, 0);
-              }
-            });
+        .whenComplete((task, failure) -> {
+          if (failure == null && !task.stale()) {
+            run.judge(!task.status().terminal(), task.token());
+          } else if (failure != null
+              && Failures.unwrap(failure) instanceof TasksException it
+              && Set.of(Code.NOT_FOUND, Code.GONE).contains(it.code())) {
+            run.judge(false, 0);
+          }
+        });
   }
 
   private SlotUse tick(Slots pool, long nowMillis) {

@@ -54,11 +54,10 @@ public record PeerDoor(
   public CompletionStage<TaskView> await(String id, Duration wait) {
     return tasks
         .await(id, wait)
-        .thenCompose(
-            task ->
-                task.stale() && !task.status().terminal() && !wait.isZero()
-                    ? CompletableFuture.supplyAsync(() -> task, AFTER_A_PAUSE)
-                    : CompletableFuture.completedStage(task));
+        .thenCompose(task ->
+            task.stale() && !task.status().terminal() && !wait.isZero()
+                ? CompletableFuture.supplyAsync(() -> task, AFTER_A_PAUSE)
+                : CompletableFuture.completedStage(task));
   }
 
   @Override

@@ -83,13 +83,11 @@ public final class SendOrder {
         .thenComposeAsync(
             all -> all.contains(false) ? SendOrder.<V>heldBack(id) : upload.get(), executor)
         .thenApply(call)
-        .whenComplete(
-            (answer, failure) -> {
-              leave(id, own, weight);
-              own.complete(
-                  !(Failures.unwrap(failure) instanceof TasksException it
-                      && it.code().isTemporary()));
-            })
+        .whenComplete((answer, failure) -> {
+          leave(id, own, weight);
+          own.complete(
+              !(Failures.unwrap(failure) instanceof TasksException it && it.code().isTemporary()));
+        })
         .thenCompose(answer -> answer);
   }
 

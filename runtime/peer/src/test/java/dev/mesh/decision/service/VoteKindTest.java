@@ -70,13 +70,12 @@ class VoteKindTest {
     List<String> voters = IntStream.range(0, 1_000).mapToObj(i -> "v" + i).toList();
     String id = ask(vote(voters, 2, MONTH_MILLIS).id("many"));
     assertTrue(join(decisions.vote(id, "v0", true)).isOpen());
-    until(
-        () ->
-            join(tasks.describe("many", Duration.ZERO))
-                .view()
-                .why()
-                .orElse("")
-                .equals("it waits for votes"));
+    until(() ->
+        join(tasks.describe("many", Duration.ZERO))
+            .view()
+            .why()
+            .orElse("")
+            .equals("it waits for votes"));
     join(decisions.vote(id, "v999", true));
     assertEquals(
         "{\"status\":\"approved\",\"decision\":\"%s\",\"votes\":{\"v0\":true,\"v999\":true}}"
@@ -177,22 +176,22 @@ class VoteKindTest {
       quoteCharacter = '`',
       textBlock =
           """
-      ``                                                                    | 'question' is missing
-      ship it?                                                              | not JSON
-      [1]                                                                   | 'question' is missing
-      {"voters":["a"],"needed":1,"withinMillis":1}                          | 'question' is missing
-      {"question":"?","voters":["a"],"neded":1,"withinMillis":1}            | neded
-      {"question":"?","voters":[],"needed":1,"withinMillis":1}              | 'voters' is empty
-      {"question":"?","voters":[null],"needed":1,"withinMillis":1}          | voters
-      {"question":"?","voters":["a","a"],"needed":1,"withinMillis":1}       | named twice
-      {"question":"?","voters":["a b"],"needed":1,"withinMillis":1}         | 'a b'
-      {"question":"?","voters":["a"],"needed":0,"withinMillis":1}           | 'needed' is 0
-      {"question":"?","voters":["a"],"needed":2,"withinMillis":1}           | 'needed' is 2
-      {"question":"?","voters":["a"],"needed":1.5,"withinMillis":1}         | needed
-      {"question":"?","voters":["a"],"needed":1,"withinMillis":0}           | 'withinMillis' is 0
-      {"question":"?","voters":["a"],"needed":1,"withinMillis":2592000001}  | 1 to 2592000000
-      {"question":"LONG","voters":["a"],"needed":1,"withinMillis":1}        | more than 65536
-      """)
+          ``                                                                    | 'question' is missing
+          ship it?                                                              | not JSON
+          [1]                                                                   | 'question' is missing
+          {"voters":["a"],"needed":1,"withinMillis":1}                          | 'question' is missing
+          {"question":"?","voters":["a"],"neded":1,"withinMillis":1}            | neded
+          {"question":"?","voters":[],"needed":1,"withinMillis":1}              | 'voters' is empty
+          {"question":"?","voters":[null],"needed":1,"withinMillis":1}          | voters
+          {"question":"?","voters":["a","a"],"needed":1,"withinMillis":1}       | named twice
+          {"question":"?","voters":["a b"],"needed":1,"withinMillis":1}         | 'a b'
+          {"question":"?","voters":["a"],"needed":0,"withinMillis":1}           | 'needed' is 0
+          {"question":"?","voters":["a"],"needed":2,"withinMillis":1}           | 'needed' is 2
+          {"question":"?","voters":["a"],"needed":1.5,"withinMillis":1}         | needed
+          {"question":"?","voters":["a"],"needed":1,"withinMillis":0}           | 'withinMillis' is 0
+          {"question":"?","voters":["a"],"needed":1,"withinMillis":2592000001}  | 1 to 2592000000
+          {"question":"LONG","voters":["a"],"needed":1,"withinMillis":1}        | more than 65536
+          """)
   void failsForGoodWithABadPayload(String payload, String error) {
     assertFails(
         tasks,

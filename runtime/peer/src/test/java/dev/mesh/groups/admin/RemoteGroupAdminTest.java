@@ -71,11 +71,10 @@ class RemoteGroupAdminTest {
   void asksTheNextVoterIfOneIsSilent() {
     ActorRef<GroupCall> leader =
         kit.spawn(
-            Behaviors.<GroupCall>receiveMessage(
-                call -> {
-                  ((GroupCall.Reconfigure) call).replyTo().tell(new GroupCall.Done(9));
-                  return Behaviors.same();
-                }));
+            Behaviors.<GroupCall>receiveMessage(call -> {
+              ((GroupCall.Reconfigure) call).replyTo().tell(new GroupCall.Done(9));
+              return Behaviors.same();
+            }));
     RemoteGroupAdmin admin =
         admin(settings(NEVER_MILLIS, 50), peer -> Optional.of(peer.equals(A) ? a.ref() : leader));
     assertEquals(9, join(admin.reconfigure(GROUP, NEXT)));

@@ -146,13 +146,12 @@ class ReplicaBalancerTest {
     List.of(peers).forEach(peer -> zones.put(peer, "zone-of-" + peer));
     Ring ring = Ring.of(zones);
     await()
-        .untilAsserted(
-            () -> {
-              assertEquals(zones, directory.ringZones());
-              directory
-                  .groups()
-                  .forEach((id, group) -> assertSettled(id, group, ReplicaPlacement.of(id, ring)));
-            });
+        .untilAsserted(() -> {
+          assertEquals(zones, directory.ringZones());
+          directory
+              .groups()
+              .forEach((id, group) -> assertSettled(id, group, ReplicaPlacement.of(id, ring)));
+        });
   }
 
   private void assertSettled(GroupId id, GroupEntry recorded, List<PeerId> replicas) {
@@ -166,13 +165,12 @@ class ReplicaBalancerTest {
     awaitSettled(A, B, C);
     assertEquals(new PeerEntry("b:1", "zone-of-b", PeerStatus.ACTIVE), directory.peers().get(B));
     await()
-        .untilAsserted(
-            () -> {
-              Ring ring = Ring.of(directory.ringZones());
-              for (GroupId group : directory.groups().keySet()) {
-                assertEquals(ReplicaPlacement.of(group, ring).get(0), groups.leader(group));
-              }
-            });
+        .untilAsserted(() -> {
+          Ring ring = Ring.of(directory.ringZones());
+          for (GroupId group : directory.groups().keySet()) {
+            assertEquals(ReplicaPlacement.of(group, ring).get(0), groups.leader(group));
+          }
+        });
     List<String> calls = groups.calls();
     assertTrue(calls.get(calls.size() - 1).startsWith("group-0 to "), calls.toString());
   }
@@ -295,10 +293,9 @@ class ReplicaBalancerTest {
     assertEquals(Membership.of(List.of(A, B, C)), groups.members(refusing));
     groups.refuse(refusing, false);
     await()
-        .untilAsserted(
-            () -> {
-              clockOffsetMillis.addAndGet(1000);
-              assertTrue(groups.members(refusing).isVoter(D));
-            });
+        .untilAsserted(() -> {
+          clockOffsetMillis.addAndGet(1000);
+          assertTrue(groups.members(refusing).isVoter(D));
+        });
   }
 }

@@ -99,12 +99,11 @@ class LinkTlsTest {
     LinkEndpoints.Endpoint b = endpoints.open(B, LinkEndpoints.MESH, 0, tls(ours, ours));
     // A link drops its messages if it cannot connect in time, as on a busy machine.
     await()
-        .until(
-            () -> {
-              a.send(B, heartbeat(1));
-              b.send(A, heartbeat(2));
-              return !a.received.isEmpty() && !b.received.isEmpty();
-            });
+        .until(() -> {
+          a.send(B, heartbeat(1));
+          b.send(A, heartbeat(2));
+          return !a.received.isEmpty() && !b.received.isEmpty();
+        });
     assertEquals(heartbeat(1), b.received.get(0).message());
     assertEquals(heartbeat(2), a.received.get(0).message());
   }
@@ -131,11 +130,10 @@ class LinkTlsTest {
     LinkEndpoints.Endpoint a = endpoints.open(A, LinkEndpoints.MESH, 0, caller);
     LinkEndpoints.Endpoint b = endpoints.open(B, LinkEndpoints.MESH, 0, tls(ours, ours));
     await()
-        .until(
-            () -> {
-              a.send(B, heartbeat(1));
-              return a.resolved.size() > 2;
-            });
+        .until(() -> {
+          a.send(B, heartbeat(1));
+          return a.resolved.size() > 2;
+        });
     assertTrue(b.received.isEmpty());
   }
 }

@@ -96,11 +96,10 @@ class LinkTransportTest {
     await().until(() -> b.received.size() == 1);
     a.send(B, append(LinkEndpoints.MAX_FRAME + 1));
     await()
-        .until(
-            () -> {
-              a.send(B, heartbeat(2));
-              return b.received.size() > 1;
-            });
+        .until(() -> {
+          a.send(B, heartbeat(2));
+          return b.received.size() > 1;
+        });
     assertEquals(heartbeat(2), b.received.get(1).message());
   }
 
@@ -110,11 +109,10 @@ class LinkTransportTest {
     LinkEndpoints.Endpoint b = endpoints.open(B);
     a.send(B, heartbeat(1));
     await()
-        .until(
-            () -> {
-              a.send(B, heartbeat(2));
-              return a.resolved.size() > 2; // connected, refused, and looking for the address again
-            });
+        .until(() -> {
+          a.send(B, heartbeat(2));
+          return a.resolved.size() > 2; // connected, refused, and looking for the address again
+        });
     assertTrue(b.received.isEmpty());
   }
 
@@ -126,19 +124,17 @@ class LinkTransportTest {
     b.minFolderStamp = 7;
     a.send(B, heartbeat(1));
     await()
-        .until(
-            () -> {
-              a.send(B, heartbeat(2));
-              return a.resolved.size() > 2;
-            });
+        .until(() -> {
+          a.send(B, heartbeat(2));
+          return a.resolved.size() > 2;
+        });
     assertTrue(b.received.isEmpty());
     a.folderStamp = 7;
     await()
-        .until(
-            () -> {
-              a.send(B, heartbeat(3));
-              return !b.received.isEmpty();
-            });
+        .until(() -> {
+          a.send(B, heartbeat(3));
+          return !b.received.isEmpty();
+        });
   }
 
   @Test
@@ -150,11 +146,10 @@ class LinkTransportTest {
     endpoints.end(b);
     LinkEndpoints.Endpoint again = endpoints.open(B);
     await()
-        .until(
-            () -> {
-              a.send(B, heartbeat(2));
-              return !again.received.isEmpty();
-            });
+        .until(() -> {
+          a.send(B, heartbeat(2));
+          return !again.received.isEmpty();
+        });
   }
 
   @Test
@@ -165,11 +160,10 @@ class LinkTransportTest {
       a.send(B, heartbeat(1));
       LinkEndpoints.Endpoint b = endpoints.open(B);
       await()
-          .until(
-              () -> {
-                a.send(B, heartbeat(2));
-                return !b.received.isEmpty();
-              });
+          .until(() -> {
+            a.send(B, heartbeat(2));
+            return !b.received.isEmpty();
+          });
     }
   }
 

@@ -75,11 +75,10 @@ class PeerRefsTest {
             guardian(greeting -> heard.incrementAndGet()), PeerRefs.guardian(5), Props.empty());
     await()
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              refs.greet(address, greeting());
-              return heard.get() >= manyAdvertisements;
-            });
+        .until(() -> {
+          refs.greet(address, greeting());
+          return heard.get() >= manyAdvertisements;
+        });
   }
 
   @Test
@@ -112,17 +111,15 @@ class PeerRefsTest {
   }
 
   private static Behavior<Void> guardian(Consumer<Greeting> discovery) {
-    return Behaviors.setup(
-        context -> {
-          context.spawn(
-              Behaviors.<Greeting>receiveMessage(
-                  greeting -> {
-                    discovery.accept(greeting);
-                    return Behaviors.same();
-                  }),
-              PeerActor.DISCOVERY.path());
-          return Behaviors.empty();
-        });
+    return Behaviors.setup(context -> {
+      context.spawn(
+          Behaviors.<Greeting>receiveMessage(greeting -> {
+            discovery.accept(greeting);
+            return Behaviors.same();
+          }),
+          PeerActor.DISCOVERY.path());
+      return Behaviors.empty();
+    });
   }
 
   private static Greeting greeting() {

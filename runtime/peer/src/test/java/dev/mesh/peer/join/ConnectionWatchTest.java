@@ -106,19 +106,17 @@ class ConnectionWatchTest {
     var replyTo =
         Adapter.toClassic(
             caller.spawn(
-                Behaviors.receiveMessage(
-                    answer -> {
-                      answers.add(answer.getClass());
-                      return Behaviors.same();
-                    })));
+                Behaviors.receiveMessage(answer -> {
+                  answers.add(answer.getClass());
+                  return Behaviors.same();
+                })));
     await()
-        .until(
-            () -> {
-              select(caller, rightAddress).tell(new Identify(0), replyTo);
-              select(caller, rightAddress).tell(RemoteWatcher.ArteryHeartbeat$.MODULE$, replyTo);
-              return answers.containsAll(
-                  Set.of(ActorIdentity.class, RemoteWatcher.ArteryHeartbeatRsp.class));
-            });
+        .until(() -> {
+          select(caller, rightAddress).tell(new Identify(0), replyTo);
+          select(caller, rightAddress).tell(RemoteWatcher.ArteryHeartbeat$.MODULE$, replyTo);
+          return answers.containsAll(
+              Set.of(ActorIdentity.class, RemoteWatcher.ArteryHeartbeatRsp.class));
+        });
   }
 
   private static ActorSelection select(ActorTestKit from, Address to) {
@@ -130,11 +128,10 @@ class ConnectionWatchTest {
         new JoinActor.Environment(
             new JoinCheck(kit.system(), false), INTERVAL, status -> {}, why -> {});
     Behavior<Void> guardian =
-        Behaviors.setup(
-            context -> {
-              context.spawn(JoinActor.create(environment), PeerActor.JOIN.path());
-              return Behaviors.empty();
-            });
+        Behaviors.setup(context -> {
+          context.spawn(JoinActor.create(environment), PeerActor.JOIN.path());
+          return Behaviors.empty();
+        });
     kit.system().systemActorOf(guardian, PeerRefs.guardian(1), Props.empty());
   }
 

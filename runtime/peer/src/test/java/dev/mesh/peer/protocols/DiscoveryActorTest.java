@@ -85,17 +85,15 @@ class DiscoveryActorTest {
     otherKit
         .system()
         .systemActorOf(
-            Behaviors.setup(
-                context -> {
-                  context.spawn(
-                      Behaviors.<Greeting>receiveMessage(
-                          greeting -> {
-                            other.getRef().tell(greeting);
-                            return Behaviors.same();
-                          }),
-                      PeerActor.DISCOVERY.path());
-                  return Behaviors.empty();
-                }),
+            Behaviors.setup(context -> {
+              context.spawn(
+                  Behaviors.<Greeting>receiveMessage(greeting -> {
+                    other.getRef().tell(greeting);
+                    return Behaviors.same();
+                  }),
+                  PeerActor.DISCOVERY.path());
+              return Behaviors.empty();
+            }),
             PeerRefs.guardian(1),
             Props.empty());
     store = Store.open(folder, StoreSettings.of(CONFIG));

@@ -84,11 +84,10 @@ class GossipActorTest {
     void start(Behavior<GossipActor.Command> gossip) {
       kit.system()
           .systemActorOf(
-              Behaviors.setup(
-                  guardian -> {
-                    guardian.spawn(gossip, PeerActor.GOSSIP.path());
-                    return Behaviors.empty();
-                  }),
+              Behaviors.setup(guardian -> {
+                guardian.spawn(gossip, PeerActor.GOSSIP.path());
+                return Behaviors.empty();
+              }),
               PeerRefs.guardian(1),
               Props.empty());
     }
@@ -195,13 +194,12 @@ class GossipActorTest {
     a.refs.learn(b.contact());
     List<String> heard = new CopyOnWriteArrayList<>();
     b.start(
-        Behaviors.receiveMessage(
-            message -> {
-              if (message instanceof GossipWire.Told it) {
-                it.message().entries().forEach(entry -> heard.add(entry.key()));
-              }
-              return Behaviors.same();
-            }));
+        Behaviors.receiveMessage(message -> {
+          if (message instanceof GossipWire.Told it) {
+            it.message().entries().forEach(entry -> heard.add(entry.key()));
+          }
+          return Behaviors.same();
+        }));
     a.start();
     await().until(() -> a.state.facts().size() > 5000);
     List<String> keys = List.of("one", "two", "three");
@@ -235,13 +233,12 @@ class GossipActorTest {
     assertThrows(IllegalArgumentException.class, () -> a.gossip().contribute("load", () -> 1));
     startBoth();
     await()
-        .until(
-            () ->
-                a.hub
-                    .aggregate("load")
-                    .flatMap(load -> load.count().stream().boxed().findFirst())
-                    .filter(count -> Math.abs(count - 2) < 0.1)
-                    .isPresent());
+        .until(() ->
+            a.hub
+                .aggregate("load")
+                .flatMap(load -> load.count().stream().boxed().findFirst())
+                .filter(count -> Math.abs(count - 2) < 0.1)
+                .isPresent());
     Aggregate load = a.hub.aggregate("load").orElseThrow();
     assertEquals(0.75, load.mean(), 0.01);
     assertEquals(0.5, load.min());

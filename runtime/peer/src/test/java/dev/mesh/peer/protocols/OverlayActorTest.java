@@ -71,11 +71,10 @@ class OverlayActorTest {
     void start(Behavior<OverlayActor.Command> overlay) {
       kit.system()
           .systemActorOf(
-              Behaviors.setup(
-                  guardian -> {
-                    guardian.spawn(overlay, PeerActor.OVERLAY.path());
-                    return Behaviors.empty();
-                  }),
+              Behaviors.setup(guardian -> {
+                guardian.spawn(overlay, PeerActor.OVERLAY.path());
+                return Behaviors.empty();
+              }),
               PeerRefs.guardian(1),
               Props.empty());
     }
@@ -137,20 +136,18 @@ class OverlayActorTest {
     awaitNeighbours(a, b);
     List<PeerUpdate> changes = new CopyOnWriteArrayList<>();
     Behavior<PeerUpdate> collector =
-        Behaviors.receiveMessage(
-            change -> {
-              changes.add(change);
-              return Behaviors.same();
-            });
+        Behaviors.receiveMessage(change -> {
+          changes.add(change);
+          return Behaviors.same();
+        });
     a.context.updates().subscribe(a.kit.spawn(collector), Set.of(NeighboursChanged.class));
     a.refs.learn(new Contact(b.id, 2, b.address));
     await()
         .pollInterval(Duration.ofMillis(20))
-        .until(
-            () -> {
-              confirmAsB(); // so that silence is not the reason
-              return changes.contains(new NeighboursChanged(List.of()));
-            });
+        .until(() -> {
+          confirmAsB(); // so that silence is not the reason
+          return changes.contains(new NeighboursChanged(List.of()));
+        });
   }
 
   /** Returns what b hears. It answers each message, and never asks for an answer. */
@@ -159,12 +156,11 @@ class OverlayActorTest {
     Peer b = peers.get(1);
     List<OverlayMessage> heard = new CopyOnWriteArrayList<>();
     b.start(
-        Behaviors.receiveMessage(
-            message -> {
-              heard.add(((OverlayActor.FromPeer) message).message());
-              confirmAsB();
-              return Behaviors.same();
-            }));
+        Behaviors.receiveMessage(message -> {
+          heard.add(((OverlayActor.FromPeer) message).message());
+          confirmAsB();
+          return Behaviors.same();
+        }));
     a.refs.learn(new Contact(b.id, 1, b.address));
     a.context
         .updates()

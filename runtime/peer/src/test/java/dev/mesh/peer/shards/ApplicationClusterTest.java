@@ -123,27 +123,24 @@ class ApplicationClusterTest {
   }
 
   private Behavior<Ping> entity(int number) {
-    return Behaviors.receive(
-        (context, ping) -> {
-          boolean isSharded = context.getSelf().path().toString().contains("/sharding/");
-          received.put(
-              ping.round() + number, new Receiver(context.getSystem().address(), isSharded));
-          return Behaviors.same();
-        });
+    return Behaviors.receive((context, ping) -> {
+      boolean isSharded = context.getSelf().path().toString().contains("/sharding/");
+      received.put(ping.round() + number, new Receiver(context.getSystem().address(), isSharded));
+      return Behaviors.same();
+    });
   }
 
   /** Waits until every entity gets its message, and exactly these receivers occur. */
   private void awaitReceivers(Entities<Ping> entities, Receiver... expected) {
     await()
         .ignoreException(ConditionTimeoutException.class)
-        .untilAsserted(
-            () -> {
-              String round = UUID.randomUUID().toString();
-              List<String> keys = IntStream.range(0, COUNT).mapToObj(i -> round + i).toList();
-              IntStream.range(0, COUNT).forEach(i -> entities.tell(i, new Ping(round)));
-              await().atMost(scaledSeconds(1)).until(() -> received.keySet().containsAll(keys));
-              assertEquals(Set.of(expected), Set.copyOf(keys.stream().map(received::get).toList()));
-            });
+        .untilAsserted(() -> {
+          String round = UUID.randomUUID().toString();
+          List<String> keys = IntStream.range(0, COUNT).mapToObj(i -> round + i).toList();
+          IntStream.range(0, COUNT).forEach(i -> entities.tell(i, new Ping(round)));
+          await().atMost(scaledSeconds(1)).until(() -> received.keySet().containsAll(keys));
+          assertEquals(Set.of(expected), Set.copyOf(keys.stream().map(received::get).toList()));
+        });
   }
 
   private static Receiver sharded(ActorSystem<?> system) {

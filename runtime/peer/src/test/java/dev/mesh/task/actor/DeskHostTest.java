@@ -167,11 +167,10 @@ class DeskHostTest {
                 desk.receive(SELF, new Call.Submit(2, "t", TaskContents.of(task), false), NOW);
                 host.propose();
                 assertEquals(1, machine.state().kinds().openTasks());
-                host.attach(
-                    () -> {
-                      desk.advance(deadline);
-                      loop.execute(host::propose);
-                    });
+                host.attach(() -> {
+                  desk.advance(deadline);
+                  loop.execute(host::propose);
+                });
               },
               loop)
           .join();

@@ -67,10 +67,8 @@ class TaskFrameTest {
     TaskContent content = new TaskContent(1, Bytes.EMPTY, LARGE);
     List<AwardedTask> awards =
         IntStream.range(0, 10)
-            .mapToObj(
-                i ->
-                    new AwardedTask(
-                        "t" + i, i, 1, 0, content, List.of(), false, Optional.empty(), 0))
+            .mapToObj(i ->
+                new AwardedTask("t" + i, i, 1, 0, content, List.of(), false, Optional.empty(), 0))
             .toList();
     List<AwardId> confirmed = List.of(new AwardId("c", 1));
     Orders orders = new Orders(7, 10, 0, awards, confirmed, List.of(), List.of(), List.of());

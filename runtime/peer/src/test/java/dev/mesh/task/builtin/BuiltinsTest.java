@@ -183,10 +183,8 @@ class BuiltinsTest {
             .toString();
     CompletableFuture<Throwable> ended = new CompletableFuture<>();
     Thread runner =
-        new Thread(
-            () ->
-                ended.complete(
-                    assertThrows(InterruptedException.class, () -> run("exec", payload))));
+        new Thread(() ->
+            ended.complete(assertThrows(InterruptedException.class, () -> run("exec", payload))));
     runner.start();
     Awaitility.await().until(() -> Files.exists(mark) && Files.size(mark) > 1);
     long pid = Long.parseLong(Files.readString(mark).trim());

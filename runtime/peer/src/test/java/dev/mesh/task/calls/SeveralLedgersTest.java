@@ -104,12 +104,11 @@ class SeveralLedgersTest extends WorkflowCases {
   /** Returns {@code count} ids in ascending order, which belong to the ledgers in turn. */
   private static List<String> ids(String prefix, int count) {
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                Stream.iterate("%s-%02d".formatted(prefix, i), id -> id + "x")
-                    .filter(id -> LedgerId.numberOf(id, LEDGERS) == i % LEDGERS)
-                    .findFirst()
-                    .orElseThrow())
+        .mapToObj(i ->
+            Stream.iterate("%s-%02d".formatted(prefix, i), id -> id + "x")
+                .filter(id -> LedgerId.numberOf(id, LEDGERS) == i % LEDGERS)
+                .findFirst()
+                .orElseThrow())
         .toList();
   }
 

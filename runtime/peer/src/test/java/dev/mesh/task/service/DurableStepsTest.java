@@ -91,11 +91,10 @@ class DurableStepsTest {
 
   private static void awaitStatus(String id, TaskStatus status, String why) {
     await()
-        .until(
-            () -> {
-              TaskView task = get(tasks.get(id));
-              return task.status() == status && task.why().or(task::error).orElse("").contains(why);
-            });
+        .until(() -> {
+          TaskView task = get(tasks.get(id));
+          return task.status() == status && task.why().or(task::error).orElse("").contains(why);
+        });
   }
 
   @Test

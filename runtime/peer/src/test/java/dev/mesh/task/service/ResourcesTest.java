@@ -22,11 +22,10 @@ class ResourcesTest {
 
   private List<Integer> bidsAt(int... percents) {
     return IntStream.of(percents)
-        .mapToObj(
-            it -> {
-              pass(10, it);
-              return resources.cpuPercent();
-            })
+        .mapToObj(it -> {
+          pass(10, it);
+          return resources.cpuPercent();
+        })
         .toList();
   }
 

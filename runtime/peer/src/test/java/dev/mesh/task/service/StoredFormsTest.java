@@ -60,7 +60,8 @@ class StoredFormsTest {
             {'kind':'k','peer':{'capabilities':['gpu'],'placement':'HASH','avoided':[],
             'agreement':{'of':3,'matching':2}},'priority':-3,'retries':2,
             'limit':{'key':'key','max':2,'per':1.000000000},
-            'times':{'timeout':2.000000000,'backoff':{'first':0.005000000,'longest':86400.000000000}}}""");
+            'times':{'timeout':2.000000000,'backoff':{'first':0.005000000,'longest':86400.000000000}}}\
+            """);
     assertEquals(
         terms.asUtf8(), new BinaryReader(VerifiedTask.wrap(FULL).payload()).bytes().asUtf8());
     assertEquals(3770518406959762912L, TaskContents.of(FULL).digest());
@@ -76,7 +77,8 @@ class StoredFormsTest {
             'agreement':{'of':3,'matching':2}},'priority':-3,'deadline':9.000000000,
             'relations':{'after':[],'anyEnd':false,'limit':{'key':'key','max':2,'per':1.000000000},
             'group':'g','notifyUrl':'https://example.org','traceparent':'%s','tracestate':'a=b'},'retries':2,
-            'times':{'timeout':2.000000000,'backoff':{'first':0.005000000,'longest':86400.000000000}}}""");
+            'times':{'timeout':2.000000000,'backoff':{'first':0.005000000,'longest':86400.000000000}}}\
+            """);
     assertEquals(job.asUtf8(), Job.of(FULL, Instant.EPOCH).encode().asUtf8());
     assertEquals(FULL, Job.decode(job).task("t", Instant.EPOCH));
   }
@@ -88,7 +90,8 @@ class StoredFormsTest {
             """
             {'kind':'k','payload':'aGk=','peer':{'capabilities':[],'placement':'AUCTION','avoided':[],
             'agreement':{'of':3,'matching':2}},'priority':0,'deadline':null,'relations':{'after':[],
-            'anyEnd':false,'limit':null,'group':null,'notifyUrl':null,'traceparent':'%s'},'retries':0}""");
+            'anyEnd':false,'limit':null,'group':null,'notifyUrl':null,'traceparent':'%s'},'retries':0}\
+            """);
     assertEquals(BARE.traceparent(PARENT), Job.decode(job).task("t", Instant.EPOCH));
   }
 
@@ -114,7 +117,8 @@ class StoredFormsTest {
         json(
 """
 {'serialKey':'a','serialMode':'debounce','serialTtl':'PT24H','serialWait':'PT2S',
-'fairTenant':'b','fairWeight':3,'limits':[{'key':'c','max':4,'per':'PT5S'}]}""")
+'fairTenant':'b','fairWeight':3,'limits':[{'key':'c','max':4,'per':'PT5S'}]}\
+""")
             .asUtf8(),
         TaskContents.store(task.metadata()).asUtf8());
     assertEquals(task, Job.decode(Job.of(task, Instant.EPOCH).encode()).task("t", Instant.EPOCH));

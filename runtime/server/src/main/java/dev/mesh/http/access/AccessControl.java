@@ -109,11 +109,10 @@ public final class AccessControl {
         () ->
             check
                 .get()
-                .exceptionally(
-                    refusal -> {
-                      request.fail(ofOpenRequest(refusal));
-                      return null;
-                    });
+                .exceptionally(refusal -> {
+                  request.fail(ofOpenRequest(refusal));
+                  return null;
+                });
     Future<?> checks =
         request
             .eventLoop()
@@ -176,11 +175,10 @@ public final class AccessControl {
     return !request
         .header("Sec-Fetch-Site")
         .map("same-origin"::equals)
-        .or(
-            () ->
-                request
-                    .header("X-Forwarded-Host")
-                    .map(hosts -> origin.equalsIgnoreCase("http://" + hosts.split(",", 2)[0])))
+        .or(() ->
+            request
+                .header("X-Forwarded-Host")
+                .map(hosts -> origin.equalsIgnoreCase("http://" + hosts.split(",", 2)[0])))
         .orElse(false);
   }
 

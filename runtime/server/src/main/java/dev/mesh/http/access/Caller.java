@@ -115,23 +115,21 @@ public record Caller(
       return CompletableFuture.completedStage(null);
     }
     return BriefReads.glance(tasks, id)
-        .handle(
-            (task, failure) -> {
-              if (failure != null) {
-                Problem problem = Problem.of(failure);
-                // A scoped token must not learn which tasks of others exist.
-                boolean isForeign = scope.filter(it -> !it.owns(id)).isPresent();
-                throw isForeign && problem.isAboutAbsence() ? notHeld(id, token) : problem;
-              } else if (task.stale()) {
-                throw new Problem(
-                    503, "read-only", "this peer reaches no majority; ask another peer");
-              } else if (task.token() != token
-                  || !task.peer().map(PeerId::value).equals(name)
-                  || scope.filter(it -> !it.mayClaim(task.kind())).isPresent()) {
-                throw notHeld(id, token);
-              }
-              return null;
-            });
+        .handle((task, failure) -> {
+          if (failure != null) {
+            Problem problem = Problem.of(failure);
+            // A scoped token must not learn which tasks of others exist.
+            boolean isForeign = scope.filter(it -> !it.owns(id)).isPresent();
+            throw isForeign && problem.isAboutAbsence() ? notHeld(id, token) : problem;
+          } else if (task.stale()) {
+            throw new Problem(503, "read-only", "this peer reaches no majority; ask another peer");
+          } else if (task.token() != token
+              || !task.peer().map(PeerId::value).equals(name)
+              || scope.filter(it -> !it.mayClaim(task.kind())).isPresent()) {
+            throw notHeld(id, token);
+          }
+          return null;
+        });
   }
 
   private Problem notHeld(String id, long token) {

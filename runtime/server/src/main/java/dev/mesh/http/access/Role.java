@@ -24,8 +24,7 @@ public enum Role {
     return Stream.of(values())
         .filter(role -> role.text().equals(text))
         .findFirst()
-        .orElseThrow(
-            () ->
-                Problem.invalid("there is no role '%s'; use read, work or admin".formatted(text)));
+        .orElseThrow(() ->
+            Problem.invalid("there is no role '%s'; use read, work or admin".formatted(text)));
   }
 }

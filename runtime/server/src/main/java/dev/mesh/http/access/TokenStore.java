@@ -49,26 +49,23 @@ public record TokenStore(ServedPeer mesh) {
     ttl.ifPresent(this::checkTtl);
     String secret = newSecret(scope);
     return read(REVOKED + name, "/revoked")
-        .thenCompose(
-            former -> {
-              Instant now = now();
-              StoredToken token =
-                  new StoredToken(
-                      name,
-                      role,
-                      scope,
-                      Tokens.hash(secret),
-                      now.truncatedTo(ChronoUnit.SECONDS).toString(),
-                      TokenLife.startingAt(now, ttl),
-                      former
-                          .map(it -> it.moves().after(it.scope(), scope, now))
-                          .orElse(NameMoves.NONE),
-                      Memory.ABSENT);
-              return store(
-                  new Issued(token, secret),
-                  "there is a token '%s' already; revoke it first, or choose another name"
-                      .formatted(name));
-            });
+        .thenCompose(former -> {
+          Instant now = now();
+          StoredToken token =
+              new StoredToken(
+                  name,
+                  role,
+                  scope,
+                  Tokens.hash(secret),
+                  now.truncatedTo(ChronoUnit.SECONDS).toString(),
+                  TokenLife.startingAt(now, ttl),
+                  former.map(it -> it.moves().after(it.scope(), scope, now)).orElse(NameMoves.NONE),
+                  Memory.ABSENT);
+          return store(
+              new Issued(token, secret),
+              "there is a token '%s' already; revoke it first, or choose another name"
+                  .formatted(name));
+        });
   }
 
   /** Gives a token a new secret, see {@link TokenLife#rotated}; empty if there is no such token. */
@@ -81,11 +78,10 @@ public record TokenStore(ServedPeer mesh) {
       throw Problem.invalid("the overlap %s is not in 0s to 30d".formatted(overlap));
     }
     return named(name)
-        .thenCompose(
-            found ->
-                found
-                    .map(it -> replaceSecret(it, overlap, ttl).thenApply(Optional::of))
-                    .orElse(CompletableFuture.completedStage(Optional.empty())));
+        .thenCompose(found ->
+            found
+                .map(it -> replaceSecret(it, overlap, ttl).thenApply(Optional::of))
+                .orElse(CompletableFuture.completedStage(Optional.empty())));
   }
 
   private CompletionStage<Issued> replaceSecret(
@@ -109,12 +105,11 @@ public record TokenStore(ServedPeer mesh) {
     return memory()
         .compareAndSet(token.name(), token.version(), JsonFields.compact(token.toJson()))
         .thenApply(version -> issued)
-        .exceptionally(
-            failure -> {
-              throw Failures.unwrap(failure) instanceof MismatchException
-                  ? new Problem(409, "conflict", conflict)
-                  : Problem.of(failure);
-            });
+        .exceptionally(failure -> {
+          throw Failures.unwrap(failure) instanceof MismatchException
+              ? new Problem(409, "conflict", conflict)
+              : Problem.of(failure);
+        });
   }
 
   private void checkName(String name) {
@@ -184,16 +179,14 @@ public record TokenStore(ServedPeer mesh) {
       String after, Consistency consistency, List<StoredToken> found) {
     return memory()
         .list(new Listing.Query("", after, Memory.MAX_LIST, consistency))
-        .thenCompose(
-            page -> {
-              List<Listing.Keyed> named =
-                  page.entries().stream().takeWhile(it -> !it.key().startsWith(REVOKED)).toList();
-              named.forEach(
-                  it -> StoredToken.parse(it.key(), it.entry(), "").ifPresent(found::add));
-              return page.more() && named.size() == page.entries().size()
-                  ? listAfter(named.get(named.size() - 1).key(), consistency, found)
-                  : CompletableFuture.completedStage(found);
-            });
+        .thenCompose(page -> {
+          List<Listing.Keyed> named =
+              page.entries().stream().takeWhile(it -> !it.key().startsWith(REVOKED)).toList();
+          named.forEach(it -> StoredToken.parse(it.key(), it.entry(), "").ifPresent(found::add));
+          return page.more() && named.size() == page.entries().size()
+              ? listAfter(named.get(named.size() - 1).key(), consistency, found)
+              : CompletableFuture.completedStage(found);
+        });
   }
 
   private Instant now() {

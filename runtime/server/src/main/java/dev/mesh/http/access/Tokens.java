@@ -181,16 +181,14 @@ public final class Tokens {
     return read(Consistency.STALE)
         .thenApply(
             all -> latest.map(it -> all.stream().map(it.table()::latestOf).toList()).orElse(all))
-        .exceptionally(
-            failure ->
-                latest
-                    .map(it -> it.table().tokens())
-                    .orElseThrow(
-                        () ->
-                            new Problem(
-                                503,
-                                "starting",
-                                "this peer cannot check tokens yet; try again soon, or ask another peer")))
+        .exceptionally(failure ->
+            latest
+                .map(it -> it.table().tokens())
+                .orElseThrow(() ->
+                    new Problem(
+                        503,
+                        "starting",
+                        "this peer cannot check tokens yet; try again soon, or ask another peer")))
         .thenApply(all -> keep(all, false));
   }
 

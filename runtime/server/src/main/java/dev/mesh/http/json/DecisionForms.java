@@ -45,11 +45,9 @@ public final class DecisionForms {
     return Stream.of(Protocol.values())
         .filter(protocol -> protocol.text().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                Problem.invalid(
-                    "the protocol '%s' is not supported; use raft, pbft or gossip"
-                        .formatted(name)));
+        .orElseThrow(() ->
+            Problem.invalid(
+                "the protocol '%s' is not supported; use raft, pbft or gossip".formatted(name)));
   }
 
   public static ObjectNode write(Decision decision) {

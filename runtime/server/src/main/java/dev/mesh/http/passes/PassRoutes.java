@@ -78,11 +78,10 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
       task = new Reach(mesh).changeable(call.caller(), call.path("id"));
     }
     return task.thenCompose(id -> passes.issue(call.caller(), id, grant, ttl))
-        .thenApply(
-            issued -> {
-              namePass(call, issued.path().substring(PATH.length()));
-              return JsonResponses.json(201, Wire.write(issued));
-            });
+        .thenApply(issued -> {
+          namePass(call, issued.path().substring(PATH.length()));
+          return JsonResponses.json(201, Wire.write(issued));
+        });
   }
 
   /**
@@ -121,13 +120,12 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     nameSignal(call, pass.grant());
     return passes
         .issuerOf(pass)
-        .thenCompose(
-            issuer -> {
-              call.audit().byPassOf(issuer);
-              checkOrigin(call, pass);
-              AccessControl.recheck(call.exchange(), () -> passes.issuerOf(pass));
-              return passes.checkTask(pass);
-            });
+        .thenCompose(issuer -> {
+          call.audit().byPassOf(issuer);
+          checkOrigin(call, pass);
+          AccessControl.recheck(call.exchange(), () -> passes.issuerOf(pass));
+          return passes.checkTask(pass);
+        });
   }
 
   private static void checkOrigin(Call call, Pass pass) {
@@ -190,13 +188,12 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     return call.exchange()
         .readLargeBody((int) length, Pass.tooLarge(MAX_BODY_BYTES))
         .thenCompose(body -> send(call, pass, valueOf(pass, body), wait))
-        .thenApply(
-            reply ->
-                accepts(call, "text/html")
-                    ? LinkPage.saying(200, "Thank you. Your answer has been sent.")
-                    : JsonResponses.json(
-                        wait.isPresent() && reply.isEmpty() ? 202 : 200,
-                        Wire.write(new Sent(true, reply))));
+        .thenApply(reply ->
+            accepts(call, "text/html")
+                ? LinkPage.saying(200, "Thank you. Your answer has been sent.")
+                : JsonResponses.json(
+                    wait.isPresent() && reply.isEmpty() ? 202 : 200,
+                    Wire.write(new Sent(true, reply))));
   }
 
   private static Bytes valueOf(Pass pass, Bytes body) {

@@ -80,13 +80,11 @@ public record Passes(ServedPeer mesh, Tokens tokens, Optional<PeerKeys> keys) {
   CompletionStage<Void> checkTask(Pass pass) {
     return mesh.tasks()
         .get(pass.task())
-        .thenAccept(
-            task -> {
-              if (!submissionOf(task).equals(pass.submitted())) {
-                throw new Problem(
-                    410, "gone", "the task of this pass has ended; ask for a new pass");
-              }
-            });
+        .thenAccept(task -> {
+          if (!submissionOf(task).equals(pass.submitted())) {
+            throw new Problem(410, "gone", "the task of this pass has ended; ask for a new pass");
+          }
+        });
   }
 
   private static Instant submissionOf(TaskView task) {

@@ -28,12 +28,8 @@ public record QuotaRoutes(Quotas quotas) {
   private CompletionStage<Response> list(Call call) {
     return quotas
         .read()
-        .thenApply(
-            all ->
-                all.values().stream()
-                    .map(QuotaRoutes::shown)
-                    .filter(it -> maySee(call, it))
-                    .toList())
+        .thenApply(all ->
+            all.values().stream().map(QuotaRoutes::shown).filter(it -> maySee(call, it)).toList())
         .thenApply(own -> JsonResponses.ok(Wire.write(new Quota.Listed(own))));
   }
 
@@ -46,17 +42,16 @@ public record QuotaRoutes(Quotas quotas) {
         checked(call.path("team"), Wire.parse("a quota", call.json(), Quota.Request.class));
     return quotas
         .read()
-        .thenCompose(
-            known -> {
-              if (!known.containsKey(change.name())) {
-                throw new Problem(
-                    404,
-                    "not-found",
-                    "the mesh knows no team '%.100s'; 'mesh quota' lists the teams, and 'mesh token add --team' makes one"
-                        .formatted(change.name()));
-              }
-              return quotas.set(change);
-            })
+        .thenCompose(known -> {
+          if (!known.containsKey(change.name())) {
+            throw new Problem(
+                404,
+                "not-found",
+                "the mesh knows no team '%.100s'; 'mesh quota' lists the teams, and 'mesh token add --team' makes one"
+                    .formatted(change.name()));
+          }
+          return quotas.set(change);
+        })
         .thenApply(team -> JsonResponses.ok(Wire.write(shown(team))));
   }
 

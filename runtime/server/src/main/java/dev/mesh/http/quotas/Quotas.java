@@ -79,23 +79,21 @@ public final class Quotas {
     if (isAvailable() && !latest.containsKey(team)) {
       CompletableFuture.completedStage(Team.named(team))
           .thenCompose(it -> ledgers().set(it))
-          .exceptionally(
-              failure -> {
-                LOG.warn(
-                    "Team '{}' has no space of its own yet: {}",
-                    team,
-                    Failures.unwrap(failure).getMessage());
-                return null;
-              });
+          .exceptionally(failure -> {
+            LOG.warn(
+                "Team '{}' has no space of its own yet: {}",
+                team,
+                Failures.unwrap(failure).getMessage());
+            return null;
+          });
     }
   }
 
   /** Reads all teams, by their names in alphabetical order. */
   CompletionStage<Map<String, TeamUse>> read() {
     return readLedgers()
-        .thenCompose(
-            known ->
-                tokens.list(Consistency.LINEARIZABLE).thenCompose(all -> addMissing(known, all)));
+        .thenCompose(known ->
+            tokens.list(Consistency.LINEARIZABLE).thenCompose(all -> addMissing(known, all)));
   }
 
   private CompletionStage<Map<String, TeamUse>> addMissing(

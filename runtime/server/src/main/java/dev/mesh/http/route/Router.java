@@ -121,12 +121,10 @@ public final class Router {
     exchange.onFailure(audit::cutShort);
     return access
         .identify(exchange)
-        .thenAccept(
-            caller -> {
-              audit.by(caller);
-              caller.checkRole(
-                  method.equals("GET") || method.equals("HEAD") ? Role.READ : Role.WORK);
-            })
+        .thenAccept(caller -> {
+          audit.by(caller);
+          caller.checkRole(method.equals("GET") || method.equals("HEAD") ? Role.READ : Role.WORK);
+        })
         .thenApply(allowed -> refuse(method, target));
   }
 
@@ -139,20 +137,18 @@ public final class Router {
       names.values().forEach(audit::about);
     }
     return identify(entry.route(), exchange)
-        .thenCompose(
-            caller -> {
-              audit.by(caller);
-              return answer(
-                  entry.route(), new Call(exchange, caller, audit, names, named.query(), NO_BODY));
-            })
-        .whenComplete(
-            (response, failure) -> {
-              if (failure == null) {
-                audit.answered(response);
-              } else {
-                audit.ended(failure);
-              }
-            });
+        .thenCompose(caller -> {
+          audit.by(caller);
+          return answer(
+              entry.route(), new Call(exchange, caller, audit, names, named.query(), NO_BODY));
+        })
+        .whenComplete((response, failure) -> {
+          if (failure == null) {
+            audit.answered(response);
+          } else {
+            audit.ended(failure);
+          }
+        });
   }
 
   /** Answers a GET of {@code path} for the caller of another call. */

@@ -61,17 +61,16 @@ public final class Admission {
     return caller.scope().isEmpty()
         ? CompletableFuture.completedStage(task)
         : CompletableFuture.completedStage(caller.scope().get())
-            .thenCompose(
-                scope -> {
-                  scope.checkStart(task.kind());
-                  scope.checkShared(task);
-                  String id = task.id();
-                  // The id may be that of another kind's task, or of such a task's clean-up.
-                  return reach
-                      .changeable(caller, scope.checkName("the id", id))
-                      .thenCompose(
-                          own -> admit(caller, task, id, other -> reach.readable(caller, other)));
-                });
+            .thenCompose(scope -> {
+              scope.checkStart(task.kind());
+              scope.checkShared(task);
+              String id = task.id();
+              // The id may be that of another kind's task, or of such a task's clean-up.
+              return reach
+                  .changeable(caller, scope.checkName("the id", id))
+                  .thenCompose(
+                      own -> admit(caller, task, id, other -> reach.readable(caller, other)));
+            });
   }
 
   /**
@@ -121,19 +120,18 @@ public final class Admission {
     }
     return CompletableFuture.completedStage(child)
         .thenCompose(it -> admitChild(caller, family, it))
-        .handle(
-            (task, failure) -> {
-              if (failure == null) {
-                return child.with(task);
-              }
-              Problem problem = Problem.of(failure);
-              if (problem.status() != 403) {
-                throw problem;
-              }
-              audit.part("a child", Audit.Kind.CHANGE, parent, problem);
-              return new StepRequest.Plain(
-                  new StepCommand.RefuseChild(child.name(), child.check(), problem.getMessage()));
-            });
+        .handle((task, failure) -> {
+          if (failure == null) {
+            return child.with(task);
+          }
+          Problem problem = Problem.of(failure);
+          if (problem.status() != 403) {
+            throw problem;
+          }
+          audit.part("a child", Audit.Kind.CHANGE, parent, problem);
+          return new StepRequest.Plain(
+              new StepCommand.RefuseChild(child.name(), child.check(), problem.getMessage()));
+        });
   }
 
   private CompletionStage<Task> admitChild(
@@ -151,13 +149,12 @@ public final class Admission {
       String own = scope.checkName("the id", child.id());
       allowed = allowed.thenCompose(any -> reach.changeable(caller, own));
     }
-    return allowed.thenCompose(
-        any ->
-            admit(
-                caller,
-                child,
-                family.parent(),
-                id -> checkPredecessor(caller, id, () -> family.isSibling(id, request))));
+    return allowed.thenCompose(any ->
+        admit(
+            caller,
+            child,
+            family.parent(),
+            id -> checkPredecessor(caller, id, () -> family.isSibling(id, request))));
   }
 
   /** Asks for siblings last, because that reads the parent's history. */
@@ -189,21 +186,20 @@ public final class Admission {
     }
     return tokens
         .list(Consistency.LINEARIZABLE)
-        .thenAccept(
-            all -> {
-              Set<String> allowed =
-                  all.stream()
-                      .filter(it -> it.scope().orElse(scope).prefix().equals(scope.prefix()))
-                      .map(StoredToken::name)
-                      .collect(Collectors.toSet());
-              for (JsonNode voter : voters) {
-                if (!allowed.contains(voter.asText())) {
-                  throw Problem.forbidden(
-                      "the voter '%.100s' is not in your token's team; give the voter a token before the vote, or name others"
-                          .formatted(voter.asText()));
-                }
-              }
-            });
+        .thenAccept(all -> {
+          Set<String> allowed =
+              all.stream()
+                  .filter(it -> it.scope().orElse(scope).prefix().equals(scope.prefix()))
+                  .map(StoredToken::name)
+                  .collect(Collectors.toSet());
+          for (JsonNode voter : voters) {
+            if (!allowed.contains(voter.asText())) {
+              throw Problem.forbidden(
+                  "the voter '%.100s' is not in your token's team; give the voter a token before the vote, or name others"
+                      .formatted(voter.asText()));
+            }
+          }
+        });
   }
 
   private static JsonNode parse(Bytes payload) {

@@ -55,10 +55,9 @@ final class Family {
             .takeWhile(it -> !it.entry().equals(child.entry()))
             .anyMatch(it -> it instanceof StepRequest.Child && starts.contains(it.entry()));
     return history()
-        .thenApply(
-            done ->
-                (origin.equals(parent) || origin.equals(handlerId))
-                    && (isInReport || starts.stream().anyMatch(started::contains)));
+        .thenApply(done ->
+            (origin.equals(parent) || origin.equals(handlerId))
+                && (isInReport || starts.stream().anyMatch(started::contains)));
   }
 
   private synchronized CompletionStage<?> history() {
@@ -71,11 +70,10 @@ final class Family {
   private CompletionStage<Void> readFrom(int position) {
     return tasks
         .history(parent, position)
-        .thenCompose(
-            page -> {
-              page.entries().forEach(this::add);
-              return page.next().map(this::readFrom).orElse(CompletableFuture.completedStage(null));
-            });
+        .thenCompose(page -> {
+          page.entries().forEach(this::add);
+          return page.next().map(this::readFrom).orElse(CompletableFuture.completedStage(null));
+        });
   }
 
   private void add(TaskHistory.Entry entry) {

@@ -58,11 +58,10 @@ public record Reach(ServedPeer mesh) {
         scope ->
             readable(caller, id)
                 .thenCompose(own -> BriefReads.glance(mesh.tasks(), own))
-                .thenApply(
-                    task -> {
-                      scope.checkClaim(task.kind());
-                      return task.id();
-                    }));
+                .thenApply(task -> {
+                  scope.checkClaim(task.kind());
+                  return task.id();
+                }));
   }
 
   /** Claims tasks within the caller's scope. */
@@ -118,33 +117,31 @@ public record Reach(ServedPeer mesh) {
       return CompletableFuture.completedStage(id);
     }
     return kindOf(id)
-        .thenCompose(
-            kind -> {
-              // The route itself reports that one of the team's own ids has no task.
-              if (kind.map(it -> allowsIdAndKind.test(id, it)).orElse(scope.owns(id))) {
-                return CompletableFuture.completedStage(id);
-              } else if (!scope.withTeam(id).equals(id) && !scope.owns(id)) {
-                return find(scope, scope.withTeam(id), allowsIdAndKind, needsKind);
-              }
-              throw scope.owns(id)
-                  ? Problem.forbidden(
-                      "task '%s' is not of a kind that your token may start; ask for another token"
-                          .formatted(id))
-                  : scope.refusal("the task", id);
-            });
+        .thenCompose(kind -> {
+          // The route itself reports that one of the team's own ids has no task.
+          if (kind.map(it -> allowsIdAndKind.test(id, it)).orElse(scope.owns(id))) {
+            return CompletableFuture.completedStage(id);
+          } else if (!scope.withTeam(id).equals(id) && !scope.owns(id)) {
+            return find(scope, scope.withTeam(id), allowsIdAndKind, needsKind);
+          }
+          throw scope.owns(id)
+              ? Problem.forbidden(
+                  "task '%s' is not of a kind that your token may start; ask for another token"
+                      .formatted(id))
+              : scope.refusal("the task", id);
+        });
   }
 
   /** A caller can wait for a clean-up that does not exist, and then sees the stopped task. */
   private CompletionStage<Optional<String>> kindOf(String id) {
     return BriefReads.glance(mesh.tasks(), id)
         .thenApply(task -> Optional.of(task.kind()))
-        .exceptionallyCompose(
-            failure ->
-                Problem.of(failure).isAboutAbsence()
-                    ? Cleanups.stoppedBefore(id)
-                        .filter(it -> !it.isEmpty())
-                        .map(this::kindOf)
-                        .orElse(CompletableFuture.completedStage(Optional.empty()))
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            Problem.of(failure).isAboutAbsence()
+                ? Cleanups.stoppedBefore(id)
+                    .filter(it -> !it.isEmpty())
+                    .map(this::kindOf)
+                    .orElse(CompletableFuture.completedStage(Optional.empty()))
+                : CompletableFuture.failedStage(failure));
   }
 }

@@ -47,13 +47,12 @@ public record ValueRights(ServedPeer mesh) {
     return value.isEmpty()
         ? ALLOWED
         : checkRead(caller, id, value.get())
-            .exceptionally(
-                failure -> {
-                  Problem problem = Problem.of(failure);
-                  throw problem.isAboutAbsence()
-                      ? Problem.invalid(LargeValues.whyMissing(value.get()))
-                      : problem;
-                });
+            .exceptionally(failure -> {
+              Problem problem = Problem.of(failure);
+              throw problem.isAboutAbsence()
+                  ? Problem.invalid(LargeValues.whyMissing(value.get()))
+                  : problem;
+            });
   }
 
   private CompletionStage<Void> checkUpload(Caller caller, LargeValue value, Throwable refusal) {

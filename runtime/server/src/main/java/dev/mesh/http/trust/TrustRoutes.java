@@ -49,12 +49,11 @@ public final class TrustRoutes {
           "the body must be {\"list\":\"TEXT\"}, with the text of the new trust list");
     }
     return answer(it -> it.approve(list))
-        .exceptionallyCompose(
-            failure ->
-                failedStage(
-                    Failures.unwrap(failure) instanceof IllegalArgumentException invalid
-                        ? Problem.invalid(invalid.getMessage())
-                        : failure));
+        .exceptionallyCompose(failure ->
+            failedStage(
+                Failures.unwrap(failure) instanceof IllegalArgumentException invalid
+                    ? Problem.invalid(invalid.getMessage())
+                    : failure));
   }
 
   private <T extends Record> CompletionStage<Response> answer(

@@ -123,11 +123,10 @@ public final class TeamQueue {
     Future<?> expiry = loop.schedule(() -> end(turn), cost.longestTurn().toNanos(), NANOSECONDS);
     return CompletableFuture.completedFuture(work)
         .thenCompose(Supplier::get)
-        .whenComplete(
-            (result, failure) -> {
-              expiry.cancel(false);
-              end(turn);
-            });
+        .whenComplete((result, failure) -> {
+          expiry.cancel(false);
+          end(turn);
+        });
   }
 
   private void end(CompletableFuture<Void> turn) {

@@ -62,11 +62,10 @@ public final class OldJavaWorkers {
             .filter(it -> it.length() > MAX_BINARY_BYTES)
             .toList();
     return Stages.inLots(longest, 1, one -> transfers.isText(id, one.get(0)))
-        .thenCompose(
-            areTexts ->
-                areTexts.contains(false)
-                    ? passOn(run, longest.get(areTexts.indexOf(false)), claims)
-                    : CompletableFuture.completedStage(Optional.of(run)));
+        .thenCompose(areTexts ->
+            areTexts.contains(false)
+                ? passOn(run, longest.get(areTexts.indexOf(false)), claims)
+                : CompletableFuture.completedStage(Optional.of(run)));
   }
 
   /** If the report fails, the task comes back when its lease ends. */

@@ -78,15 +78,14 @@ public final class Transfers {
       Exchange exchange, int maxBytes, String id, String kind) {
     return exchange
         .readLargeBody(maxBytes, tooLarge(""))
-        .thenCompose(
-            body -> {
-              if (body.isEmpty()) {
-                throw Problem.invalid("the value is empty; send its bytes as the body");
-              } else if (LargeValue.referredBy(body).isPresent()) {
-                checkHasReferences();
-              }
-              return mesh.values().storeValue(id, kind, body);
-            });
+        .thenCompose(body -> {
+          if (body.isEmpty()) {
+            throw Problem.invalid("the value is empty; send its bytes as the body");
+          } else if (LargeValue.referredBy(body).isPresent()) {
+            checkHasReferences();
+          }
+          return mesh.values().storeValue(id, kind, body);
+        });
   }
 
   boolean hasReferences() {
@@ -116,11 +115,10 @@ public final class Transfers {
   /** Reads the name of a value. */
   public static LargeValue named(String name) {
     return LargeValue.named(name)
-        .orElseThrow(
-            () ->
-                Problem.invalid(
-                    "'%.100s' is not the name of a value; give the SHA256-LENGTH of its reference"
-                        .formatted(name)));
+        .orElseThrow(() ->
+            Problem.invalid(
+                "'%.100s' is not the name of a value; give the SHA256-LENGTH of its reference"
+                    .formatted(name)));
   }
 
   private CompletionStage<Response> download(Call call) {
@@ -153,14 +151,13 @@ public final class Transfers {
               out.breakOnFailure();
               writer
                   .apply(out)
-                  .whenComplete(
-                      (done, failure) -> {
-                        if (failure == null) {
-                          out.end();
-                        } else {
-                          out.fail(failure);
-                        }
-                      });
+                  .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                      out.end();
+                    } else {
+                      out.fail(failure);
+                    }
+                  });
             })
         .withStatus(status);
   }
@@ -190,11 +187,10 @@ public final class Transfers {
     for (int i = 0; i < value.pieces(); i++) {
       int index = i;
       isText =
-          isText.thenCompose(
-              soFar ->
-                  soFar
-                      ? read(id, value, index, it -> check.accepts(it, index == value.pieces() - 1))
-                      : CompletableFuture.completedStage(false));
+          isText.thenCompose(soFar ->
+              soFar
+                  ? read(id, value, index, it -> check.accepts(it, index == value.pieces() - 1))
+                  : CompletableFuture.completedStage(false));
     }
     return isText;
   }

@@ -137,12 +137,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** Runs the action of the deadline if it has passed. Any thread. */
   void checkDeadline(long nowNanos) {
     if (nowNanos - deadlineNanos >= 0) {
-      run(
-          () -> {
-            if (nowNanos - deadlineNanos >= 0) {
-              onDeadline.run();
-            }
-          });
+      run(() -> {
+        if (nowNanos - deadlineNanos >= 0) {
+          onDeadline.run();
+        }
+      });
     }
   }
 

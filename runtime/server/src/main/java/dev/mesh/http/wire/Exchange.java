@@ -175,16 +175,15 @@ public final class Exchange {
 
   /** Ends the exchange with an error: as its response, or as the last piece of its stream. */
   public void fail(Throwable failure) {
-    connection.run(
-        () -> {
-          if (stream != null) {
-            stream.fail(failure);
-          } else if (!hasResponse) {
-            failureListener.accept(failure);
-            respond(answerTo(failure));
-            abandoned.complete(null);
-          }
-        });
+    connection.run(() -> {
+      if (stream != null) {
+        stream.fail(failure);
+      } else if (!hasResponse) {
+        failureListener.accept(failure);
+        respond(answerTo(failure));
+        abandoned.complete(null);
+      }
+    });
   }
 
   private Response answerTo(Throwable failure) {
@@ -276,14 +275,13 @@ public final class Exchange {
 
   private void callHandler() {
     Errors.contain(() -> connection.service.handler().apply(this))
-        .whenComplete(
-            (response, failure) -> {
-              if (failure == null) {
-                connection.run(() -> respond(response));
-              } else {
-                fail(failure);
-              }
-            });
+        .whenComplete((response, failure) -> {
+          if (failure == null) {
+            connection.run(() -> respond(response));
+          } else {
+            fail(failure);
+          }
+        });
   }
 
   /** Starts the time that the handler has for its response. */
@@ -449,14 +447,13 @@ public final class Exchange {
     connection
         .channel
         .writeAndFlush(last)
-        .addListener(
-            written -> {
-              if (written.isSuccess()) {
-                onSent();
-              } else {
-                connection.close();
-              }
-            });
+        .addListener(written -> {
+          if (written.isSuccess()) {
+            onSent();
+          } else {
+            connection.close();
+          }
+        });
   }
 
   private void onSent() {

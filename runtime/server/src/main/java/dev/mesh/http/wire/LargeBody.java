@@ -31,14 +31,13 @@ final class LargeBody implements Exchange.BodyReader {
     CompletableFuture<Bytes> bytes = new CompletableFuture<>();
     LargeBody body = new LargeBody(exchange, ByteBuffer.allocate(maxBytes), tooLarge, bytes);
     exchange.ended().thenRun(() -> bytes.completeExceptionally(late));
-    connection.run(
-        () -> {
-          if (!exchange.hasResponse()) {
-            connection.after(
-                connection.service.limits().bodyTimeout(), () -> exchange.failAndClose(late));
-            exchange.readBody(body);
-          }
-        });
+    connection.run(() -> {
+      if (!exchange.hasResponse()) {
+        connection.after(
+            connection.service.limits().bodyTimeout(), () -> exchange.failAndClose(late));
+        exchange.readBody(body);
+      }
+    });
     return bytes;
   }
 

@@ -91,13 +91,12 @@ final class StreamedBody implements Outlet {
 
   /** Sends the head and the gathered pieces, unless the head has left. Event loop only. */
   void sendHead() {
-    unsentHead.ifPresent(
-        head -> {
-          unsentHead = Optional.empty();
-          var unused = connection.channel.writeAndFlush(head);
-          connection.after(KEEP_ALIVE, this::tick);
-          flush();
-        });
+    unsentHead.ifPresent(head -> {
+      unsentHead = Optional.empty();
+      var unused = connection.channel.writeAndFlush(head);
+      connection.after(KEEP_ALIVE, this::tick);
+      flush();
+    });
   }
 
   private void sendHeadSoon() {

@@ -37,14 +37,11 @@ final class WorkerForms {
     Answer.Workers all = known.all();
     return new WorkerList(
         all.workers().stream()
-            .map(
-                it ->
-                    worker(
-                        it,
-                        it.id().isOutside()
-                            ? it.isDrained()
-                            : drainedPeers.contains(it.id().name()),
-                        known.absentAgents().contains(it.id())))
+            .map(it ->
+                worker(
+                    it,
+                    it.id().isOutside() ? it.isDrained() : drainedPeers.contains(it.id().name()),
+                    known.absentAgents().contains(it.id())))
             .toList(),
         Stream.concat(drains(all, drainedPeers, false), drains(all, all.drains(), true)).toList(),
         demand(all, any -> true).kinds().stream().filter(it -> it.slotsNeeded() > 0).toList(),

@@ -80,9 +80,8 @@ public record WorkerRoutes(ServedPeer mesh) {
     }
     return workers()
         .list()
-        .thenCompose(
-            all ->
-                request.isForPeer(all, mesh.peers()) ? drainPeer(request) : drainProgram(request))
+        .thenCompose(all ->
+            request.isForPeer(all, mesh.peers()) ? drainPeer(request) : drainProgram(request))
         .thenApply(WorkerRoutes::ok);
   }
 

@@ -55,21 +55,17 @@ public record RetentionRoutes(ServedPeer mesh) {
     Set<String> kinds = new TreeSet<>(call.query().getOrDefault("kind", List.of()));
     return mesh.workLists()
         .ends(call.parameter("after"), kinds)
-        .thenApply(
-            all ->
-                new Answers.Ends(
-                    all.tasks().stream()
-                        .filter(it -> call.owns(it.id()) || call.owns(it.kind()))
-                        .toList(),
-                    all.deleted().stream()
-                        .filter(
-                            it ->
-                                it.kind()
-                                    .map(kind -> call.owns(kind) || call.mayStart(kind))
-                                    .orElse(true))
-                        .toList(),
-                    all.cursor(),
-                    all.more()))
+        .thenApply(all ->
+            new Answers.Ends(
+                all.tasks().stream()
+                    .filter(it -> call.owns(it.id()) || call.owns(it.kind()))
+                    .toList(),
+                all.deleted().stream()
+                    .filter(it ->
+                        it.kind().map(kind -> call.owns(kind) || call.mayStart(kind)).orElse(true))
+                    .toList(),
+                all.cursor(),
+                all.more()))
         .thenApply(page -> JsonResponses.ok(Wire.write(page)));
   }
 

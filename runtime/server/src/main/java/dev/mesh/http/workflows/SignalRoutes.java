@@ -80,11 +80,8 @@ public record SignalRoutes(
     boolean isBrief = call.prefersMinimal() && signal.id().isPresent();
     return mesh.tasks()
         .send(signal, isBrief)
-        .thenCompose(
-            sent ->
-                isBrief
-                    ? minimal(signal, factsOf(sent))
-                    : whole(call, signal, sent, factsOf(sent)));
+        .thenCompose(sent ->
+            isBrief ? minimal(signal, factsOf(sent)) : whole(call, signal, sent, factsOf(sent)));
   }
 
   private static OutgoingSignal signalOf(Call call, String taskId, Bytes value) {
@@ -153,10 +150,9 @@ public record SignalRoutes(
 
   private static String signalId(Call call) {
     return call.parameter("id")
-        .orElseThrow(
-            () ->
-                Problem.invalid(
-                    "the signal has no id; add one like ?id=r1, so that a repeated call counts once"));
+        .orElseThrow(() ->
+            Problem.invalid(
+                "the signal has no id; add one like ?id=r1, so that a repeated call counts once"));
   }
 
   private CompletionStage<Response> replied(
@@ -176,10 +172,9 @@ public record SignalRoutes(
         new Submission(taskOf(call, asked.task()), false, Optional.empty()).tracedBy(call).task();
     return admission
         .admit(call.caller(), task)
-        .thenCompose(
-            admitted ->
-                checkValue(call.withPath("id", task.id()), asked.value())
-                    .thenCompose(any -> signalOrStart(call, admitted, asked)));
+        .thenCompose(admitted ->
+            checkValue(call.withPath("id", task.id()), asked.value())
+                .thenCompose(any -> signalOrStart(call, admitted, asked)));
   }
 
   private CompletionStage<Response> signalOrStart(
@@ -190,16 +185,15 @@ public record SignalRoutes(
     return mesh.tasks()
         .sendOrStart(task, signal, isBrief)
         .thenApply(call.audit()::changedTo)
-        .thenCompose(
-            sent -> {
-              ObjectNode facts = factsOf(sent).put("existing", sent.existing());
-              if (wait.isPresent()) {
-                // Generated clients read each answer of this route as a task, which needs a status.
-                facts.put("status", sent.view().status().text());
-                return awaitReply(call, signal, wait.get(), facts);
-              }
-              return isBrief ? minimal(signal, facts) : whole(call, signal, sent, facts);
-            });
+        .thenCompose(sent -> {
+          ObjectNode facts = factsOf(sent).put("existing", sent.existing());
+          if (wait.isPresent()) {
+            // Generated clients read each answer of this route as a task, which needs a status.
+            facts.put("status", sent.view().status().text());
+            return awaitReply(call, signal, wait.get(), facts);
+          }
+          return isBrief ? minimal(signal, facts) : whole(call, signal, sent, facts);
+        });
   }
 
   private Task taskOf(Call call, ObjectNode json) {

@@ -47,9 +47,8 @@ public record StreamRoute(ServedPeer mesh, Duration maxWait) {
     boolean wantsPage =
         wait.isPresent() || (accepts(call, JsonResponses.TYPE) && !accepts(call, EVENTS));
     return mesh.tasks().stream(id, after, wait.orElse(Duration.ZERO))
-        .thenApply(
-            page ->
-                wantsPage ? JsonResponses.ok(Wire.write(StreamJson.of(page))) : stream(call, page));
+        .thenApply(page ->
+            wantsPage ? JsonResponses.ok(Wire.write(StreamJson.of(page))) : stream(call, page));
   }
 
   private static boolean accepts(Call call, String type) {
@@ -62,11 +61,10 @@ public record StreamRoute(ServedPeer mesh, Duration maxWait) {
         && call.header("Last-Event-ID").equals(Optional.of(idOfEnd(call, first)))) {
       return Response.empty(204); // an EventSource would come back after any stream
     }
-    return ServerSentEvents.response(
-        out -> {
-          out.whileCutOff(() -> out.fail(Problem.cutOff()));
-          follow(call, out, first);
-        });
+    return ServerSentEvents.response(out -> {
+      out.whileCutOff(() -> out.fail(Problem.cutOff()));
+      follow(call, out, first);
+    });
   }
 
   /**
@@ -86,11 +84,10 @@ public record StreamRoute(ServedPeer mesh, Duration maxWait) {
       ServerSentEvents.room(out)
           .thenCompose(room -> mesh.tasks().stream(call.path("id"), last, POLL))
           .thenAcceptAsync(next -> follow(call, out, next), call.exchange().eventLoop())
-          .exceptionally(
-              failure -> {
-                out.fail(failure);
-                return null;
-              });
+          .exceptionally(failure -> {
+            out.fail(failure);
+            return null;
+          });
     }
   }
 
@@ -103,9 +100,8 @@ public record StreamRoute(ServedPeer mesh, Duration maxWait) {
       all.writeBytes(event(it.type(), Long.toString(it.number()), Wire.write(it).without("type")));
     }
     page.end()
-        .map(
-            it ->
-                event("end", idOfEnd(call, page), JsonResponses.object().put("status", it.text())))
+        .map(it ->
+            event("end", idOfEnd(call, page), JsonResponses.object().put("status", it.text())))
         .ifPresent(all::writeBytes);
     return all.toByteArray();
   }

@@ -61,24 +61,21 @@ public final class AgentsRoute {
     List<String> shown = swarms.stream().limit(SWARMS_PER_PAGE).filter(Roster::isName).toList();
     return Stages.each(shown, this::read)
         .thenCompose(states -> heldIn(states).thenApply(held -> write(states, held)))
-        .thenApply(
-            json ->
-                swarms.size() > SWARMS_PER_PAGE
-                    ? json.put("after", swarms.get(SWARMS_PER_PAGE - 1))
-                    : json);
+        .thenApply(json ->
+            swarms.size() > SWARMS_PER_PAGE
+                ? json.put("after", swarms.get(SWARMS_PER_PAGE - 1))
+                : json);
   }
 
   private CompletionStage<State> read(String id) {
     Swarm swarm = new Swarm(id, mesh);
     return swarm
         .agents()
-        .thenCompose(
-            roster ->
-                swarm
-                    .reservationsOf(roster)
-                    .thenCombine(
-                        swarm.presence().read(),
-                        (paths, seen) -> new State(id, roster, paths, seen)));
+        .thenCompose(roster ->
+            swarm
+                .reservationsOf(roster)
+                .thenCombine(
+                    swarm.presence().read(), (paths, seen) -> new State(id, roster, paths, seen)));
   }
 
   private CompletionStage<WorkLists.Held> heldIn(List<State> states) {
@@ -100,12 +97,11 @@ public final class AgentsRoute {
       state
           .roster()
           .sessions()
-          .forEach(
-              (name, session) -> {
-                ObjectNode agent = agents.addObject().put("name", name);
-                ArrayNode tasks = state.seen().put(session, agent).putArray("tasks");
-                held.bySession().getOrDefault(session, List.of()).forEach(it -> write(it, tasks));
-              });
+          .forEach((name, session) -> {
+            ObjectNode agent = agents.addObject().put("name", name);
+            ArrayNode tasks = state.seen().put(session, agent).putArray("tasks");
+            held.bySession().getOrDefault(session, List.of()).forEach(it -> write(it, tasks));
+          });
       swarm.set("reservations", PathTool.write(state.reservations().all()));
     }
     return held.isCut() ? json.put("moreTasks", true) : json;

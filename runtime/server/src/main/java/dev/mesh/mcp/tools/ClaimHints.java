@@ -25,24 +25,22 @@ final class ClaimHints {
     String claimed = answer.at("/task/id").asText();
     CompletionStage<List<TaskClaims.Preview>> others =
         call.session()
-            .thenCompose(
-                session ->
-                    call.tasks()
-                        .claims()
-                        .claimable(Set.of(call.defaultKind()), Set.of(), Optional.of(session)))
+            .thenCompose(session ->
+                call.tasks()
+                    .claims()
+                    .claimable(Set.of(call.defaultKind()), Set.of(), Optional.of(session)))
             .thenApply(
                 tasks -> tasks.held().stream().filter(it -> !it.id().equals(claimed)).toList());
     return Operator.ifQuick(Optional.of(others))
         .thenApply(found -> found.orElse(List.of()))
-        .thenApply(
-            held ->
-                held.isEmpty()
-                    ? answer
-                    : answer
-                        .put(
-                            "note",
-                            "you still hold the tasks in 'yours', and nobody else gets them; task_claim with an 'id' returns the payload and the token again")
-                        .set("yours", Wire.write(held)));
+        .thenApply(held ->
+            held.isEmpty()
+                ? answer
+                : answer
+                    .put(
+                        "note",
+                        "you still hold the tasks in 'yours', and nobody else gets them; task_claim with an 'id' returns the payload and the token again")
+                    .set("yours", Wire.write(held)));
   }
 
   /** Returns why the mesh withholds tasks of these kinds from the agent, if it does. */
@@ -64,9 +62,8 @@ final class ClaimHints {
         .flatMap(it -> it.kinds().stream())
         .filter(it -> kinds.contains(it.kind()) && it.health() != WorkerView.Health.WORKING)
         .findFirst()
-        .map(
-            it ->
-                "the mesh rests you, because you fail far more tasks of kind '%s' than others do; ask again, or claim with 'wait', and you get single tasks until several succeed. Your latest error: %s"
-                    .formatted(it.kind(), it.lastError()));
+        .map(it ->
+            "the mesh rests you, because you fail far more tasks of kind '%s' than others do; ask again, or claim with 'wait', and you get single tasks until several succeed. Your latest error: %s"
+                .formatted(it.kind(), it.lastError()));
   }
 }

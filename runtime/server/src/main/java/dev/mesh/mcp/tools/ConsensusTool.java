@@ -43,17 +43,15 @@ final class ConsensusTool {
         call.arguments.has("proposal")
             ? propose(call, decisions)
             : CompletableFuture.completedStage(idOf(call));
-    return id.thenCompose(
-            it ->
-                voter.isEmpty()
-                    ? CompletableFuture.completedStage(it)
-                    : decisions.vote(it, voter.get(), approves).thenApply(Decision::id))
-        .thenCompose(
-            it -> {
-              call.audit.about(it);
-              call.audit.changed();
-              return decisions.await(it, wait);
-            })
+    return id.thenCompose(it ->
+            voter.isEmpty()
+                ? CompletableFuture.completedStage(it)
+                : decisions.vote(it, voter.get(), approves).thenApply(Decision::id))
+        .thenCompose(it -> {
+          call.audit.about(it);
+          call.audit.changed();
+          return decisions.await(it, wait);
+        })
         .thenCompose(it -> awaitAssignment(call, it))
         .thenApply(ConsensusTool::write);
   }
@@ -79,10 +77,9 @@ final class ConsensusTool {
 
   private static String idOf(ToolCall call) {
     return call.text("proposal_id")
-        .orElseThrow(
-            () ->
-                Problem.invalid(
-                    "give a 'proposal' to begin a vote, or a 'proposal_id' to vote or to see the outcome"));
+        .orElseThrow(() ->
+            Problem.invalid(
+                "give a 'proposal' to begin a vote, or a 'proposal_id' to vote or to see the outcome"));
   }
 
   private static CompletionStage<String> propose(ToolCall call, Decisions decisions) {
@@ -97,16 +94,15 @@ final class ConsensusTool {
     call.text("proposal_id").ifPresent(id -> json.put("id", id));
     Proposal proposal = DecisionForms.parse(json, call.mesh.now());
     return call.agents("agents")
-        .thenCompose(
-            voters -> {
-              if (voters.isEmpty()) {
-                throw Problem.invalid(
-                    "the swarm has no agents that could vote; name the voters in 'agents'");
-              }
-              return decisions
-                  .propose(proposal.voters(voters))
-                  .thenApply(decision -> decision.motion().id());
-            });
+        .thenCompose(voters -> {
+          if (voters.isEmpty()) {
+            throw Problem.invalid(
+                "the swarm has no agents that could vote; name the voters in 'agents'");
+          }
+          return decisions
+              .propose(proposal.voters(voters))
+              .thenApply(decision -> decision.motion().id());
+        });
   }
 
   /**
@@ -165,22 +161,20 @@ final class ConsensusTool {
     Duration wait = call.waitTime();
     return decisions
         .awaitingVoteOf(voter)
-        .thenCompose(
-            found ->
-                found.isEmpty() && !wait.isZero()
-                    ? decisions
-                        .watch()
-                        .filter(it -> it.awaitsVoteOf(voter))
-                        .takeWithin(wait)
-                        .runWith(Sink.headOption(), call.system())
-                        .thenCompose(over -> decisions.awaitingVoteOf(voter))
-                    : CompletableFuture.completedStage(found))
-        .thenApply(
-            found -> {
-              ObjectNode json = JsonResponses.object();
-              json.putArray("proposals")
-                  .addAll(found.stream().limit(MAX_PENDING).map(ConsensusTool::write).toList());
-              return json.put("more", found.size() > MAX_PENDING);
-            });
+        .thenCompose(found ->
+            found.isEmpty() && !wait.isZero()
+                ? decisions
+                    .watch()
+                    .filter(it -> it.awaitsVoteOf(voter))
+                    .takeWithin(wait)
+                    .runWith(Sink.headOption(), call.system())
+                    .thenCompose(over -> decisions.awaitingVoteOf(voter))
+                : CompletableFuture.completedStage(found))
+        .thenApply(found -> {
+          ObjectNode json = JsonResponses.object();
+          json.putArray("proposals")
+              .addAll(found.stream().limit(MAX_PENDING).map(ConsensusTool::write).toList());
+          return json.put("more", found.size() > MAX_PENDING);
+        });
   }
 }

@@ -44,22 +44,20 @@ final class FaultTool {
         call.mesh.peers().stream().filter(it -> new PeerId(it.id()).name().equals(id)).toList();
     return call.swarm()
         .agents()
-        .exceptionallyCompose(
-            failure ->
-                !isFailover && !named.isEmpty()
-                    ? CompletableFuture.completedStage(Roster.EMPTY)
-                    : CompletableFuture.failedStage(failure))
-        .thenCompose(
-            roster -> {
-              if (roster.sessionOf(id).isPresent()) {
-                return forAgent(call, id, roster.sessionOf(id).get(), isFailover);
-              } else if (!named.isEmpty()) {
-                return forPeer(call, onlyOne(id, named), isFailover);
-              } else if (isFailover) {
-                return forFormerAgent(call, id, roster);
-              }
-              throw new Problem(404, "not-found", unknown(call, id, roster));
-            });
+        .exceptionallyCompose(failure ->
+            !isFailover && !named.isEmpty()
+                ? CompletableFuture.completedStage(Roster.EMPTY)
+                : CompletableFuture.failedStage(failure))
+        .thenCompose(roster -> {
+          if (roster.sessionOf(id).isPresent()) {
+            return forAgent(call, id, roster.sessionOf(id).get(), isFailover);
+          } else if (!named.isEmpty()) {
+            return forPeer(call, onlyOne(id, named), isFailover);
+          } else if (isFailover) {
+            return forFormerAgent(call, id, roster);
+          }
+          throw new Problem(404, "not-found", unknown(call, id, roster));
+        });
   }
 
   private static PeerInfo onlyOne(String name, List<PeerInfo> peers) {
@@ -88,25 +86,20 @@ final class FaultTool {
     return call.tasks()
         .claims()
         .claimable(Set.of(call.defaultKind()), Set.of(), Optional.of(session))
-        .thenCompose(
-            tasks -> {
-              ObjectNode json = agent(name, isFailover ? "left" : "up");
-              tasks.held().stream()
-                  .map(TaskClaims.Preview::id)
-                  .forEach(json.putArray("tasks")::add);
-              if (tasks.moreHeld()) {
-                json.put("moreTasks", true);
-              }
-              return isFailover
-                  ? call.swarm().expel(name, session).thenApply(done -> json.put("done", RECOVERED))
-                  : call.swarm()
-                      .presence()
-                      .read()
-                      .thenApply(
-                          seen ->
-                              seen.put(
-                                  session, seen.isGone(session) ? json.put("note", GONE) : json));
-            });
+        .thenCompose(tasks -> {
+          ObjectNode json = agent(name, isFailover ? "left" : "up");
+          tasks.held().stream().map(TaskClaims.Preview::id).forEach(json.putArray("tasks")::add);
+          if (tasks.moreHeld()) {
+            json.put("moreTasks", true);
+          }
+          return isFailover
+              ? call.swarm().expel(name, session).thenApply(done -> json.put("done", RECOVERED))
+              : call.swarm()
+                  .presence()
+                  .read()
+                  .thenApply(seen ->
+                      seen.put(session, seen.isGone(session) ? json.put("note", GONE) : json));
+        });
   }
 
   /** Answers for a name without a lease. The swarm does not remember its former agents. */

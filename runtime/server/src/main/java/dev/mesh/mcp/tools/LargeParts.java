@@ -57,15 +57,14 @@ public final class LargeParts {
     List<Integer> indexes =
         IntStream.rangeClosed(from / PIECE_BYTES, (end - 1) / PIECE_BYTES).boxed().toList();
     return Stages.each(indexes, it -> call.mesh.values().readPiece(id, value, it))
-        .thenApply(
-            pieces -> {
-              ByteBuffer all = ByteBuffer.allocate(pieces.size() * PIECE_BYTES);
-              pieces.forEach(it -> all.put(it.buffer()));
-              Bytes part = wholeCharacters(Bytes.wrap(all.array(), from % PIECE_BYTES, end - from));
-              JsonFields.putBytes(answer, "part", part);
-              int next = from + part.length();
-              return next < value.length() ? answer.put("nextOffset", next) : answer;
-            });
+        .thenApply(pieces -> {
+          ByteBuffer all = ByteBuffer.allocate(pieces.size() * PIECE_BYTES);
+          pieces.forEach(it -> all.put(it.buffer()));
+          Bytes part = wholeCharacters(Bytes.wrap(all.array(), from % PIECE_BYTES, end - from));
+          JsonFields.putBytes(answer, "part", part);
+          int next = from + part.length();
+          return next < value.length() ? answer.put("nextOffset", next) : answer;
+        });
   }
 
   private static Bytes wholeCharacters(Bytes bytes) {

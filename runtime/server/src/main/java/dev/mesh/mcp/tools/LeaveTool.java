@@ -34,13 +34,12 @@ final class LeaveTool {
     SortedSet<String> tasks = new TreeSet<>();
     return swarm
         .sessionOf(name)
-        .thenCompose(
-            session ->
-                session.isEmpty()
-                    ? CompletableFuture.completedStage(null)
-                    : giveBack(call, session.get(), tasks, MAX_LOTS)
-                        .thenCompose(none -> swarm.leave(name, session.get()))
-                        .thenRun(() -> {}))
+        .thenCompose(session ->
+            session.isEmpty()
+                ? CompletableFuture.completedStage(null)
+                : giveBack(call, session.get(), tasks, MAX_LOTS)
+                    .thenCompose(none -> swarm.leave(name, session.get()))
+                    .thenRun(() -> {}))
         .thenApply(left -> write(name, swarm, tasks));
   }
 
@@ -51,24 +50,23 @@ final class LeaveTool {
     return call.mesh
         .workLists()
         .heldUnder(Set.of(session))
-        .thenCompose(
-            held -> {
-              List<TaskView> lot =
-                  held.bySession().getOrDefault(session, List.of()).stream().limit(LOT).toList();
-              lot.forEach(it -> given.add(it.id()));
-              // Peers of 0.3 take tasks back only when their session has ended.
-              if (lot.isEmpty() || !call.mesh.has(Behaviour.CLEANUP_WAITS)) {
-                return CompletableFuture.completedStage(null);
-              } else if (lotsLeft == 0) {
-                throw new Problem(
-                    429,
-                    "too-much",
-                    "you have given back %s, and still hold more; call swarm_leave again"
-                        .formatted(Plural.of(MAX_LOTS * LOT, "task")));
-              }
-              return Stages.each(lot, it -> claims.giveBack(it.id(), it.token()))
-                  .thenCompose(done -> giveBack(call, session, given, lotsLeft - 1));
-            });
+        .thenCompose(held -> {
+          List<TaskView> lot =
+              held.bySession().getOrDefault(session, List.of()).stream().limit(LOT).toList();
+          lot.forEach(it -> given.add(it.id()));
+          // Peers of 0.3 take tasks back only when their session has ended.
+          if (lot.isEmpty() || !call.mesh.has(Behaviour.CLEANUP_WAITS)) {
+            return CompletableFuture.completedStage(null);
+          } else if (lotsLeft == 0) {
+            throw new Problem(
+                429,
+                "too-much",
+                "you have given back %s, and still hold more; call swarm_leave again"
+                    .formatted(Plural.of(MAX_LOTS * LOT, "task")));
+          }
+          return Stages.each(lot, it -> claims.giveBack(it.id(), it.token()))
+              .thenCompose(done -> giveBack(call, session, given, lotsLeft - 1));
+        });
   }
 
   private static ObjectNode write(String name, Swarm swarm, Set<String> tasks) {

@@ -34,12 +34,11 @@ final class MemoryTool {
       case "retrieve" ->
           memory
               .get(key(call))
-              .thenApply(
-                  found ->
-                      found
-                          .map(it -> write(MemoryForms.entry(key(call), it)))
-                          .orElseGet(() -> named(call))
-                          .put("found", found.isPresent()));
+              .thenApply(found ->
+                  found
+                      .map(it -> write(MemoryForms.entry(key(call), it)))
+                      .orElseGet(() -> named(call))
+                      .put("found", found.isPresent()));
       case "delete" -> delete(call, memory);
       case "list" -> page(call, memory, call.text("key").orElse(""), LIST_PAGE, entry -> true);
       default -> search(call, memory);
@@ -95,11 +94,10 @@ final class MemoryTool {
             new Listing.Query(
                 prefix, call.text("after").orElse(""), limit, Consistency.LINEARIZABLE))
         .thenApply(MemoryForms::listing)
-        .thenApply(
-            page ->
-                write(
-                    new RemoteMemory.Listing(
-                        page.entries().stream().filter(matches).toList(), page.after())));
+        .thenApply(page ->
+            write(
+                new RemoteMemory.Listing(
+                    page.entries().stream().filter(matches).toList(), page.after())));
   }
 
   /** Leaves out the sessions, because anyone who knows a session's id can act as its owner. */

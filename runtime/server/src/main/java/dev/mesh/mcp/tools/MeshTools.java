@@ -32,21 +32,18 @@ final class MeshTools {
         .thenComposeAsync(
             ServedPeer::measure,
             CompletableFuture.delayedExecutor(interval.toMillis(), TimeUnit.MILLISECONDS))
-        .thenApplyAsync(
-            measured -> {
-              Map<Metric, Double> values = new TreeMap<>(measured.values());
-              values.keySet().retainAll(wanted);
-              ObjectNode json =
-                  JsonResponses.object()
-                      .put("peer", call.mesh.health().peer())
-                      .put("interval", interval.toString());
-              json.putArray("events")
-                  .addAll(
-                      call.mesh.events().after(since).events().stream()
-                          .map(EventJson::write)
-                          .toList());
-              return json.set("metrics", Metric.json(values));
-            });
+        .thenApplyAsync(measured -> {
+          Map<Metric, Double> values = new TreeMap<>(measured.values());
+          values.keySet().retainAll(wanted);
+          ObjectNode json =
+              JsonResponses.object()
+                  .put("peer", call.mesh.health().peer())
+                  .put("interval", interval.toString());
+          json.putArray("events")
+              .addAll(
+                  call.mesh.events().after(since).events().stream().map(EventJson::write).toList());
+          return json.set("metrics", Metric.json(values));
+        });
   }
 
   /**
@@ -70,12 +67,11 @@ final class MeshTools {
   static CompletionStage<ObjectNode> optimize(ToolCall call) {
     return call.mesh
         .operate(Operator::optimize)
-        .thenApply(
-            changes -> {
-              ObjectNode json = JsonResponses.object();
-              changes.forEach(json.putArray("changes")::add);
-              return json;
-            });
+        .thenApply(changes -> {
+          ObjectNode json = JsonResponses.object();
+          changes.forEach(json.putArray("changes")::add);
+          return json;
+        });
   }
 
   static CompletionStage<ObjectNode> report(ToolCall call) {

@@ -29,11 +29,9 @@ final class MessageTools {
         from
             + ":"
             + call.text("id")
-                .orElseGet(
-                    () ->
-                        Long.toString(
-                            ThreadLocalRandom.current().nextLong(Long.MAX_VALUE),
-                            Character.MAX_RADIX));
+                .orElseGet(() ->
+                    Long.toString(
+                        ThreadLocalRandom.current().nextLong(Long.MAX_VALUE), Character.MAX_RADIX));
     String text =
         call.content("message")
             .orElseThrow(() -> WireException.missing("message", "\"the API has changed\""))
@@ -60,26 +58,25 @@ final class MessageTools {
                 swarm
                     .updateMailbox(name, it -> it.deliver(message))
                     .handle((mailbox, failure) -> Optional.ofNullable(failure).map(Problem::of)))
-        .thenApply(
-            problems -> {
-              if (!problems.isEmpty() && problems.stream().allMatch(Optional::isPresent)) {
-                throw problems.get(0).orElseThrow();
-              }
-              ObjectNode json = JsonResponses.object().put("id", message.id());
-              ArrayNode delivered = json.putArray("delivered");
-              for (int i = 0; i < names.size(); i++) {
-                String name = names.get(i);
-                problems
-                    .get(i)
-                    .ifPresentOrElse(
-                        it -> json.withObjectProperty("failed").set(name, it.json()),
-                        () -> delivered.add(name));
-                if (roster.sessionOf(name).isEmpty()) {
-                  json.withArrayProperty("away").add(name);
-                }
-              }
-              return json;
-            });
+        .thenApply(problems -> {
+          if (!problems.isEmpty() && problems.stream().allMatch(Optional::isPresent)) {
+            throw problems.get(0).orElseThrow();
+          }
+          ObjectNode json = JsonResponses.object().put("id", message.id());
+          ArrayNode delivered = json.putArray("delivered");
+          for (int i = 0; i < names.size(); i++) {
+            String name = names.get(i);
+            problems
+                .get(i)
+                .ifPresentOrElse(
+                    it -> json.withObjectProperty("failed").set(name, it.json()),
+                    () -> delivered.add(name));
+            if (roster.sessionOf(name).isEmpty()) {
+              json.withArrayProperty("away").add(name);
+            }
+          }
+          return json;
+        });
   }
 
   static CompletionStage<ObjectNode> read(ToolCall call) {
@@ -91,13 +88,12 @@ final class MessageTools {
     return swarm
         .updateMailbox(name, it -> it.acknowledge(done))
         .thenApply(call.audit::changedTo)
-        .thenCompose(
-            mailbox ->
-                mailbox.messages().isEmpty() && !wait.isZero()
-                    ? swarm
-                        .awaitMessage(name, wait, call.system())
-                        .thenCompose(over -> swarm.updateMailbox(name, UnaryOperator.identity()))
-                    : CompletableFuture.completedStage(mailbox))
+        .thenCompose(mailbox ->
+            mailbox.messages().isEmpty() && !wait.isZero()
+                ? swarm
+                    .awaitMessage(name, wait, call.system())
+                    .thenCompose(over -> swarm.updateMailbox(name, UnaryOperator.identity()))
+                : CompletableFuture.completedStage(mailbox))
         .thenApply(mailbox -> write(name, mailbox));
   }
 

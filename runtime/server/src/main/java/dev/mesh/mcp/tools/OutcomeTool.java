@@ -46,15 +46,13 @@ final class OutcomeTool {
     }
     return memory
         .update(operation, OutcomeCounts.NONE, UnaryOperator.identity())
-        .thenCompose(
-            reported ->
-                operation.equals(DECISIONS) && reported.total() == 0
-                    ? countDecisions(call)
-                        .thenApply(
-                            counts ->
-                                analyze(call, operation, counts)
-                                    .put("source", "the decisions that the mesh keeps"))
-                    : CompletableFuture.completedStage(analyze(call, operation, reported)))
+        .thenCompose(reported ->
+            operation.equals(DECISIONS) && reported.total() == 0
+                ? countDecisions(call)
+                    .thenApply(counts ->
+                        analyze(call, operation, counts)
+                            .put("source", "the decisions that the mesh keeps"))
+                : CompletableFuture.completedStage(analyze(call, operation, reported)))
         .thenApply(json -> warnOfUnused(call, json, "metadata"));
   }
 
@@ -62,34 +60,32 @@ final class OutcomeTool {
     return call.mesh
         .decisions()
         .list()
-        .thenApply(
-            all ->
-                new OutcomeCounts(
-                    all.stream()
-                        .filter(it -> !it.isOpen())
-                        .collect(
-                            Collectors.groupingBy(
-                                it -> "decision_" + it.status().name().toLowerCase(Locale.ROOT),
-                                Collectors.counting())),
-                    ""));
+        .thenApply(all ->
+            new OutcomeCounts(
+                all.stream()
+                    .filter(it -> !it.isOpen())
+                    .collect(
+                        Collectors.groupingBy(
+                            it -> "decision_" + it.status().name().toLowerCase(Locale.ROOT),
+                            Collectors.counting())),
+                ""));
   }
 
   /** Writes the counts, and singles out the outcome that the call asks about. */
   private static ObjectNode analyze(ToolCall call, String operation, OutcomeCounts counts) {
     ObjectNode json = write(operation, counts);
     call.text("outcome")
-        .ifPresent(
-            outcome -> {
-              long count = counts.counts().getOrDefault(outcome, 0L);
-              ObjectNode asked = json.putObject("outcome").put("name", outcome).put("count", count);
-              if (counts.total() > 0) {
-                asked.put("rate", (double) count / counts.total());
-              }
-              json.withArrayProperty("notes")
-                  .add(
-                      "this call has recorded nothing; to record an outcome, use the action"
-                          + " 'learn'");
-            });
+        .ifPresent(outcome -> {
+          long count = counts.counts().getOrDefault(outcome, 0L);
+          ObjectNode asked = json.putObject("outcome").put("name", outcome).put("count", count);
+          if (counts.total() > 0) {
+            asked.put("rate", (double) count / counts.total());
+          }
+          json.withArrayProperty("notes")
+              .add(
+                  "this call has recorded nothing; to record an outcome, use the action"
+                      + " 'learn'");
+        });
     return json;
   }
 
@@ -114,22 +110,18 @@ final class OutcomeTool {
   private static CompletionStage<ObjectNode> list(Memory memory, String after) {
     return memory
         .list(new Listing.Query("", after, MAX_LISTED, Consistency.LINEARIZABLE))
-        .thenApply(
-            page -> {
-              ObjectNode json = JsonResponses.object().put("more", page.more());
-              if (page.more()) {
-                json.put("after", page.entries().get(page.entries().size() - 1).key());
-              }
-              ArrayNode operations = json.putArray("operations");
-              page.entries()
-                  .forEach(
-                      it ->
-                          operations.add(
-                              write(
-                                  it.key(),
-                                  JsonValues.read(it.entry().value(), OutcomeCounts.class))));
-              return json;
-            });
+        .thenApply(page -> {
+          ObjectNode json = JsonResponses.object().put("more", page.more());
+          if (page.more()) {
+            json.put("after", page.entries().get(page.entries().size() - 1).key());
+          }
+          ArrayNode operations = json.putArray("operations");
+          page.entries()
+              .forEach(it ->
+                  operations.add(
+                      write(it.key(), JsonValues.read(it.entry().value(), OutcomeCounts.class))));
+          return json;
+        });
   }
 
   private static ObjectNode write(String operation, OutcomeCounts counts) {
@@ -138,28 +130,26 @@ final class OutcomeTool {
     ObjectNode outcomes = json.putObject("outcomes");
     counts
         .counts()
-        .forEach(
-            (outcome, count) ->
-                outcomes
-                    .putObject(outcome)
-                    .put("count", count)
-                    .put("rate", (double) count / counts.total()));
+        .forEach((outcome, count) ->
+            outcomes
+                .putObject(outcome)
+                .put("count", count)
+                .put("rate", (double) count / counts.total()));
     counts
         .predict()
-        .ifPresent(
-            it ->
-                json.putObject("prediction")
-                    .put("outcome", it.outcome())
-                    .put("rate", it.rate())
-                    .put(
-                        "basis",
-                        String.format(
-                            Locale.ROOT,
-                            "the most frequent outcome in %d reports; with 95%% confidence, its"
-                                + " rate is %.2f to %.2f",
-                            counts.total(),
-                            it.low(),
-                            it.high())));
+        .ifPresent(it ->
+            json.putObject("prediction")
+                .put("outcome", it.outcome())
+                .put("rate", it.rate())
+                .put(
+                    "basis",
+                    String.format(
+                        Locale.ROOT,
+                        "the most frequent outcome in %d reports; with 95%% confidence, its"
+                            + " rate is %.2f to %.2f",
+                        counts.total(),
+                        it.low(),
+                        it.high())));
     return counts.latestMetadata().isEmpty()
         ? json
         : json.put("latestMetadata", counts.latestMetadata());

@@ -33,13 +33,10 @@ final class PathTool {
     List<Reservation> wanted = wanted(call);
     return call.session()
         .thenCompose(member -> call.swarm().updateReservations(it -> it.reserve(wanted)))
-        .thenApplyAsync(
-            now -> {
-              List<Reservation> clashes = now.clashes(wanted);
-              return own(agent, now)
-                  .put("granted", clashes.isEmpty())
-                  .set("clashes", write(clashes));
-            });
+        .thenApplyAsync(now -> {
+          List<Reservation> clashes = now.clashes(wanted);
+          return own(agent, now).put("granted", clashes.isEmpty()).set("clashes", write(clashes));
+        });
   }
 
   private static List<Reservation> wanted(ToolCall call) {
@@ -55,10 +52,8 @@ final class PathTool {
     boolean exclusive = !call.text("mode").equals(Optional.of("shared"));
     long nowMillis = call.mesh.now().toEpochMilli();
     return call.texts("paths").stream()
-        .map(
-            path ->
-                new Reservation(
-                    call.name(), path, exclusive, nowMillis + ttl.toMillis(), nowMillis, 0))
+        .map(path ->
+            new Reservation(call.name(), path, exclusive, nowMillis + ttl.toMillis(), nowMillis, 0))
         .toList();
   }
 

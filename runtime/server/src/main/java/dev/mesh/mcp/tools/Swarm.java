@@ -64,11 +64,10 @@ final class Swarm {
   /** Notes a heartbeat, if the agent has joined. */
   CompletionStage<?> noteHeartbeat(Agent agent) {
     return sessionOf(agent.name().orElseThrow())
-        .thenCompose(
-            lease ->
-                lease.isEmpty()
-                    ? CompletableFuture.completedStage(null)
-                    : presence.noteHeartbeat(agent.name().orElseThrow(), lease.get()));
+        .thenCompose(lease ->
+            lease.isEmpty()
+                ? CompletableFuture.completedStage(null)
+                : presence.noteHeartbeat(agent.name().orElseThrow(), lease.get()));
   }
 
   /** Returns an agent's latest session, which may have ended. An agent that has left has none. */
@@ -95,10 +94,8 @@ final class Swarm {
   CompletionStage<Roster> updateRoster(UnaryOperator<Roster> change) {
     return storedRoster()
         .thenCompose(this::endedIn)
-        .thenCompose(
-            ended ->
-                roster.update(
-                    SwarmKeys.ROSTER, Roster.EMPTY, it -> change.apply(it.without(ended))));
+        .thenCompose(ended ->
+            roster.update(SwarmKeys.ROSTER, Roster.EMPTY, it -> change.apply(it.without(ended))));
   }
 
   /**
@@ -107,12 +104,11 @@ final class Swarm {
    */
   CompletionStage<String> renew(String agent, Duration lease) {
     return storedRoster()
-        .thenCompose(
-            stored ->
-                stored
-                    .sessionOf(agent)
-                    .map(session -> Presence.renewOr(sessions, session, () -> join(agent, lease)))
-                    .orElseGet(() -> join(agent, lease)));
+        .thenCompose(stored ->
+            stored
+                .sessionOf(agent)
+                .map(session -> Presence.renewOr(sessions, session, () -> join(agent, lease)))
+                .orElseGet(() -> join(agent, lease)));
   }
 
   /** Admits an agent, after dropping the reservations that it had under an earlier lease. */
@@ -120,20 +116,18 @@ final class Swarm {
     return updateReservations(UnaryOperator.identity())
         .thenCombine(absences.noteArrival(agent, id), (rest, noted) -> rest)
         .thenCompose(rest -> sessions.open("agent %s of swarm %s".formatted(agent, id), lease))
-        .thenCompose(
-            opened ->
-                updateRoster(it -> it.admit(agent, opened))
-                    .thenApply(joined -> joined.sessionOf(agent).orElseThrow())
-                    .whenComplete(
-                        (session, failure) -> {
-                          boolean isUnused =
-                              failure == null
-                                  ? !session.equals(opened)
-                                  : Problem.of(failure).outcomeKnown();
-                          if (isUnused) {
-                            sessions.close(opened);
-                          }
-                        }));
+        .thenCompose(opened ->
+            updateRoster(it -> it.admit(agent, opened))
+                .thenApply(joined -> joined.sessionOf(agent).orElseThrow())
+                .whenComplete((session, failure) -> {
+                  boolean isUnused =
+                      failure == null
+                          ? !session.equals(opened)
+                          : Problem.of(failure).outcomeKnown();
+                  if (isUnused) {
+                    sessions.close(opened);
+                  }
+                }));
   }
 
   /**
@@ -162,13 +156,11 @@ final class Swarm {
   /** Ends the sessions of all agents, and deletes all state. Returns the former agents. */
   CompletionStage<Roster> end() {
     return agents()
-        .thenCompose(
-            agents ->
-                Stages.each(agents.sessions().entrySet(), it -> close(it.getKey(), it.getValue()))
-                    .thenCompose(closed -> memory.listAll("", Consistency.LINEARIZABLE))
-                    .thenCompose(
-                        entries -> Stages.each(entries, entry -> memory.delete(entry.key())))
-                    .thenApply(deleted -> agents));
+        .thenCompose(agents ->
+            Stages.each(agents.sessions().entrySet(), it -> close(it.getKey(), it.getValue()))
+                .thenCompose(closed -> memory.listAll("", Consistency.LINEARIZABLE))
+                .thenCompose(entries -> Stages.each(entries, entry -> memory.delete(entry.key())))
+                .thenApply(deleted -> agents));
   }
 
   /**
@@ -177,12 +169,11 @@ final class Swarm {
    */
   CompletionStage<Reservations> updateReservations(UnaryOperator<Reservations> change) {
     return abandonedReservations()
-        .thenCompose(
-            abandoned ->
-                reservations.update(
-                    SwarmKeys.RESERVATIONS,
-                    Reservations.NONE,
-                    it -> change.apply(it.without(abandoned).at(clock.millis()))));
+        .thenCompose(abandoned ->
+            reservations.update(
+                SwarmKeys.RESERVATIONS,
+                Reservations.NONE,
+                it -> change.apply(it.without(abandoned).at(clock.millis()))));
   }
 
   /**
@@ -191,11 +182,10 @@ final class Swarm {
   private CompletionStage<List<Reservation>> abandonedReservations() {
     return reservations
         .get(SwarmKeys.RESERVATIONS)
-        .thenCompose(
-            stored ->
-                stored.isEmpty()
-                    ? CompletableFuture.completedStage(List.of())
-                    : agents().thenApply(stored.get().value()::abandoned));
+        .thenCompose(stored ->
+            stored.isEmpty()
+                ? CompletableFuture.completedStage(List.of())
+                : agents().thenApply(stored.get().value()::abandoned));
   }
 
   /** Returns the reservations of these agents that have not expired. Writes nothing. */

@@ -26,25 +26,22 @@ final class SwarmTools {
     return call.swarm()
         .updateRoster(it -> new Roster(maxAgents.orElse(defaultLimit(it)), it.sessions()))
         .thenCompose(opened -> status(call))
-        .thenApply(
-            json -> {
-              call.text("topology")
-                  .filter(it -> !it.equals(TOPOLOGY))
-                  .ifPresent(
-                      it ->
-                          json.withArrayProperty("notes")
-                              .add(
-                                  "the topology '%s' is not supported: all peers and agents are equal"
-                                      .formatted(it)));
-              call.text("strategy")
-                  .ifPresent(
-                      it ->
-                          json.withArrayProperty("notes")
-                              .add(
-                                  "the strategy '%s' has no effect: peers bid for tasks, and agents claim them"
-                                      .formatted(it)));
-              return json;
-            });
+        .thenApply(json -> {
+          call.text("topology")
+              .filter(it -> !it.equals(TOPOLOGY))
+              .ifPresent(it ->
+                  json.withArrayProperty("notes")
+                      .add(
+                          "the topology '%s' is not supported: all peers and agents are equal"
+                              .formatted(it)));
+          call.text("strategy")
+              .ifPresent(it ->
+                  json.withArrayProperty("notes")
+                      .add(
+                          "the strategy '%s' has no effect: peers bid for tasks, and agents claim them"
+                              .formatted(it)));
+          return json;
+        });
   }
 
   /**
@@ -65,16 +62,14 @@ final class SwarmTools {
     CompletionStage<ObjectNode> members =
         swarm
             .agents()
-            .thenCompose(
-                roster ->
-                    swarm
-                        .updateReservations(UnaryOperator.identity())
-                        .thenCombine(
-                            swarm.presence().read(), (paths, seen) -> write(roster, paths, seen)))
-            .exceptionally(
-                failure ->
-                    JsonResponses.object()
-                        .put("agentsUnknownBecause", Problem.of(failure).getMessage()));
+            .thenCompose(roster ->
+                swarm
+                    .updateReservations(UnaryOperator.identity())
+                    .thenCombine(
+                        swarm.presence().read(), (paths, seen) -> write(roster, paths, seen)))
+            .exceptionally(failure ->
+                JsonResponses.object()
+                    .put("agentsUnknownBecause", Problem.of(failure).getMessage()));
     return call.mesh
         .diagnose()
         .thenCombine(

@@ -49,15 +49,13 @@ final class TaskTools {
     return Submission.parse(
             Admission.withId(call.caller(), task), call.mesh.now(), call.mesh.tagUse())
         .admitted(call.admission, call.caller())
-        .thenCompose(
-            it -> {
-              call.audit.about(it.task().id());
-              return it.enqueue(call.tasks()).thenApply(call.audit::changedTo);
-            })
-        .thenCompose(
-            accepted ->
-                awaitAccepted(call.tasks(), accepted.submitted().view(), wait)
-                    .thenApply(view -> write(view, accepted.warning())));
+        .thenCompose(it -> {
+          call.audit.about(it.task().id());
+          return it.enqueue(call.tasks()).thenApply(call.audit::changedTo);
+        })
+        .thenCompose(accepted ->
+            awaitAccepted(call.tasks(), accepted.submitted().view(), wait)
+                .thenApply(view -> write(view, accepted.warning())));
   }
 
   private static ObjectNode write(TaskView task, Optional<String> warning) {
@@ -86,11 +84,10 @@ final class TaskTools {
     if (value.isPresent()) {
       return call.tasks()
           .get(id)
-          .thenCompose(
-              it ->
-                  new ValueRights(call.mesh)
-                      .checkRead(call.caller(), id, value.get())
-                      .thenApply(allowed -> it))
+          .thenCompose(it ->
+              new ValueRights(call.mesh)
+                  .checkRead(call.caller(), id, value.get())
+                  .thenApply(allowed -> it))
           .thenCompose(it -> LargeParts.read(call, id, value.get(), TaskJson.brief(it)));
     } else if (call.arguments.hasNonNull("offset")) {
       throw Problem.invalid("'offset' has no 'value'; give that of payloadLarge or resultLarge");

@@ -88,11 +88,10 @@ final class ToolCall {
   CompletionStage<?> renewLease() {
     return agent.mayHoldLease()
         ? session()
-            .thenCompose(
-                id ->
-                    new Swarm(agent.swarm(), mesh)
-                        .presence()
-                        .noteCall(name(), id, agent.sendsHeartbeats()))
+            .thenCompose(id ->
+                new Swarm(agent.swarm(), mesh)
+                    .presence()
+                    .noteCall(name(), id, agent.sendsHeartbeats()))
             .toCompletableFuture()
             .handle((id, failure) -> null)
             .completeOnTimeout(null, RENEWAL_MILLIS, TimeUnit.MILLISECONDS)
@@ -110,10 +109,9 @@ final class ToolCall {
   String name() {
     return agent
         .name()
-        .orElseThrow(
-            () ->
-                Problem.invalid(
-                    "this call needs your name as an agent; add ?agent=NAME to the server's URL, or start 'mesh mcp --agent NAME'"));
+        .orElseThrow(() ->
+            Problem.invalid(
+                "this call needs your name as an agent; add ?agent=NAME to the server's URL, or start 'mesh mcp --agent NAME'"));
   }
 
   /**

@@ -111,14 +111,13 @@ public final class Tools {
   /** Returns the tools in the form of {@code tools/list}. */
   public List<Map<String, Object>> definitions(boolean all) {
     return tools(all)
-        .map(
-            tool -> {
-              Map<String, Object> definition =
-                  new HashMap<>(descriptions.getObject(tool.name()).unwrapped());
-              definition.put("name", tool.name());
-              definition.compute("description", (key, text) -> unfold(text.toString()));
-              return definition;
-            })
+        .map(tool -> {
+          Map<String, Object> definition =
+              new HashMap<>(descriptions.getObject(tool.name()).unwrapped());
+          definition.put("name", tool.name());
+          definition.compute("description", (key, text) -> unfold(text.toString()));
+          return definition;
+        })
         .toList();
   }
 
@@ -150,11 +149,10 @@ public final class Tools {
         .forEach(it -> audit.about(it.asText()));
     return CompletableFuture.completedFuture(tool)
         .thenAccept(it -> check(it, call))
-        .thenCompose(
-            allowed ->
-                tool.equals(LEAVE)
-                    ? CompletableFuture.completedStage(null)
-                    : call.renewLease().thenRun(() -> {}))
+        .thenCompose(allowed ->
+            tool.equals(LEAVE)
+                ? CompletableFuture.completedStage(null)
+                : call.renewLease().thenRun(() -> {}))
         .thenComposeAsync(renewed -> tool.method().apply(call), threads)
         .thenApply(it -> name.startsWith("task_") ? LargeParts.describe(mesh, it) : it)
         .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
@@ -184,13 +182,12 @@ public final class Tools {
         .map(Map.Entry::getKey)
         .filter(name -> !known.contains(name))
         .limit(MAX_IGNORED)
-        .forEach(
-            name ->
-                content
-                    .withArrayProperty("warnings")
-                    .add(
-                        "the argument '%.100s' was ignored; %s"
-                            .formatted(name, Spelling.remedy(name, known))));
+        .forEach(name ->
+            content
+                .withArrayProperty("warnings")
+                .add(
+                    "the argument '%.100s' was ignored; %s"
+                        .formatted(name, Spelling.remedy(name, known))));
     return content;
   }
 

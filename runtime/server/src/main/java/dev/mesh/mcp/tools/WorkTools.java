@@ -56,30 +56,28 @@ final class WorkTools {
             : CompletableFuture.completedStage(Optional.empty());
     return session
         .thenCompose(own -> call.tasks().claims().claimable(kinds(call), capabilities(call), own))
-        .thenCompose(
-            tasks -> {
-              ObjectNode json = JsonResponses.object();
-              json.set("ready", Wire.write(tasks.ready()));
-              json.put("more", tasks.moreReady());
-              json.set("yours", Wire.write(tasks.held()));
-              if (tasks.moreHeld()) {
-                json.put("moreYours", true);
-              }
-              return tasks.ready().isEmpty()
-                  ? withReason(call, json)
-                  : CompletableFuture.completedStage(json);
-            });
+        .thenCompose(tasks -> {
+          ObjectNode json = JsonResponses.object();
+          json.set("ready", Wire.write(tasks.ready()));
+          json.put("more", tasks.moreReady());
+          json.set("yours", Wire.write(tasks.held()));
+          if (tasks.moreHeld()) {
+            json.put("moreYours", true);
+          }
+          return tasks.ready().isEmpty()
+              ? withReason(call, json)
+              : CompletableFuture.completedStage(json);
+        });
   }
 
   private static CompletionStage<ObjectNode> withReason(ToolCall call, ObjectNode json) {
     return !call.agent.mayHoldLease()
         ? withOtherKinds(call, json)
         : ClaimHints.whyWithheld(call, kinds(call))
-            .thenCompose(
-                why ->
-                    why.isPresent()
-                        ? CompletableFuture.completedStage(json.put("note", why.get()))
-                        : withOtherKinds(call, json));
+            .thenCompose(why ->
+                why.isPresent()
+                    ? CompletableFuture.completedStage(json.put("note", why.get()))
+                    : withOtherKinds(call, json));
   }
 
   /**
@@ -90,48 +88,43 @@ final class WorkTools {
     return call.tasks()
         .claims()
         .ready(Set.of(), Optional.empty())
-        .thenApply(
-            tasks -> {
-              Set<String> kinds =
-                  new TreeSet<>(
-                      tasks.ready().stream()
-                          .map(TaskClaims.Preview::kind)
-                          .filter(
-                              kind ->
-                                  call.caller().scope().map(it -> it.mayClaim(kind)).orElse(true))
-                          .toList());
-              return kinds.isEmpty()
-                  ? json
-                  : json.put(
-                      "note",
-                      "tasks of the kinds %s are ready for others; to see them, give their 'kinds' and the 'capabilities' that they need. A task that you have failed goes to others first"
-                          .formatted(kinds));
-            });
+        .thenApply(tasks -> {
+          Set<String> kinds =
+              new TreeSet<>(
+                  tasks.ready().stream()
+                      .map(TaskClaims.Preview::kind)
+                      .filter(
+                          kind -> call.caller().scope().map(it -> it.mayClaim(kind)).orElse(true))
+                      .toList());
+          return kinds.isEmpty()
+              ? json
+              : json.put(
+                  "note",
+                  "tasks of the kinds %s are ready for others; to see them, give their 'kinds' and the 'capabilities' that they need. A task that you have failed goes to others first"
+                      .formatted(kinds));
+        });
   }
 
   static CompletionStage<ObjectNode> claim(ToolCall call) {
     return call.session()
-        .thenCompose(
-            session ->
-                call.text("id").isPresent()
-                    ? fetch(call, session, TaskTools.id(call))
-                    : claimNext(call, session))
-        .thenCompose(
-            runs -> {
-              call.audit.countAs(runs.isEmpty() ? Audit.Kind.QUIET : Audit.Kind.WORK);
-              runs.forEach(it -> call.audit.about(it.task().id()));
-              return ClaimJson.write(claims(call), runs);
-            })
-        .thenCompose(
-            tasks -> {
-              ObjectNode json = JsonResponses.object().put("claimed", !tasks.isEmpty());
-              return tasks.isEmpty()
-                  ? whyNone(call, kinds(call)).thenApply(why -> json.put("why", why))
-                  : CompletableFuture.completedStage(
-                      json.<ObjectNode>set(
-                          "task",
-                          tasks.get(0).without(List.of("steps", "moreSteps", "notes", "level"))));
-            })
+        .thenCompose(session ->
+            call.text("id").isPresent()
+                ? fetch(call, session, TaskTools.id(call))
+                : claimNext(call, session))
+        .thenCompose(runs -> {
+          call.audit.countAs(runs.isEmpty() ? Audit.Kind.QUIET : Audit.Kind.WORK);
+          runs.forEach(it -> call.audit.about(it.task().id()));
+          return ClaimJson.write(claims(call), runs);
+        })
+        .thenCompose(tasks -> {
+          ObjectNode json = JsonResponses.object().put("claimed", !tasks.isEmpty());
+          return tasks.isEmpty()
+              ? whyNone(call, kinds(call)).thenApply(why -> json.put("why", why))
+              : CompletableFuture.completedStage(
+                  json.<ObjectNode>set(
+                      "task",
+                      tasks.get(0).without(List.of("steps", "moreSteps", "notes", "level"))));
+        })
         .thenCompose(json -> ClaimHints.withHeld(call, json));
   }
 
@@ -141,16 +134,14 @@ final class WorkTools {
   private static CompletionStage<List<StepClaims.Run>> claimNext(ToolCall call, String session) {
     return call.swarm()
         .updateAssignedTasks(call.name(), UnaryOperator.identity())
-        .thenCompose(
-            assigned ->
-                assigned.ids().isEmpty()
-                    ? request(call, session, Optional.empty())
-                    : fetch(call, session, assigned.ids().get(0))
-                        .thenCompose(
-                            tasks ->
-                                tasks.isEmpty()
-                                    ? claimNext(call, session)
-                                    : CompletableFuture.completedStage(tasks)));
+        .thenCompose(assigned ->
+            assigned.ids().isEmpty()
+                ? request(call, session, Optional.empty())
+                : fetch(call, session, assigned.ids().get(0))
+                    .thenCompose(tasks ->
+                        tasks.isEmpty()
+                            ? claimNext(call, session)
+                            : CompletableFuture.completedStage(tasks)));
   }
 
   /** Claims a task by its id, and then removes the id from the agent's assigned tasks. */
@@ -192,11 +183,10 @@ final class WorkTools {
   private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {
     if (call.text("id").isEmpty()) {
       return ClaimHints.whyWithheld(call, kinds)
-          .thenApply(
-              why ->
-                  why.orElse(
-                      "no task of the kinds %s is ready for you; call again with 'wait', or see task_ready"
-                          .formatted(kinds)));
+          .thenApply(why ->
+              why.orElse(
+                  "no task of the kinds %s is ready for you; call again with 'wait', or see task_ready"
+                      .formatted(kinds)));
     }
     return call.reach()
         .readable(call.caller(), TaskTools.id(call))

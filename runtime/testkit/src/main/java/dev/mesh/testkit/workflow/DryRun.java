@@ -141,11 +141,10 @@ final class DryRun extends DryHost {
     boolean mayBeWoken =
         signals.isEmpty()
             && names.stream()
-                .anyMatch(
-                    it ->
-                        EntryKind.SIGNAL.matches(it)
-                            && Stream.of(EntryKind.TAKEN, EntryKind.HEARD, EntryKind.ASIDE)
-                                .noneMatch(mark -> names.contains(mark.entry(it))));
+                .anyMatch(it ->
+                    EntryKind.SIGNAL.matches(it)
+                        && Stream.of(EntryKind.TAKEN, EntryKind.HEARD, EntryKind.ASIDE)
+                            .noneMatch(mark -> names.contains(mark.entry(it))));
     return hasNewVersion && mayBeWoken
         ? Finding.doubt("a signal may just have woken it, so its answer to a version is open")
         : Optional.empty();
@@ -155,10 +154,9 @@ final class DryRun extends DryHost {
   private List<Claiming.Entry> valuesLeftAfter(Outcome outcome) {
     List<Claiming.Entry> left = new ArrayList<>(claim.steps());
     left.add(0, new Claiming.Entry(UnreadValues.PAYLOAD, claim.task().payload()));
-    left.removeIf(
-        it ->
-            outcome == Outcome.SUCCESS
-                || (outcome == Outcome.CONTINUED && !EntryKind.SIGNAL.matches(it.name())));
+    left.removeIf(it ->
+        outcome == Outcome.SUCCESS
+            || (outcome == Outcome.CONTINUED && !EntryKind.SIGNAL.matches(it.name())));
     return left;
   }
 
@@ -168,11 +166,10 @@ final class DryRun extends DryHost {
         .filter(it -> !it.equals(EntryNames.EXACT))
         .filter(it -> EntryKind.STEP.matches(it) || EntryKind.VERSION.matches(it))
         .findFirst()
-        .flatMap(
-            it ->
-                Finding.doubt(
-                    "it has '%s', but no step or wait of its own, so its handler was not called"
-                        .formatted(it)));
+        .flatMap(it ->
+            Finding.doubt(
+                "it has '%s', but no step or wait of its own, so its handler was not called"
+                    .formatted(it)));
   }
 
   private Optional<String> lostWait(List<String> signals) {
@@ -180,17 +177,15 @@ final class DryRun extends DryHost {
       return Optional.empty();
     }
     return signals.stream()
-        .filter(
-            it ->
-                awaited.stream()
-                    .filter(EntryKind.SIGNAL::matches)
-                    .map(EntryNames::signalOf)
-                    .noneMatch(it::equals))
+        .filter(it ->
+            awaited.stream()
+                .filter(EntryKind.SIGNAL::matches)
+                .map(EntryNames::signalOf)
+                .noneMatch(it::equals))
         .findFirst()
-        .map(
-            it ->
-                "it waits for the signal '%s', which the handler no longer awaits at that point; keep that wait for older tasks (steps.version tells them apart)"
-                    .formatted(it));
+        .map(it ->
+            "it waits for the signal '%s', which the handler no longer awaits at that point; keep that wait for older tasks (steps.version tells them apart)"
+                .formatted(it));
   }
 
   /** Returns a stand-in that only reads the payload; empty if the handler declares no type. */
@@ -198,11 +193,10 @@ final class DryRun extends DryHost {
     if (handler instanceof KindHandler<?, ?> typed) {
       return Optional.of(payloadReaderOfKind(typed));
     } else if (handler instanceof PayloadReader reader) {
-      return Optional.of(
-          task -> {
-            reader.readPayload(task);
-            throw halt();
-          });
+      return Optional.of(task -> {
+        reader.readPayload(task);
+        throw halt();
+      });
     }
     return Optional.empty();
   }

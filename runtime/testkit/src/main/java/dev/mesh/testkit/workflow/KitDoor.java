@@ -56,13 +56,12 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   @Override
   public CompletionStage<Optional<Bytes>> payloadOf(String id) {
-    return now(
-        () -> {
-          Answer.Found found = (Answer.Found) kit.call(number -> new Call.Get(number, id, 0, true));
-          return Optional.of(found.task().record().content())
-              .filter(TaskContent::hasPayload)
-              .map(it -> ledger.unpack(it.payload()));
-        });
+    return now(() -> {
+      Answer.Found found = (Answer.Found) kit.call(number -> new Call.Get(number, id, 0, true));
+      return Optional.of(found.task().record().content())
+          .filter(TaskContent::hasPayload)
+          .map(it -> ledger.unpack(it.payload()));
+    });
   }
 
   @Override
@@ -127,15 +126,13 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   @Override
   public CompletionStage<?> signalOrStart(Task task, OutgoingSignal signal) {
-    return now(
-        () -> {
-          ArgumentChecks.obstacleToStart(task)
-              .ifPresent(
-                  why -> {
-                    throw why;
-                  });
-          return kit.call(kit.signalOf(signal, Optional.of(kit.contentOf(task))));
-        });
+    return now(() -> {
+      ArgumentChecks.obstacleToStart(task)
+          .ifPresent(why -> {
+            throw why;
+          });
+      return kit.call(kit.signalOf(signal, Optional.of(kit.contentOf(task))));
+    });
   }
 
   @Override
@@ -164,14 +161,13 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   @Override
   public CompletionStage<TaskHistory> history(String id, int from) {
-    return now(
-        () -> {
-          Answer.History page =
-              (Answer.History) kit.call(number -> new OperatorCall.ReadHistory(number, id, from));
-          return new TaskHistory(
-              page.entries().stream().map(this::entryOf).toList(),
-              Optional.of(from + page.entries().size()).filter(any -> page.isCut()));
-        });
+    return now(() -> {
+      Answer.History page =
+          (Answer.History) kit.call(number -> new OperatorCall.ReadHistory(number, id, from));
+      return new TaskHistory(
+          page.entries().stream().map(this::entryOf).toList(),
+          Optional.of(from + page.entries().size()).filter(any -> page.isCut()));
+    });
   }
 
   private TaskHistory.Entry entryOf(HistoryEntry step) {
@@ -197,29 +193,27 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   @Override
   public CompletionStage<TaskRepair.Plan> repair(String id, TaskRepair repair) {
-    return now(
-        () -> {
-          Repair it = ArgumentChecks.checked(repair, ledger.level());
-          RepairPlan plan = plan(id, it);
-          kit.call(number -> new OperatorCall.RepairTask(number, id, it.following(plan)));
-          return TaskRepair.Plan.of(plan, true);
-        });
+    return now(() -> {
+      Repair it = ArgumentChecks.checked(repair, ledger.level());
+      RepairPlan plan = plan(id, it);
+      kit.call(number -> new OperatorCall.RepairTask(number, id, it.following(plan)));
+      return TaskRepair.Plan.of(plan, true);
+    });
   }
 
   @Override
   public CompletionStage<TaskPage> search(TaskSearch search) {
-    return now(
-        () -> {
-          kit.runFor(Duration.ZERO);
-          List<TaskDetails> found = list(search, ListCursor.filter(search, search.limit() + 1));
-          if (found.size() <= search.limit()) {
-            return new TaskPage(found, Optional.empty());
-          }
-          TaskDetails last = found.get(search.limit() - 1);
-          ListKey next = new ListKey(last.times().submitted().toEpochMilli(), last.view().id());
-          return new TaskPage(
-              found.subList(0, search.limit()), Optional.of(ListCursor.write(next, search)));
-        });
+    return now(() -> {
+      kit.runFor(Duration.ZERO);
+      List<TaskDetails> found = list(search, ListCursor.filter(search, search.limit() + 1));
+      if (found.size() <= search.limit()) {
+        return new TaskPage(found, Optional.empty());
+      }
+      TaskDetails last = found.get(search.limit() - 1);
+      ListKey next = new ListKey(last.times().submitted().toEpochMilli(), last.view().id());
+      return new TaskPage(
+          found.subList(0, search.limit()), Optional.of(ListCursor.write(next, search)));
+    });
   }
 
   private List<TaskDetails> list(TaskSearch search, ListCall.Filter filter) {
@@ -229,10 +223,8 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
     Answer.Listed part = Answer.Listed.merge(List.of((Answer.Listed) answer), filter);
     List<TaskDetails> found = new ArrayList<>();
     part.tasks()
-        .forEach(
-            it ->
-                found.add(
-                    TaskViews.details(it, TaskViews.of(it, false), Optional.empty(), List.of())));
+        .forEach(it ->
+            found.add(TaskViews.details(it, TaskViews.of(it, false), Optional.empty(), List.of())));
     part.cutAfter()
         .ifPresent(
             it -> found.addAll(list(search, filter.following(it, filter.limit() - found.size()))));

@@ -148,10 +148,8 @@ class KitLedger {
   final Bytes getValue(LargeValue value) {
     BinaryWriter all = new BinaryWriter(value.length());
     IntStream.range(0, value.pieces())
-        .mapToObj(
-            index ->
-                LedgerRefusals.accepted(
-                    call(number -> new ContentCall.GetPiece(number, value, index))))
+        .mapToObj(index ->
+            LedgerRefusals.accepted(call(number -> new ContentCall.GetPiece(number, value, index))))
         .forEach(piece -> all.append(((Answer.Value) piece).bytes()));
     return all.done();
   }

@@ -113,14 +113,11 @@ final class KitRun implements RunHost {
         .findFirst()
         .map(it -> WaitNote.fromBytes(it.result()))
         .filter(it -> !it.working().isEmpty())
-        .map(
-            it ->
-                new StepCommand.Store(
-                    EntryKind.NOTE.entry(), WaitNote.of(List.of(), it.awaited()).toBytes()))
-        .ifPresent(
-            it ->
-                report(
-                    new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of(new StepRequest.Plain(it)))));
+        .map(it ->
+            new StepCommand.Store(
+                EntryKind.NOTE.entry(), WaitNote.of(List.of(), it.awaited()).toBytes()))
+        .ifPresent(it ->
+            report(new RunOutput(Outcome.STEP, Bytes.EMPTY, List.of(new StepRequest.Plain(it)))));
   }
 
   private Answer report(RunOutput output) {

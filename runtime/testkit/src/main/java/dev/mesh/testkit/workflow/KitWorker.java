@@ -83,10 +83,8 @@ final class KitWorker {
 
   /** Replays the run of another process dryly, and returns a finding. */
   Optional<String> check(Recording run) {
-    return checks.later(
-        () ->
-            run.check(
-                handlers.get(run.task().kind()), ledger.level(), ledger.compat(), interceptors));
+    return checks.later(() ->
+        run.check(handlers.get(run.task().kind()), ledger.level(), ledger.compat(), interceptors));
   }
 
   Optional<TaskHandler> handlerOf(String kind) {
@@ -132,11 +130,10 @@ final class KitWorker {
     WorkerCall.Wanted wanted =
         new WorkerCall.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
     Answer answer =
-        ledger.call(
-            number -> {
-              WorkerId worker = new WorkerId(KitLedger.PEER, number, Optional.of(SESSION));
-              return new WorkerCall.Claim(number, worker, wanted, 0, false, false);
-            });
+        ledger.call(number -> {
+          WorkerId worker = new WorkerId(KitLedger.PEER, number, Optional.of(SESSION));
+          return new WorkerCall.Claim(number, worker, wanted, 0, false, false);
+        });
     List<AwardedTask> claimed = ((Answer.Claimed) answer).tasks();
     try {
       claimed.forEach(this::run);
@@ -181,12 +178,11 @@ final class KitWorker {
         .findBrief(id)
         .filter(ledger.state().defects()::isParked)
         .flatMap(it -> it.record().tries().lastAttempt())
-        .ifPresent(
-            it ->
-                checks.fail(
-                    new AssertionError(
-                        "task '%s' waits for a fix: %s".formatted(id, it.text()),
-                        thrown.orElse(null))));
+        .ifPresent(it ->
+            checks.fail(
+                new AssertionError(
+                    "task '%s' waits for a fix: %s".formatted(id, it.text()),
+                    thrown.orElse(null))));
   }
 
   private AwardedTask awardOf(String held) {

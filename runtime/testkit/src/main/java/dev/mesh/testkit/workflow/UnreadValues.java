@@ -77,9 +77,8 @@ final class UnreadValues {
         .map(Map.Entry::getKey)
         .filter(it -> !names.contains(it) && !names.contains(EntryKind.FAILED.entry(it)))
         .findFirst()
-        .flatMap(
-            it ->
-                Finding.doubt("only the work of step '%s' can read its checkpoint".formatted(it)));
+        .flatMap(it ->
+            Finding.doubt("only the work of step '%s' can read its checkpoint".formatted(it)));
   }
 
   private static boolean isForHandler(String name) {

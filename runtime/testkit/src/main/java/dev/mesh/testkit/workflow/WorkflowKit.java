@@ -278,10 +278,9 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
   LongFunction<Call> signalOf(OutgoingSignal given, Optional<TaskContent> start) {
     OutgoingSignal signal = SignalMessages.checked(given);
     SignalMessages.refusal(signal, ledger.level())
-        .ifPresent(
-            why -> {
-              throw why;
-            });
+        .ifPresent(why -> {
+          throw why;
+        });
     KitWorker.tooLarge("the signal '%s'".formatted(signal.name()), signal.value().length())
         .ifPresent(WorkflowKit::refuse);
     Bytes stored = ledger.pack(signal.taskId(), KitWorker.SESSION, signal.value());

@@ -238,14 +238,13 @@ final class Clerk<N extends Number> {
   private void answer(Request.Taken<N, Long> request) throws Exception {
     note(Shift.REQUEST, request.value(), request.headers());
     long value = request.value().longValue();
-    steps.uncancellable(
-        () -> {
-          if (Register.isWelcome(value)) {
-            request.reply(value);
-          } else {
-            request.reject("" + value);
-          }
-        });
+    steps.uncancellable(() -> {
+      if (Register.isWelcome(value)) {
+        request.reply(value);
+      } else {
+        request.reject("" + value);
+      }
+    });
   }
 
   /** Loops, because listeners run during the step. */

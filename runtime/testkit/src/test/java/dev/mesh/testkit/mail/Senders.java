@@ -189,15 +189,14 @@ public final class Senders {
     for (TaskView desk : desks.get()) {
       register.log("ENDS %s %s".formatted(desk.status(), desk.id()));
       unreadOf(desk)
-          .forEach(
-              (signal, letter) -> {
-                register.log("UNREAD " + signal.entry() + " " + letter);
-                register.require(
-                    signal.reason().isEmpty() || letter.value >= Register.MISFIT,
-                    "a fitting letter is set aside",
-                    signal);
-                unread.add(letter);
-              });
+          .forEach((signal, letter) -> {
+            register.log("UNREAD " + signal.entry() + " " + letter);
+            register.require(
+                signal.reason().isEmpty() || letter.value >= Register.MISFIT,
+                "a fitting letter is set aside",
+                signal);
+            unread.add(letter);
+          });
       boolean isCompleted = desk.status() == TaskStatus.COMPLETED;
       long warnings = desk.warnings().stream().filter(it -> !register.isEarned(it)).count();
       int earned = isCompleted && desk.unreadCount() > 0 ? 1 : 0;
@@ -238,11 +237,9 @@ public final class Senders {
   /** Returns the shift, the journal and the histories, for the report of a failure. */
   public String describe() {
     return desks.get().stream()
-        .map(
-            it ->
-                "%s %s %s %s"
-                    .formatted(
-                        it.id(), it.status(), it.why().or(it::error), history(it.id()).keySet()))
+        .map(it ->
+            "%s %s %s %s"
+                .formatted(it.id(), it.status(), it.why().or(it::error), history(it.id()).keySet()))
         .collect(Collectors.joining("\n", shift + "\n" + register + "\n", ""));
   }
 }

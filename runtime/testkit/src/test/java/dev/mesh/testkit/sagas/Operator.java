@@ -67,10 +67,9 @@ public final class Operator {
     Map<String, String> history = history(stuck.id());
     String error = stuck.error().orElseThrow();
     return history.keySet().stream()
-        .filter(
-            it ->
-                it.startsWith("unknown:")
-                    || (it.startsWith("announced:") && history.get(it).endsWith("once")))
+        .filter(it ->
+            it.startsWith("unknown:")
+                || (it.startsWith("announced:") && history.get(it).endsWith("once")))
         .map(it -> it.split(":", 2)[1])
         .filter(it -> !history.containsKey(it) && !history.containsKey("supplied:" + it))
         .filter(it -> error.contains(itemOf(it) + "'") && !error.contains(" undo"))
@@ -190,14 +189,13 @@ public final class Operator {
   public String describe() {
     return bank.tasks().stream()
         .map(it -> task(it).view())
-        .map(
-            it ->
-                "%s %s %s %s"
-                    .formatted(
-                        it.id(),
-                        it.status(),
-                        it.why().or(it::error).orElse(""),
-                        history(it.id()).keySet()))
+        .map(it ->
+            "%s %s %s %s"
+                .formatted(
+                    it.id(),
+                    it.status(),
+                    it.why().or(it::error).orElse(""),
+                    history(it.id()).keySet()))
         .collect(Collectors.joining("\n", order + "\n" + bank + "\n", ""));
   }
 }

@@ -81,11 +81,10 @@ final class OrderRun {
         changeState(it -> it.add(leg.item()));
       }
       case PAYOUT ->
-          steps.uncancellable(
-              () -> {
-                start(leg).get();
-                changeState(it -> it.add(leg.item()));
-              });
+          steps.uncancellable(() -> {
+            start(leg).get();
+            changeState(it -> it.add(leg.item()));
+          });
       case ALL -> all(leg);
       case RACE -> race(leg);
       case LEAVE -> {

@@ -281,9 +281,8 @@ final class DrawnValue {
     if (value instanceof Map<?, ?> map) {
       parts =
           map.entrySet().stream()
-              .map(
-                  it ->
-                      describe(it.getKey(), withOrder) + "=" + describe(it.getValue(), withOrder));
+              .map(it ->
+                  describe(it.getKey(), withOrder) + "=" + describe(it.getValue(), withOrder));
     } else if (value instanceof Collection<?> all) {
       parts = all.stream().map(it -> describe(it, withOrder));
     } else if (value instanceof Optional<?> it) {

@@ -56,9 +56,8 @@ class ExactValuesTest {
   void unknownFieldsStayWithTheTopAndWithTheObjectsThatWereRead() {
     assertEquals(
         "{items:{a:{n:1},b:{n:1,x:2}},top:3}",
-        update(
-            (cart, steps) ->
-                steps.setKeyState(new Cart(Map.of("a", new Item(1), "b", cart.items().get("a"))))));
+        update((cart, steps) ->
+            steps.setKeyState(new Cart(Map.of("a", new Item(1), "b", cart.items().get("a"))))));
     assertEquals(
         "{items:{},top:3}", update((cart, steps) -> steps.setKeyState(new Cart(Map.of()))));
   }

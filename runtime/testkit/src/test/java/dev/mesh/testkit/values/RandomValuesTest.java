@@ -73,11 +73,10 @@ class RandomValuesTest {
     // A client only logs. So its warnings are taken from the writer that it uses.
     Values.write(drawn.value, drawn.type.getType(), Classes.NEED_STRICT)
         .loss()
-        .ifPresent(
-            it ->
-                Stream.of("the payload of kind 'journey'", "the signal 'ask'", "the child")
-                    .map(it::describe)
-                    .forEach(warnings::add));
+        .ifPresent(it ->
+            Stream.of("the payload of kind 'journey'", "the signal 'ask'", "the child")
+                .map(it::describe)
+                .forEach(warnings::add));
     journey.seen.put("the reply to 'ask'", reply);
     journey.seen.put("the result", result);
     journey.seen.forEach((place, it) -> check(seed, drawn, place, it, warnings));

@@ -78,11 +78,10 @@ class AdviceTest extends KitFixture {
 
   /** Lets a sale pass its deadline, so that it undoes its charge. */
   private void expire(Code undo) {
-    start(
-        (none, steps) -> {
-          book(steps, undo);
-          return steps.signal(GO);
-        });
+    start((none, steps) -> {
+      book(steps, undo);
+      return steps.signal(GO);
+    });
     kit.runFor(DAY);
   }
 
@@ -126,15 +125,14 @@ class AdviceTest extends KitFixture {
 
   @Test
   void aRetryRunsAStepWhoseFailureOnlyAPauseHasFollowed() {
-    expire(
-        steps -> {
-          try {
-            steps.step(refund(steps));
-          } catch (IOException e) {
-            steps.sleep(Duration.ofSeconds(1));
-            throw e;
-          }
-        });
+    expire(steps -> {
+      try {
+        steps.step(refund(steps));
+      } catch (IOException e) {
+        steps.sleep(Duration.ofSeconds(1));
+        throw e;
+      }
+    });
     assertAdvice("fix the cause, and retry this task");
     retry("t");
     assertBalanced(TaskStatus.EXPIRED);
@@ -159,17 +157,16 @@ class AdviceTest extends KitFixture {
 
   @Test
   void aPlanOffersNoRetryForTheCheckpointOfAStoredFailure() {
-    expire(
-        steps ->
-            reporting(
-                steps,
-                Step.resumable(
-                    "refund",
-                    String.class,
-                    checkpoint -> {
-                      checkpoint.save(1);
-                      throw new IOException("the bank is down");
-                    })));
+    expire(steps ->
+        reporting(
+            steps,
+            Step.resumable(
+                "refund",
+                String.class,
+                checkpoint -> {
+                  checkpoint.save(1);
+                  throw new IOException("the bank is down");
+                })));
     assertLinesMatch(
         List.of(
             ".*without its checkpoint; undo that part by hand, too",
@@ -180,12 +177,11 @@ class AdviceTest extends KitFixture {
 
   @Test
   void aRerunInsideUnwindKeepsTheCancel() {
-    start(
-        (none, steps) -> {
-          book(steps, it -> reporting(it, refund(it)));
-          steps.unwind();
-          return effect(steps, "ship");
-        });
+    start((none, steps) -> {
+      book(steps, it -> reporting(it, refund(it)));
+      steps.unwind();
+      return effect(steps, "ship");
+    });
     sale.cancel();
     kit.runFor(HOUR);
     assertAdvice("fix the cause, and run this task again from 'refund'");
@@ -208,13 +204,12 @@ class AdviceTest extends KitFixture {
 
   @Test
   void aRerunReplacesAResultThatTheUndoRejects() {
-    expire(
-        steps -> {
-          if (steps.step("ask", Boolean.class, () -> isDown)) {
-            throw new IOException("the bank is closed");
-          }
-          steps.step(refund(steps));
-        });
+    expire(steps -> {
+      if (steps.step("ask", Boolean.class, () -> isDown)) {
+        throw new IOException("the bank is closed");
+      }
+      steps.step(refund(steps));
+    });
     assertAdvice(
         "fix the cause, and retry this task; if the cause is the stored outcome of a call, run this task again from that call");
     sale.repair(TaskRepair.rerunFrom("ask"));
@@ -224,12 +219,9 @@ class AdviceTest extends KitFixture {
   private void expireWithChild(String form) {
     var keyed = form.contains("key") ? BACK.task(null).key("account") : BACK.task(null);
     var child = form.contains("id") ? keyed.id("own") : keyed;
-    expire(
-        steps ->
-            (form.equals("detached")
-                    ? steps.startDetached("back", child)
-                    : steps.start("back", child))
-                .get());
+    expire(steps ->
+        (form.equals("detached") ? steps.startDetached("back", child) : steps.start("back", child))
+            .get());
   }
 
   @ParameterizedTest
@@ -320,13 +312,12 @@ class AdviceTest extends KitFixture {
   @Test
   void aTerminationNamesOnlyTheChildrenThatGoOnWithListedWork() {
     kit.workflows().handle(BACK, (none, steps) -> steps.signal(GO));
-    start(
-        (none, steps) -> {
-          steps.start("attached", BACK.task(null), was -> {});
-          steps.uncancellable(() -> steps.start("mail", BACK.task(null)));
-          steps.uncancellable(() -> steps.start("seat", BACK.task(null), was -> {}));
-          return steps.signal(GO);
-        });
+    start((none, steps) -> {
+      steps.start("attached", BACK.task(null), was -> {});
+      steps.uncancellable(() -> steps.start("mail", BACK.task(null)));
+      steps.uncancellable(() -> steps.start("seat", BACK.task(null), was -> {}));
+      return steps.signal(GO);
+    });
     assertLinesMatch(
         List.of(".*does not stop the child 't:seat'.*"),
         sale.repair(TaskRepair.terminate()).warnings());

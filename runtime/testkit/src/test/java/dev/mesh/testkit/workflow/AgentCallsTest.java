@@ -61,17 +61,16 @@ class AgentCallsTest extends KitFixture {
   @Test
   void eachRequestIdGetsOneReplyOrTheEnd() {
     TaskHandle<String> sum =
-        start(
-            (any, steps) -> {
-              int total = 0;
-              while (total < 10) {
-                var asked = steps.request(ADD);
-                total += asked.value();
-                steps.sleep(HOUR);
-                asked.reply(total);
-              }
-              return "full";
-            });
+        start((any, steps) -> {
+          int total = 0;
+          while (total < 10) {
+            var asked = steps.request(ADD);
+            total += asked.value();
+            steps.sleep(HOUR);
+            asked.reply(total);
+          }
+          return "full";
+        });
     assertEquals(3, sum.request(ADD, 3, "a"));
     assertThrows(TimeoutException.class, () -> sum.request(ADD, 7, "b", HOUR.minusSeconds(1)));
     assertRefused(Code.CONFLICT, () -> sum.request(ADD, 4, "a"));
@@ -100,19 +99,18 @@ class AgentCallsTest extends KitFixture {
   @Test
   void aReaderDropsTheTextOfAStepThatRunsAgain() {
     TaskHandle<String> chat =
-        start(
-            (any, steps) -> {
-              steps.step("greet", () -> steps.emit("Grüße, "));
-              steps.step(
-                  "name",
-                  () -> {
-                    effects.add("name");
-                    steps.emit("try " + effects.size());
-                  });
-              steps.signal("end");
-              steps.emit("!");
-              return effect(steps, "last");
-            });
+        start((any, steps) -> {
+          steps.step("greet", () -> steps.emit("Grüße, "));
+          steps.step(
+              "name",
+              () -> {
+                effects.add("name");
+                steps.emit("try " + effects.size());
+              });
+          steps.signal("end");
+          steps.emit("!");
+          return effect(steps, "last");
+        });
     TaskStream live = chat.stream();
     assertTrue(live.next());
     assertEquals("Grüße, try 1", live.text());
@@ -216,12 +214,11 @@ class AgentCallsTest extends KitFixture {
   void aVoteWithTooFewAnswersExpires() {
     Instant start = kit.now();
     TaskHandle<String> task =
-        start(
-            (question, steps) -> {
-              Vote.Result result =
-                  steps.vote("ok", Vote.of(question, 2, List.of("ada", "bob", "eve"), DAY));
-              return result.status() + " " + result.votes();
-            });
+        start((question, steps) -> {
+          Vote.Result result =
+              steps.vote("ok", Vote.of(question, 2, List.of("ada", "bob", "eve"), DAY));
+          return result.status() + " " + result.votes();
+        });
     String vote = task.id() + ":ok";
     kit.vote(vote, "ada", true);
     kit.vote(vote, "ada", true);
@@ -242,16 +239,15 @@ class AgentCallsTest extends KitFixture {
             "not the name of a tag", it -> it.tag("a b", "c"),
             "has 0 characters", it -> it.tag("a", null),
             "17 tags", it -> IntStream.range(0, 17).forEach(number -> it.tag("t" + number, "x")));
-    calls.forEach(
-        (why, call) ->
-            assertContains(
-                why,
-                error(
-                    start(
-                            (any, steps) -> {
-                              call.accept(steps);
-                              return "";
-                            })
-                        .id())));
+    calls.forEach((why, call) ->
+        assertContains(
+            why,
+            error(
+                start(
+                        (any, steps) -> {
+                          call.accept(steps);
+                          return "";
+                        })
+                    .id())));
   }
 }

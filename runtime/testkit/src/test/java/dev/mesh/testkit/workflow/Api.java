@@ -31,13 +31,12 @@ sealed interface Api {
   default Optional<StepsWithId> withIdOf(Op op) {
     Steps steps = (Steps) steps();
     return op.callId()
-        .map(
-            id ->
-                id.matches("-?\\d+")
-                    ? steps.withId(Long.parseLong(id))
-                    : id.matches("[\\da-f-]{36}")
-                        ? steps.withId(UUID.fromString(id))
-                        : steps.withId(id));
+        .map(id ->
+            id.matches("-?\\d+")
+                ? steps.withId(Long.parseLong(id))
+                : id.matches("[\\da-f-]{36}")
+                    ? steps.withId(UUID.fromString(id))
+                    : steps.withId(id));
   }
 
   default Pending<?> startStep(Op op, Step<?> step) {

@@ -69,11 +69,10 @@ final class Audience {
       }
       reader.last = page.last();
       Map<String, List<String>> texts = new TreeMap<>();
-      reader.chunks.forEach(
-          it ->
-              texts
-                  .computeIfAbsent(Op.drawnIdOf(it.step()), any -> new ArrayList<>())
-                  .add(it.data().asUtf8()));
+      reader.chunks.forEach(it ->
+          texts
+              .computeIfAbsent(Op.drawnIdOf(it.step()), any -> new ArrayList<>())
+              .add(it.data().asUtf8()));
       story.screens.add(new Screen(stream, texts, play.now()));
     }
   }
@@ -99,17 +98,15 @@ final class Audience {
         .map(Entered::op)
         .filter(it -> it.op() == Verb.TAG)
         .distinct()
-        .forEach(
-            tag -> {
-              Answer list =
-                  play.call(
-                      number ->
-                          new ListCall.FindTasks(number, all, Map.of(tag.name(), tag.id()), false));
-              if (((Answer.Listed) list)
-                  .tasks().stream().anyMatch(it -> it.record().id().equals(run.id()))) {
-                found.add(tag.name() + "=" + tag.id());
-              }
-            });
+        .forEach(tag -> {
+          Answer list =
+              play.call(number ->
+                  new ListCall.FindTasks(number, all, Map.of(tag.name(), tag.id()), false));
+          if (((Answer.Listed) list)
+              .tasks().stream().anyMatch(it -> it.record().id().equals(run.id()))) {
+            found.add(tag.name() + "=" + tag.id());
+          }
+        });
     run.listings.add(new Listed(found, play.now()));
   }
 
@@ -126,19 +123,18 @@ final class Audience {
 
   void vote(WorkflowKit kit, SplittableRandom random) {
     new TreeMap<>(votes)
-        .forEach(
-            (id, question) -> {
-              for (int left = random.nextInt(6); left > 0; left--) {
-                Story.Ballot ballot =
-                    new Story.Ballot(
-                        question, Interpreter.VOTERS.get(random.nextInt(3)), random.nextBoolean());
-                try {
-                  kit.vote(id, ballot.voter(), ballot.approves());
-                  story.ballots.add(ballot);
-                } catch (TasksException lateOrChanged) {
-                  // The voter knows that this ballot does not count.
-                }
-              }
-            });
+        .forEach((id, question) -> {
+          for (int left = random.nextInt(6); left > 0; left--) {
+            Story.Ballot ballot =
+                new Story.Ballot(
+                    question, Interpreter.VOTERS.get(random.nextInt(3)), random.nextBoolean());
+            try {
+              kit.vote(id, ballot.voter(), ballot.approves());
+              story.ballots.add(ballot);
+            } catch (TasksException lateOrChanged) {
+              // The voter knows that this ballot does not count.
+            }
+          }
+        });
   }
 }

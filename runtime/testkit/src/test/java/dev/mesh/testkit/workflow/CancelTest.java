@@ -29,20 +29,19 @@ class CancelTest extends KitFixture {
 
   @Test
   void aCancelInAWaitRunsCatchAndFinallyDurably() {
-    deploy(
-        steps -> {
-          effect(steps, "reserve");
-          try {
-            steps.signal("paid");
-            return effect(steps, "ship");
-          } catch (Cancelled e) {
-            effect(steps, "release-" + steps.id());
-            steps.sleep(DAY);
-            throw e;
-          } finally {
-            effect(steps, "close");
-          }
-        });
+    deploy(steps -> {
+      effect(steps, "reserve");
+      try {
+        steps.signal("paid");
+        return effect(steps, "ship");
+      } catch (Cancelled e) {
+        effect(steps, "release-" + steps.id());
+        steps.sleep(DAY);
+        throw e;
+      } finally {
+        effect(steps, "close");
+      }
+    });
     begin();
     assertEffects("reserve");
     cancelAndCleanUp();
@@ -137,12 +136,11 @@ class CancelTest extends KitFixture {
         undoing(
             "apologize",
             steps -> {
-              steps.uncancellable(
-                  () -> {
-                    effect(steps, "debit");
-                    steps.run(Task.of("bank"));
-                    effect(steps, "book");
-                  });
+              steps.uncancellable(() -> {
+                effect(steps, "debit");
+                steps.run(Task.of("bank"));
+                effect(steps, "book");
+              });
               return effect(steps, "notify");
             }));
     begin();
@@ -162,11 +160,10 @@ class CancelTest extends KitFixture {
             return effect(steps, "undone-" + text(steps.payload()));
           }
         });
-    deploy(
-        steps -> {
-          steps.startDetached("audit", Task.of("child").payload("audit"));
-          return steps.start("pay", Task.of("child").payload("pay")).get();
-        });
+    deploy(steps -> {
+      steps.startDetached("audit", Task.of("child").payload("audit"));
+      return steps.start("pay", Task.of("child").payload("pay")).get();
+    });
     begin();
     cancelAndCleanUp();
     assertEquals(TaskStatus.CANCELLED, kit.view("t:pay").status());
@@ -198,28 +195,26 @@ class CancelTest extends KitFixture {
 
   @Test
   void aCleanupMayWrapTheCancel() {
-    deploy(
-        steps -> {
-          try {
-            return steps.signal("paid");
-          } catch (Exception e) {
-            throw new IllegalStateException(effect(steps, "release"), e);
-          }
-        });
+    deploy(steps -> {
+      try {
+        return steps.signal("paid");
+      } catch (Exception e) {
+        throw new IllegalStateException(effect(steps, "release"), e);
+      }
+    });
     begin();
     cancelAndCleanUp();
   }
 
   @Test
   void aCancelledWaitTakesNoSignal() {
-    deploy(
-        steps -> {
-          try {
-            return steps.signal("returned");
-          } catch (Cancelled e) {
-            return text(steps.signal("returned"));
-          }
-        });
+    deploy(steps -> {
+      try {
+        return steps.signal("returned");
+      } catch (Cancelled e) {
+        return text(steps.signal("returned"));
+      }
+    });
     begin();
     kit.cancel("t");
     kit.signal("t:cleanup", "returned", bytes("parcel"));
@@ -228,15 +223,14 @@ class CancelTest extends KitFixture {
 
   @Test
   void aFailedCleanupGoesOnAfterARetry() {
-    deploy(
-        steps -> {
-          try {
-            return steps.signal("paid");
-          } finally {
-            effect(steps, "release");
-            steps.start(failing("refund", 1)).get();
-          }
-        });
+    deploy(steps -> {
+      try {
+        return steps.signal("paid");
+      } finally {
+        effect(steps, "release");
+        steps.start(failing("refund", 1)).get();
+      }
+    });
     begin();
     kit.cancel("t");
     assertEquals("refund is down", error("t:cleanup"));
@@ -247,17 +241,16 @@ class CancelTest extends KitFixture {
 
   @Test
   void aLoopThatSwallowsAStickyCancelEnds() {
-    deploy(
-        steps -> {
-          steps.stickyCancel();
-          while (true) {
-            try {
-              steps.signal("go");
-            } catch (Cancelled ignored) {
-              // The handler's mistake.
-            }
-          }
-        });
+    deploy(steps -> {
+      steps.stickyCancel();
+      while (true) {
+        try {
+          steps.signal("go");
+        } catch (Cancelled ignored) {
+          // The handler's mistake.
+        }
+      }
+    });
     begin();
     kit.cancel("t");
     assertContains("let Cancelled leave the loop", error("t:cleanup"));

@@ -40,14 +40,13 @@ class CaughtFailuresTest extends KitFixture {
   @Test
   void aResultThatCannotBeStoredStopsTheTaskAndIsNoFailureToCompensate() {
     for (Object result : List.of(new Object(), new byte[13 << 20])) {
-      deploy(
-          steps -> {
-            try {
-              return steps.step("charge", Object.class, () -> result);
-            } catch (Exception e) {
-              return effect(steps, "release");
-            }
-          });
+      deploy(steps -> {
+        try {
+          return steps.step("charge", Object.class, () -> result);
+        } catch (Exception e) {
+          return effect(steps, "release");
+        }
+      });
       assertContains(
           "step 'charge' has run, but", error(kit.submit(ORDER.id("t" + result.hashCode()))));
     }
@@ -56,17 +55,16 @@ class CaughtFailuresTest extends KitFixture {
 
   @Test
   void aStepWhoseFailureWasCaughtNeverRunsAgain() {
-    deploy(
-        steps -> {
-          try {
-            steps.start(failing("charge", 1)).get();
-            return effect(steps, "ship");
-          } catch (IOException e) {
-            effect(steps, "release");
-            steps.sleep(DAY);
-            return e.getMessage();
-          }
-        });
+    deploy(steps -> {
+      try {
+        steps.start(failing("charge", 1)).get();
+        return effect(steps, "ship");
+      } catch (IOException e) {
+        effect(steps, "release");
+        steps.sleep(DAY);
+        return e.getMessage();
+      }
+    });
     assertEquals("charge is down", run(ORDER));
     assertEffects("charge", "release");
   }
@@ -85,19 +83,18 @@ class CaughtFailuresTest extends KitFixture {
             Set.of("limit"),
             new HashMap<>(Map.of("left", List.of(1, 2))),
             Collections.unmodifiableSet(new TreeSet<>(Set.of("a", "b"))));
-    deploy(
-        steps -> {
-          try {
-            return steps.step(
-                "charge",
-                () -> {
-                  throw new Declined(details, new IOException("no funds"));
-                });
-          } catch (Declined e) {
-            steps.sleep(DAY);
-            return details.equals(e.details) + " " + e.getCause();
-          }
-        });
+    deploy(steps -> {
+      try {
+        return steps.step(
+            "charge",
+            () -> {
+              throw new Declined(details, new IOException("no funds"));
+            });
+      } catch (Declined e) {
+        steps.sleep(DAY);
+        return details.equals(e.details) + " " + e.getCause();
+      }
+    });
     assertEquals("true java.io.IOException: no funds", run(ORDER));
   }
 
@@ -110,14 +107,13 @@ class CaughtFailuresTest extends KitFixture {
 
   @Test
   void aFailureThatIsThrownAgainAfterACompensationEndsTheTask() {
-    deploy(
-        steps -> {
-          try {
-            return steps.start(failing("charge", 1)).get();
-          } finally {
-            effect(steps, "release");
-          }
-        });
+    deploy(steps -> {
+      try {
+        return steps.start(failing("charge", 1)).get();
+      } finally {
+        effect(steps, "release");
+      }
+    });
     assertEquals("charge is down", error(kit.submit(ORDER.retries(5))));
     assertEffects("charge", "release");
   }
@@ -125,15 +121,14 @@ class CaughtFailuresTest extends KitFixture {
   @Test
   void aCaughtFailureOfAChildStaysAlthoughTheChildIsRetried() {
     handle("pay", steps -> steps.start(failing("charge", 1)).get());
-    deploy(
-        steps -> {
-          try {
-            return text(steps.run(Task.of("pay")));
-          } catch (TasksException e) {
-            steps.sleep(DAY);
-            return e.code();
-          }
-        });
+    deploy(steps -> {
+      try {
+        return text(steps.run(Task.of("pay")));
+      } catch (TasksException e) {
+        steps.sleep(DAY);
+        return e.code();
+      }
+    });
     begin();
     kit.retry("t:1");
     assertEquals("charge", result("t:1"));
@@ -143,9 +138,8 @@ class CaughtFailuresTest extends KitFixture {
   @Test
   void aStepRetriesWithItsOwnBackoff() {
     Instant start = kit.now();
-    deploy(
-        steps ->
-            steps.start(failing("charge", 3).retries(3).backoff(HOUR, HOUR.multipliedBy(3))).get());
+    deploy(steps ->
+        steps.start(failing("charge", 3).retries(3).backoff(HOUR, HOUR.multipliedBy(3))).get());
     begin();
     assertContains("'charge': charge is down", kit.view("t").why().orElseThrow());
     assertEquals("charge", result("t"));
@@ -176,13 +170,12 @@ class CaughtFailuresTest extends KitFixture {
 
   @Test
   void aFailedParallelStepDoesNotRunAgainAfterAWait() {
-    deploy(
-        steps -> {
-          Pending<String> charge = steps.start(failing("charge", 1));
-          steps.sleep(DAY);
-          steps.sleep(DAY);
-          return charge.get();
-        });
+    deploy(steps -> {
+      Pending<String> charge = steps.start(failing("charge", 1));
+      steps.sleep(DAY);
+      steps.sleep(DAY);
+      return charge.get();
+    });
     assertEquals("charge is down", error(kit.submit(ORDER)));
     assertEffects("charge");
     kit.retry("t");
@@ -191,17 +184,16 @@ class CaughtFailuresTest extends KitFixture {
 
   @Test
   void aFailedParallelStepKeepsItsPlaceInARace() {
-    deploy(
-        steps -> {
-          Pending<String> charge = steps.start(failing("charge", 1));
-          Pending<Void> late = steps.timer("late", HOUR);
-          steps.sleep(DAY);
-          try {
-            return steps.first("race", List.of(late, charge)).get();
-          } catch (IOException e) {
-            return "failed in time";
-          }
-        });
+    deploy(steps -> {
+      Pending<String> charge = steps.start(failing("charge", 1));
+      Pending<Void> late = steps.timer("late", HOUR);
+      steps.sleep(DAY);
+      try {
+        return steps.first("race", List.of(late, charge)).get();
+      } catch (IOException e) {
+        return "failed in time";
+      }
+    });
     assertEquals("failed in time", run(ORDER));
   }
 }

@@ -50,14 +50,13 @@ class ChangedCodeTest extends KitFixture {
   @Test
   void catchingEverythingDoesNotHideChangedCode() {
     beginWith(payAndShip);
-    deploy(
-        steps -> {
-          try {
-            return effect(steps, "check");
-          } catch (Throwable e) {
-            return effect(steps, "pay");
-          }
-        });
+    deploy(steps -> {
+      try {
+        return effect(steps, "check");
+      } catch (Throwable e) {
+        return effect(steps, "pay");
+      }
+    });
     assertContains("asks for 'check'", error("t"));
   }
 
@@ -86,11 +85,10 @@ class ChangedCodeTest extends KitFixture {
   @Test
   void aChildThatFitsAnotherCallIsNotTakenForThisOne() {
     handle("pay", steps -> text(steps.payload()));
-    beginWith(
-        steps ->
-            text(steps.run(Task.of("pay", 10)))
-                + text(steps.run(Task.of("pay", 20)))
-                + text(steps.signal("packed")));
+    beginWith(steps ->
+        text(steps.run(Task.of("pay", 10)))
+            + text(steps.run(Task.of("pay", 20)))
+            + text(steps.signal("packed")));
     deploy(steps -> text(steps.run(Task.of("pay", 20))) + text(steps.run(Task.of("pay", 30))));
     assertContains("with another payload", error("t"));
   }
@@ -111,16 +109,14 @@ class ChangedCodeTest extends KitFixture {
   @Test
   void aResultOrTheTypeOfAChildMayGetAFieldButNotRenameOne() {
     handle("mail", steps -> "sent");
-    beginWith(
-        steps -> {
-          steps.run(Task.of("mail", steps.step("pay", Receipt.class, () -> new Receipt("a", 5))));
-          return steps.signal("packed");
-        });
+    beginWith(steps -> {
+      steps.run(Task.of("mail", steps.step("pay", Receipt.class, () -> new Receipt("a", 5))));
+      return steps.signal("packed");
+    });
     deploy(steps -> steps.step("pay", RenamedReceipt.class, () -> null));
     assertContains("it has the fields [cents], but the type has [price]", error("t"));
-    deploy(
-        steps ->
-            text(steps.run(Task.of("mail", steps.step("pay", LongerReceipt.class, () -> null)))));
+    deploy(steps ->
+        text(steps.run(Task.of("mail", steps.step("pay", LongerReceipt.class, () -> null)))));
     kit.retry("t");
     assertEquals("sent", result("t"));
   }
@@ -139,21 +135,17 @@ class ChangedCodeTest extends KitFixture {
   @Test
   void aRenamedFieldInTheResultOfAChildStopsItsParent() {
     handle("pay", steps -> "{\"id\":\"a\",\"cents\":5}");
-    beginWith(
-        steps ->
-            steps.start("pay", Task.of("pay")).as(Receipt.class).get().cents()
-                + text(steps.signal("packed")));
+    beginWith(steps ->
+        steps.start("pay", Task.of("pay")).as(Receipt.class).get().cents()
+            + text(steps.signal("packed")));
     deploy(steps -> steps.start("pay", Task.of("pay")).as(RenamedReceipt.class).get().price());
     assertContains("it has the fields [cents], but the type has [price]", error("t"));
   }
 
   @Test
   void theFirstOfTwoApprovalsDoesNotPassForTheSecond() {
-    deploy(
-        steps ->
-            text(steps.signal("approved"))
-                + effect(steps, "review")
-                + text(steps.signal("approved")));
+    deploy(steps ->
+        text(steps.signal("approved")) + effect(steps, "review") + text(steps.signal("approved")));
     begin();
     kit.queueSignal("t", "approved", "a", bytes("draft"));
     kit.runUntilIdle();
@@ -177,11 +169,10 @@ class ChangedCodeTest extends KitFixture {
 
   @Test
   void theWinnerOfARaceMustStayInIt() {
-    beginWith(
-        steps -> {
-          steps.first("race", List.of(steps.start(failing("fast", 0)), steps.nextSignal("stop")));
-          return steps.signal("packed");
-        });
+    beginWith(steps -> {
+      steps.first("race", List.of(steps.start(failing("fast", 0)), steps.nextSignal("stop")));
+      return steps.signal("packed");
+    });
     deploy(steps -> steps.first("race", List.of(steps.nextSignal("stop"))));
     assertContains("'fast' came first at 'first:race'", error("t"));
   }
@@ -207,13 +198,12 @@ class ChangedCodeTest extends KitFixture {
   }
 
   private void deployReading(int signals) {
-    deploy(
-        steps -> {
-          for (int i = 0; i < signals; i++) {
-            steps.signal("limit");
-          }
-          effect(steps, "pay");
-          return text(steps.signal("go"));
-        });
+    deploy(steps -> {
+      for (int i = 0; i < signals; i++) {
+        steps.signal("limit");
+      }
+      effect(steps, "pay");
+      return text(steps.signal("go"));
+    });
   }
 }

@@ -103,11 +103,10 @@ class ChecksTest {
   }
 
   private static void assertOneEffect(Program program) throws Exception {
-    WorkflowKit.bothWays(
-        kit -> {
-          run(kit, program);
-          assertEquals(List.of(1), WORLD);
-        });
+    WorkflowKit.bothWays(kit -> {
+      run(kit, program);
+      assertEquals(List.of(1), WORLD);
+    });
   }
 
   @Test
@@ -235,26 +234,24 @@ class ChecksTest {
   void noDrawnProgramThatKeepsTheRulesFailsACheck() throws Exception {
     for (int seed = 0; seed < Integer.getInteger("seeds", 30); seed++) {
       List<Integer> plan = new SplittableRandom(seed).ints(1 + seed % 10, 0, 9).boxed().toList();
-      WorkflowKit.bothWays(
-          kit -> {
-            handle(kit, ECHO, it -> it.sleep(Duration.ofSeconds(1)));
-            run(kit, it -> playCorrectly(it, plan));
-            assertEquals(plan.stream().filter(it -> it < 3).count(), WORLD.size(), plan::toString);
-          });
+      WorkflowKit.bothWays(kit -> {
+        handle(kit, ECHO, it -> it.sleep(Duration.ofSeconds(1)));
+        run(kit, it -> playCorrectly(it, plan));
+        assertEquals(plan.stream().filter(it -> it < 3).count(), WORLD.size(), plan::toString);
+      });
     }
   }
 
   @Test
   void aRunMayEndRightAfterTheSignalThatHasWokenIt() throws Exception {
     Signal<String> go = Signal.of("go", String.class);
-    WorkflowKit.bothWays(
-        kit -> {
-          kit.workflows().handle(ECHO, (payload, steps) -> steps.signal(go));
-          var task = kit.workflows().start(ECHO.task(""));
-          kit.runUntilIdle();
-          task.signal(go, "now");
-          assertEquals("now", task.result());
-        });
+    WorkflowKit.bothWays(kit -> {
+      kit.workflows().handle(ECHO, (payload, steps) -> steps.signal(go));
+      var task = kit.workflows().start(ECHO.task(""));
+      kit.runUntilIdle();
+      task.signal(go, "now");
+      assertEquals("now", task.result());
+    });
   }
 
   private static void playCorrectly(Steps steps, List<Integer> plan) throws Exception {

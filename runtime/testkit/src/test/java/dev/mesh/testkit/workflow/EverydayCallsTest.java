@@ -71,24 +71,22 @@ class EverydayCallsTest extends KitFixture {
 
   @Test
   void aListenerOutlivesBadRequestsAndKnowsEachSender() throws Exception {
-    WorkflowKit.bothWays(
-        it -> {
-          kit = it;
-          TaskHandle<String> cart = start(CART, EverydayCallsTest::cart);
-          Request<String, Integer> wrong = Request.of("add", String.class, Integer.class);
+    WorkflowKit.bothWays(it -> {
+      kit = it;
+      TaskHandle<String> cart = start(CART, EverydayCallsTest::cart);
+      Request<String, Integer> wrong = Request.of("add", String.class, Integer.class);
 
-          assertEquals(1, cart.withHeaders(Map.of("user", "bob")).request(ADD, 5));
-          assertTrue(
-              assertThrows(
-                      TasksException.Rejected.class,
-                      () -> cart.request(wrong, "\u20ac".repeat(2_000)))
-                  .isSetAside());
-          assertEquals(
-              "too little",
-              assertThrows(TasksException.Rejected.class, () -> cart.request(ADD, -1)).reason());
-          assertEquals(2, cart.request(ADD, 7));
-          assertEquals("false [bob 5, null 7]", cart.result());
-        });
+      assertEquals(1, cart.withHeaders(Map.of("user", "bob")).request(ADD, 5));
+      assertTrue(
+          assertThrows(
+                  TasksException.Rejected.class, () -> cart.request(wrong, "\u20ac".repeat(2_000)))
+              .isSetAside());
+      assertEquals(
+          "too little",
+          assertThrows(TasksException.Rejected.class, () -> cart.request(ADD, -1)).reason());
+      assertEquals(2, cart.request(ADD, 7));
+      assertEquals("false [bob 5, null 7]", cart.result());
+    });
   }
 
   @Test

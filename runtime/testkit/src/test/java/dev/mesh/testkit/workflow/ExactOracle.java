@@ -82,11 +82,10 @@ record ExactOracle(Story story, Plan plan) {
             || story.runsOf(work.run.part).stream()
                 .filter(it -> it.hasEnded(End.WAITS) || it.isStopped())
                 .flatMap(it -> it.all(Story.Saw.class))
-                .anyMatch(
-                    it ->
-                        it.awaited().contains(work.step)
-                            && last.at.isBefore(it.at())
-                            && it.at().isBefore(work.at));
+                .anyMatch(it ->
+                    it.awaited().contains(work.step)
+                        && last.at.isBefore(it.at())
+                        && it.at().isBefore(work.at));
     require(
         work.tryNumber == last.tryNumber + 1 || (mayRepeat && work.tryNumber == last.tryNumber),
         "a try has the wrong number",

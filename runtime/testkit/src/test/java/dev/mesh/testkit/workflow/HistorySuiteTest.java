@@ -204,16 +204,16 @@ class HistorySuiteTest {
       runs.add("    " + JSON.writeValueAsString(it));
     }
     return """
-        {
-          "about": "%s",
-          "programs": {
-        %s
-          },
-          "runs": [
-        %s
-          ]
-        }
-        """
+    {
+      "about": "%s",
+      "programs": {
+    %s
+      },
+      "runs": [
+    %s
+      ]
+    }
+    """
         .formatted(file.about(), String.join(",\n", programs), String.join(",\n", runs));
   }
 }

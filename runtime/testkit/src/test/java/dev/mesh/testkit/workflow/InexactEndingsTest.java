@@ -41,11 +41,10 @@ class InexactEndingsTest extends KitFixture {
               failForGood(steps);
             }
           } finally {
-            steps.uncancellable(
-                () -> {
-                  steps.step("book", () -> {});
-                  steps.sleep(DAY);
-                });
+            steps.uncancellable(() -> {
+              steps.step("book", () -> {});
+              steps.sleep(DAY);
+            });
           }
           if (way.equals("goes on")) {
             steps.sleep(DAY);
@@ -105,13 +104,12 @@ class InexactEndingsTest extends KitFixture {
     workflows.handle(
         round,
         (none, steps) -> {
-          steps.uncancellable(
-              () -> {
-                steps.sleep(DAY);
-                if (continues) {
-                  steps.continueAsNew("");
-                }
-              });
+          steps.uncancellable(() -> {
+            steps.sleep(DAY);
+            if (continues) {
+              steps.continueAsNew("");
+            }
+          });
           return null;
         });
     workflows.handle(
@@ -169,26 +167,25 @@ class InexactEndingsTest extends KitFixture {
             return "";
           } catch (PermanentFailure e) {
             steps.start(Step.of("ship", Boolean.class, () -> effects.add("ship")));
-            steps.uncancellable(
-                () -> {
-                  steps.start(
-                      Step.of(
-                          "release",
-                          String.class,
-                          () -> {
-                            throw new PermanentFailure("closed");
-                          }));
-                  steps.start(
-                      Step.of(
-                          "refund",
-                          Boolean.class,
-                          () -> {
-                            if (steps.tryNumber() == 1) {
-                              throw new IOException("busy");
-                            }
-                            return effects.add("refund");
-                          }));
-                });
+            steps.uncancellable(() -> {
+              steps.start(
+                  Step.of(
+                      "release",
+                      String.class,
+                      () -> {
+                        throw new PermanentFailure("closed");
+                      }));
+              steps.start(
+                  Step.of(
+                      "refund",
+                      Boolean.class,
+                      () -> {
+                        if (steps.tryNumber() == 1) {
+                          throw new IOException("busy");
+                        }
+                        return effects.add("refund");
+                      }));
+            });
             throw e;
           }
         });

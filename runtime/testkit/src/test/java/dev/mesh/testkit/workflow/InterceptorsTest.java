@@ -124,12 +124,11 @@ class InterceptorsTest {
         (none, steps) -> {
           AtomicReference<Pending<String>> child = new AtomicReference<>();
           FutureTask<String> who =
-              new FutureTask<>(
-                  () -> {
-                    user.set("of another task");
-                    child.set(steps.start("child", CHILD.task(null)));
-                    return steps.step("who", String.class, () -> user.get());
-                  });
+              new FutureTask<>(() -> {
+                user.set("of another task");
+                child.set(steps.start("child", CHILD.task(null)));
+                return steps.step("who", String.class, () -> user.get());
+              });
           new Thread(who).start();
           return user.get() + " " + who.get() + " " + child.get().get();
         });
@@ -195,13 +194,12 @@ class InterceptorsTest {
   @Test
   void aHandlerCannotGoOnAfterTheRefusalOfItsChild() {
     workflows.intercept(
-        starting(
-            it -> {
-              if (it.kind().equals("child")) {
-                throw new PermanentFailure("not allowed");
-              }
-              return it;
-            }));
+        starting(it -> {
+          if (it.kind().equals("child")) {
+            throw new PermanentFailure("not allowed");
+          }
+          return it;
+        }));
     workflows.handle(
         PARENT,
         (none, steps) -> {
@@ -228,14 +226,13 @@ class InterceptorsTest {
   @Test
   void anInterceptorCannotHideAFailure() {
     workflows.intercept(
-        stepping(
-            next -> {
-              try {
-                next.run();
-              } catch (IllegalStateException e) {
-                seen.add(e.getMessage());
-              }
-            }));
+        stepping(next -> {
+          try {
+            next.run();
+          } catch (IllegalStateException e) {
+            seen.add(e.getMessage());
+          }
+        }));
     workflows.handle(
         PARENT,
         (none, steps) ->
@@ -253,11 +250,10 @@ class InterceptorsTest {
   @Test
   void anInterceptorCannotRepeatAStep() {
     workflows.intercept(
-        stepping(
-            next -> {
-              next.run();
-              next.run();
-            }));
+        stepping(next -> {
+          next.run();
+          next.run();
+        }));
     workflows.handle(
         PARENT, (none, steps) -> steps.step("pay", String.class, () -> "" + seen.add("paid")));
 

@@ -29,18 +29,17 @@ class JobsTest {
 
   @Test
   void runsOnceInEachPassOfTheKit() throws Exception {
-    WorkflowKit.bothWays(
-        each -> {
-          List<String> sent = new ArrayList<>();
-          each.workflows()
-              .handleJob(
-                  MAIL,
-                  (to, job) -> {
-                    sent.add(to + System.nanoTime());
-                    return sent.get(0);
-                  });
-          assertEquals(List.of(each.workflows().start(MAIL.task("ada")).result()), sent);
-        });
+    WorkflowKit.bothWays(each -> {
+      List<String> sent = new ArrayList<>();
+      each.workflows()
+          .handleJob(
+              MAIL,
+              (to, job) -> {
+                sent.add(to + System.nanoTime());
+                return sent.get(0);
+              });
+      assertEquals(List.of(each.workflows().start(MAIL.task("ada")).result()), sent);
+    });
   }
 
   private TasksException fail(TypedTask<String> task) {

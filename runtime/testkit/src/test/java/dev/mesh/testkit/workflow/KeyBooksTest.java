@@ -47,11 +47,10 @@ class KeyBooksTest extends KitFixture {
   }
 
   private static void payOut(Steps steps) throws Exception {
-    steps.uncancellable(
-        () -> {
-          steps.sleep(DAY);
-          steps.setKeyState("paid");
-        });
+    steps.uncancellable(() -> {
+      steps.sleep(DAY);
+      steps.setKeyState("paid");
+    });
   }
 
   @ParameterizedTest

@@ -106,18 +106,14 @@ class KeyedTasksTest extends KitFixture {
       kit.runFor(Duration.ofMinutes(random.nextInt(40)));
     }
     kit.runUntilIdle();
-    expected.forEach(
-        (task, balance) ->
-            assertEquals(
-                balance,
-                task.view().result().map(it -> Long.valueOf(it.asUtf8())),
-                seed + ", " + task));
-    balances.forEach(
-        (key, cents) ->
-            assertEquals(
-                cents,
-                workflows.key(key).stateAs(Account.class).map(Account::cents).orElse(0L),
-                seed));
+    expected.forEach((task, balance) ->
+        assertEquals(
+            balance,
+            task.view().result().map(it -> Long.valueOf(it.asUtf8())),
+            seed + ", " + task));
+    balances.forEach((key, cents) ->
+        assertEquals(
+            cents, workflows.key(key).stateAs(Account.class).map(Account::cents).orElse(0L), seed));
   }
 
   private static long book(Booking it, Steps steps, Map<Integer, Integer> outages)
@@ -190,15 +186,14 @@ class KeyedTasksTest extends KitFixture {
             steps.sleep(DAY);
             return child.get();
           } catch (Cancelled cancel) {
-            steps.uncancellable(
-                () -> {
-                  try {
-                    String result = child.get();
-                    steps.step("undo", () -> effects.add("undo " + result));
-                  } catch (TasksException | Cancelled none) {
-                    effects.add("nothing of " + text);
-                  }
-                });
+            steps.uncancellable(() -> {
+              try {
+                String result = child.get();
+                steps.step("undo", () -> effects.add("undo " + result));
+              } catch (TasksException | Cancelled none) {
+                effects.add("nothing of " + text);
+              }
+            });
             throw cancel;
           }
         });
@@ -321,13 +316,12 @@ class KeyedTasksTest extends KitFixture {
     workflows.handle(TEXT, (text, steps) -> text);
     List<TaskHandle<String>> tasks =
         Stream.of("1", "2")
-            .map(
-                it ->
-                    workflows.start(
-                        TEXT.task(it)
-                            .id(it)
-                            .key("d")
-                            .with(task -> task.debounce().notBefore(kit.now().plus(HOUR)))))
+            .map(it ->
+                workflows.start(
+                    TEXT.task(it)
+                        .id(it)
+                        .key("d")
+                        .with(task -> task.debounce().notBefore(kit.now().plus(HOUR)))))
             .toList();
     assertEquals(Optional.of("d~1"), tasks.get(1).view().replaces());
     assertContains(

@@ -66,14 +66,13 @@ class LongQueueSimulationTest {
   @Test
   void aHandlerSeesTheSameAfterAFreshStart() {
     WorkflowSimulationTest.seeds(USUAL_SEEDS)
-        .forEach(
-            seed -> {
-              Play whole = new Play(seed);
-              assertIterableEquals(
-                  whole.play(false),
-                  new Play(seed).play(true),
-                  "seed %s: %s".formatted(seed, whole.phases));
-            });
+        .forEach(seed -> {
+          Play whole = new Play(seed);
+          assertIterableEquals(
+              whole.play(false),
+              new Play(seed).play(true),
+              "seed %s: %s".formatted(seed, whole.phases));
+        });
   }
 
   private static final class Play {

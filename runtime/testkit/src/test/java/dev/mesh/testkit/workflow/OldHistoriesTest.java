@@ -69,13 +69,12 @@ class OldHistoriesTest extends KitFixture {
   @Test
   void aStepBeforeTheSleepRunsOnceMoreAndItsFailureIsThenStored() {
     leaveAsleep(SLEEP, "reserve");
-    deploy(
-        steps -> {
-          String paid = effect(steps, "reserve") + payOrGiveUp(steps, 1);
-          steps.sleep(HOUR);
-          steps.sleep(HOUR);
-          return paid + effect(steps, "close");
-        });
+    deploy(steps -> {
+      String paid = effect(steps, "reserve") + payOrGiveUp(steps, 1);
+      steps.sleep(HOUR);
+      steps.sleep(HOUR);
+      return paid + effect(steps, "close");
+    });
     assertEquals("reserveunpaidclose", result("t"));
     assertEffects("pay", "close");
   }
@@ -83,13 +82,12 @@ class OldHistoriesTest extends KitFixture {
   @Test
   void aStepThatSucceedsThisTimeMayPassTheSleepBy() {
     leaveAsleep(SLEEP);
-    deploy(
-        steps -> {
-          if (payOrGiveUp(steps, 0).equals("unpaid")) {
-            steps.sleep(HOUR);
-          }
-          return "done";
-        });
+    deploy(steps -> {
+      if (payOrGiveUp(steps, 0).equals("unpaid")) {
+        steps.sleep(HOUR);
+      }
+      return "done";
+    });
     assertEquals("done", result("t"));
     assertEffects("pay");
   }
@@ -107,17 +105,16 @@ class OldHistoriesTest extends KitFixture {
   @Test
   void aStepBeforeAFinishedOneFailsAgainWithoutRunning() {
     leaveAsleep(Wait.forSignal("go"), "refund");
-    deploy(
-        steps -> {
-          try {
-            return effect(steps, "pay");
-          } catch (Exception e) {
-            effect(steps, "refund");
-          }
-          steps.signal("go");
-          steps.sleep(HOUR);
-          return effect(steps, "close");
-        });
+    deploy(steps -> {
+      try {
+        return effect(steps, "pay");
+      } catch (Exception e) {
+        effect(steps, "refund");
+      }
+      steps.signal("go");
+      steps.sleep(HOUR);
+      return effect(steps, "close");
+    });
     kit.signal("t", "go", bytes(""));
     assertEquals("close", result("t"));
     assertEffects("close");
@@ -126,18 +123,16 @@ class OldHistoriesTest extends KitFixture {
   @Test
   void aCaughtChildFailsAgainAfterASignal() {
     submitOld(MAIL.id("t:1"));
-    applyOld(
-        entry ->
-            entry.add(new Change.End("t:1", 0, new End(Status.FAILED, Bytes.utf8("down"), 0, 0))));
+    applyOld(entry ->
+        entry.add(new Change.End("t:1", 0, new End(Status.FAILED, Bytes.utf8("down"), 0, 0))));
     leaveAsleep(Wait.forSignal("go"), "note");
-    deploy(
-        steps -> {
-          try {
-            return steps.run(MAIL);
-          } catch (TasksException e) {
-            return effect(steps, "note") + text(steps.signal("go"));
-          }
-        });
+    deploy(steps -> {
+      try {
+        return steps.run(MAIL);
+      } catch (TasksException e) {
+        return effect(steps, "note") + text(steps.signal("go"));
+      }
+    });
     kit.signal("t", "go", bytes("!"));
     assertEquals("note!", result("t"));
   }
@@ -147,14 +142,13 @@ class OldHistoriesTest extends KitFixture {
     leaveAsleep(SLEEP, "pay");
     deploy(steps -> effect(steps, "check") + effect(steps, "pay"));
     assertContains("asks for 'check', but has left out 'pay'", error("t"));
-    deploy(
-        steps -> {
-          try {
-            return effect(steps, "check");
-          } catch (Exception e) {
-            return "another branch";
-          }
-        });
+    deploy(steps -> {
+      try {
+        return effect(steps, "check");
+      } catch (Exception e) {
+        return "another branch";
+      }
+    });
     kit.retry("t");
     assertContains("has ended, but has left out 'pay'", error("t"));
     assertEffects();

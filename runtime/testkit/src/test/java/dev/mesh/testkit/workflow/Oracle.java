@@ -153,11 +153,10 @@ final class Oracle {
             .map(it -> it.value())
             .collect(Collectors.toSet());
     return story.runs.stream()
-            .allMatch(
-                run ->
-                    run.isCleanup
-                        ? run.all(Saw.class).noneMatch(it -> early.contains(it.outcome()))
-                        : run.confirmed.filter(it -> it.isBefore(cancel)).isEmpty())
+            .allMatch(run ->
+                run.isCleanup
+                    ? run.all(Saw.class).noneMatch(it -> early.contains(it.outcome()))
+                    : run.confirmed.filter(it -> it.isBefore(cancel)).isEmpty())
         && story.works.stream()
             .allMatch(
                 it -> it.run.isCleanup || it.isInDoubt || !it.end.orElseThrow().isBefore(cancel));
@@ -256,14 +255,11 @@ final class Oracle {
     }
     boolean isAlone =
         run.all(Started.class)
-                .allMatch(
-                    it ->
-                        Set.of(Verb.STEP, Verb.TIMER).contains(it.op().op())
-                            && !it.op().failsForGood())
+                .allMatch(it ->
+                    Set.of(Verb.STEP, Verb.TIMER).contains(it.op().op()) && !it.op().failsForGood())
             && run.all(Entered.class)
-                .noneMatch(
-                    it ->
-                        Set.of(Verb.START, Verb.FIRST, Verb.ALL, Verb.FAIL).contains(it.op().op()))
+                .noneMatch(it ->
+                    Set.of(Verb.START, Verb.FIRST, Verb.ALL, Verb.FAIL).contains(it.op().op()))
             && seen.stream().filter(it -> it.outcome().startsWith("declined")).count() == 1;
     require(
         !hasNotes || !isAlone || run.isDeployed || !run.hasEnded(End.FAILED_FOR_GOOD),
@@ -287,11 +283,10 @@ final class Oracle {
     long lostAttempts =
         story.runsOf(work.run.part).stream()
             .takeWhile(it -> !it.equals(work.run))
-            .filter(
-                it ->
-                    it.isStopped()
-                        || it.hasEnded(End.FAILED_FOR_GOOD)
-                        || (!isForGood && it.hasEnded(End.FAILED)))
+            .filter(it ->
+                it.isStopped()
+                    || it.hasEnded(End.FAILED_FOR_GOOD)
+                    || (!isForGood && it.hasEnded(End.FAILED)))
             .count();
     long rounds = 1 + story.retries.stream().filter(it -> it.isBefore(work.at)).count();
     int retries = promises.retriesOf(work.step);
@@ -325,11 +320,9 @@ final class Oracle {
     long sinceRetry =
         earlier.stream()
             .filter(it -> it.hasEnded(End.FAILED))
-            .filter(
-                run ->
-                    story.retries.stream()
-                        .noneMatch(
-                            it -> run.confirmed.orElseThrow().isBefore(it) && it.isBefore(end)))
+            .filter(run ->
+                story.retries.stream()
+                    .noneMatch(it -> run.confirmed.orElseThrow().isBefore(it) && it.isBefore(end)))
             .count();
     long atMost = earlier.stream().filter(it -> it.isStopped() || it.hasEnded(End.FAILED)).count();
     int retries = promises.retriesOfTasks();
@@ -381,14 +374,13 @@ final class Oracle {
         cleanups.stream()
             .filter(any -> hasNotes && work.run.stopped.filter(it -> it.isBefore(cancel)).isEmpty())
             .flatMap(it -> it.all(Work.class))
-            .forEach(
-                it ->
-                    require(
-                        work.end.orElseThrow().isBefore(it.at)
-                            || it.at.millis() - cancel.millis() >= 30_000,
-                        "a clean-up has overtaken a step",
-                        it,
-                        work));
+            .forEach(it ->
+                require(
+                    work.end.orElseThrow().isBefore(it.at)
+                        || it.at.millis() - cancel.millis() >= 30_000,
+                    "a clean-up has overtaken a step",
+                    it,
+                    work));
       }
     }
   }
@@ -473,16 +465,15 @@ final class Oracle {
       return;
     }
     arrivals()
-        .forEach(
-            (run, at) -> {
-              boolean hasPassed =
-                  run.hasEnded(End.WAITS)
-                      || run.all(Work.class).anyMatch(it -> at.isBefore(it.at) && isOnRecord(it));
-              require(
-                  !isNew || !hasPassed || isTriedAgain(run, at),
-                  "an old task is taken for a new one",
-                  answer.call());
-            });
+        .forEach((run, at) -> {
+          boolean hasPassed =
+              run.hasEnded(End.WAITS)
+                  || run.all(Work.class).anyMatch(it -> at.isBefore(it.at) && isOnRecord(it));
+          require(
+              !isNew || !hasPassed || isTriedAgain(run, at),
+              "an old task is taken for a new one",
+              answer.call());
+        });
   }
 
   /** Returns whether the run was in the pause after a failure, which a later attempt has undone. */
@@ -490,8 +481,7 @@ final class Oracle {
     return run.all(Saw.class)
             .anyMatch(it -> it.at().isBefore(arrival) && it.outcome().startsWith("declined"))
         && story.runsOf(run.part).stream()
-            .anyMatch(
-                it ->
-                    it.hasEnded(End.FAILED) && it.confirmed.filter(arrival::isBefore).isPresent());
+            .anyMatch(it ->
+                it.hasEnded(End.FAILED) && it.confirmed.filter(arrival::isBefore).isPresent());
   }
 }

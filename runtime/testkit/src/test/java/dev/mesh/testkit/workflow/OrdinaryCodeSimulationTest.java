@@ -325,11 +325,10 @@ class OrdinaryCodeSimulationTest {
 
     private Pending<String> startOnThread(Steps steps, Loop loop, String user) throws Exception {
       try {
-        return OrdinaryCodeTest.onOwnThread(
-            () -> {
-              TENANT.set("acme");
-              return start(steps, loop, user);
-            });
+        return OrdinaryCodeTest.onOwnThread(() -> {
+          TENANT.set("acme");
+          return start(steps, loop, user);
+        });
       } catch (ExecutionException e) {
         if (e.getCause() instanceof Error ending) {
           throw ending;

@@ -75,15 +75,14 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aCallGetsItsOwnResultInAnyOrder() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              List<String> tokens = new ArrayList<>();
-              for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
-                tokens.add(tokenOf(steps, user));
-              }
-              steps.sleep(HOUR);
-              return tokens;
-            });
+        start((none, steps) -> {
+          List<String> tokens = new ArrayList<>();
+          for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
+            tokens.add(tokenOf(steps, user));
+          }
+          steps.sleep(HOUR);
+          return tokens;
+        });
     assertEquals(List.of("bob:bob", "ada:ada"), task.result());
   }
 
@@ -94,22 +93,20 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void anIdOrAKeyTellsCallsApartWhateverTheClockSays() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              List<String> got = new ArrayList<>();
-              for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
-                Customer bean = new Customer();
-                bean.id = user;
-                Map.Entry<String, Integer> entry = Map.entry(user, runs.get());
-                Instant now = kit.now();
-                got.add(
-                    steps.step(
-                        "bean", String.class, () -> now.isAfter(Instant.EPOCH) ? bean.id : ""));
-                got.add(steps.step("entry", String.class, entry::getKey));
-              }
-              steps.sleep(HOUR);
-              return got;
-            });
+        start((none, steps) -> {
+          List<String> got = new ArrayList<>();
+          for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
+            Customer bean = new Customer();
+            bean.id = user;
+            Map.Entry<String, Integer> entry = Map.entry(user, runs.get());
+            Instant now = kit.now();
+            got.add(
+                steps.step("bean", String.class, () -> now.isAfter(Instant.EPOCH) ? bean.id : ""));
+            got.add(steps.step("entry", String.class, entry::getKey));
+          }
+          steps.sleep(HOUR);
+          return got;
+        });
     assertEquals(List.of("bob", "bob", "ada", "ada"), task.result());
     assertEquals(List.of(), task.view().warnings());
   }
@@ -136,32 +133,30 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aValueObjectTellsCallsApart() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              List<String> users = runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada");
-              List<String> got = new ArrayList<>();
-              for (int i = 0; i < users.size(); i++) {
+        start((none, steps) -> {
+          List<String> users = runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada");
+          List<String> got = new ArrayList<>();
+          for (int i = 0; i < users.size(); i++) {
 
-                Email email = new Email(users.get(i));
-                got.add(steps.step("value", String.class, () -> email.address));
-              }
-              steps.sleep(HOUR);
-              return got;
-            });
+            Email email = new Email(users.get(i));
+            got.add(steps.step("value", String.class, () -> email.address));
+          }
+          steps.sleep(HOUR);
+          return got;
+        });
     assertEquals(List.of("bob", "ada"), task.result());
     assertEquals(List.of(), task.view().warnings());
   }
 
   @Test
   void aSwapThatNoArgumentCouldPreventStopsTheTask() {
-    start(
-        (none, steps) -> {
-          for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
-            steps.step(Step.of("token", String.class, () -> user).atMostOnce());
-            steps.sleep(HOUR);
-          }
-          return "done";
-        });
+    start((none, steps) -> {
+      for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
+        steps.step(Step.of("token", String.class, () -> user).atMostOnce());
+        steps.sleep(HOUR);
+      }
+      return "done";
+    });
     assertContains("calls named 'token' in another order", error("t"));
   }
 
@@ -169,18 +164,17 @@ class OrdinaryCodeTest extends KitFixture {
   void argumentsThatDifferBetweenRunsLeaveTheOrder() {
     AtomicInteger polls = new AtomicInteger();
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              List<Integer> seen = new ArrayList<>();
-              for (int i = 0; i < 5; i++) {
-                String host = "host " + (runs.get() + i) % 3;
-                seen.add(
-                    steps.step(
-                        "poll", Integer.class, () -> host.isEmpty() ? 0 : polls.incrementAndGet()));
-                steps.sleep(HOUR);
-              }
-              return seen;
-            });
+        start((none, steps) -> {
+          List<Integer> seen = new ArrayList<>();
+          for (int i = 0; i < 5; i++) {
+            String host = "host " + (runs.get() + i) % 3;
+            seen.add(
+                steps.step(
+                    "poll", Integer.class, () -> host.isEmpty() ? 0 : polls.incrementAndGet()));
+            steps.sleep(HOUR);
+          }
+          return seen;
+        });
     assertEquals(List.of(1, 2, 3, 4, 5), task.result());
     assertEquals(List.of(), task.view().warnings());
   }
@@ -192,17 +186,16 @@ class OrdinaryCodeTest extends KitFixture {
     AtomicInteger polls = new AtomicInteger();
     kit.workflows().handle(COPY, (text, steps) -> text);
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              StringBuilder seen = new StringBuilder();
-              for (int i = 0; i < 7; i++) {
-                int host = picks.getAndIncrement() % hosts;
-                int page =
-                    steps.step("poll", Integer.class, () -> host < 0 ? 0 : polls.incrementAndGet());
-                seen.append(steps.start("keep", COPY.task("" + page)).get());
-              }
-              return seen.toString();
-            });
+        start((none, steps) -> {
+          StringBuilder seen = new StringBuilder();
+          for (int i = 0; i < 7; i++) {
+            int host = picks.getAndIncrement() % hosts;
+            int page =
+                steps.step("poll", Integer.class, () -> host < 0 ? 0 : polls.incrementAndGet());
+            seen.append(steps.start("keep", COPY.task("" + page)).get());
+          }
+          return seen.toString();
+        });
     assertEquals("1234567", task.result());
     assertEquals(List.of(), task.view().warnings());
   }
@@ -210,14 +203,13 @@ class OrdinaryCodeTest extends KitFixture {
   /** Starts a loop with a step and a child for each user, whose order changes in one run. */
   private TaskHandle<Object> startLoopThatTurnsIn(int run) {
     kit.workflows().handle(COPY, (text, steps) -> text);
-    return start(
-        (none, steps) -> {
-          List<String> got = new ArrayList<>();
-          for (String user : runs.get() < run ? List.of("ada", "bob") : List.of("bob", "ada")) {
-            got.add(steps.start("mail", COPY.task(tokenOf(steps, user))).get());
-          }
-          return got;
-        });
+    return start((none, steps) -> {
+      List<String> got = new ArrayList<>();
+      for (String user : runs.get() < run ? List.of("ada", "bob") : List.of("bob", "ada")) {
+        got.add(steps.start("mail", COPY.task(tokenOf(steps, user))).get());
+      }
+      return got;
+    });
   }
 
   @Test
@@ -235,15 +227,14 @@ class OrdinaryCodeTest extends KitFixture {
   void aFinishedLoopOverAFewHostsIsNoSwap() {
     AtomicInteger polls = new AtomicInteger();
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              for (int i = 0; i < 2; i++) {
-                String host = "host " + polls.getAndIncrement() % 3;
-                steps.step("poll", String.class, () -> host);
-              }
-              steps.sleep(HOUR);
-              return steps.step("last", String.class, () -> "done");
-            });
+        start((none, steps) -> {
+          for (int i = 0; i < 2; i++) {
+            String host = "host " + polls.getAndIncrement() % 3;
+            steps.step("poll", String.class, () -> host);
+          }
+          steps.sleep(HOUR);
+          return steps.step("last", String.class, () -> "done");
+        });
     assertEquals("done", task.result());
     assertEquals(2, runs.get());
   }
@@ -251,13 +242,12 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aCallThatWasGivenUpKeepsItsPlace() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              steps.giveUp(steps.start(failing("pay", 0)));
-              effect(steps, "pay");
-              steps.sleep(HOUR);
-              return "done";
-            });
+        start((none, steps) -> {
+          steps.giveUp(steps.start(failing("pay", 0)));
+          effect(steps, "pay");
+          steps.sleep(HOUR);
+          return "done";
+        });
     assertEquals("done", task.result());
     assertEffects("pay");
   }
@@ -266,15 +256,14 @@ class OrdinaryCodeTest extends KitFixture {
   void callsBeyondTheRoomOfTheNoteKeepTheirOrder() {
     List<Integer> all = IntStream.range(0, 1_000).boxed().toList();
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              List<Integer> seen = new ArrayList<>();
-              for (int number : all) {
-                seen.add(steps.step("count", Integer.class, () -> number));
-              }
-              steps.sleep(HOUR);
-              return seen;
-            });
+        start((none, steps) -> {
+          List<Integer> seen = new ArrayList<>();
+          for (int number : all) {
+            seen.add(steps.step("count", Integer.class, () -> number));
+          }
+          steps.sleep(HOUR);
+          return seen;
+        });
     assertEquals(all, task.result());
     assertEquals(List.of(), task.view().warnings());
   }
@@ -283,11 +272,10 @@ class OrdinaryCodeTest extends KitFixture {
   void equalCallsFromAParallelStreamFailAndThoseOfThreadsInTurnWarn() throws Exception {
     ForkJoinPool pool = new ForkJoinPool(1);
     try {
-      start(
-          (none, steps) -> {
-            steps.uuid();
-            return CompletableFuture.supplyAsync(steps::uuid, pool).get();
-          });
+      start((none, steps) -> {
+        steps.uuid();
+        return CompletableFuture.supplyAsync(steps::uuid, pool).get();
+      });
       assertContains("calls 'uuid' on several threads", error("t"));
     } finally {
       pool.shutdown();
@@ -310,13 +298,11 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void returnedWorkIsAwaited() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              steps.step("mono", () -> Mono.fromRunnable(() -> effects.add("mono")));
-              steps.step("flux", () -> Flux.just("a", "b").doOnNext(effects::add));
-              return CompletableFuture.completedStage(
-                  Mono.fromCallable(() -> effects.add("handler")));
-            });
+        start((none, steps) -> {
+          steps.step("mono", () -> Mono.fromRunnable(() -> effects.add("mono")));
+          steps.step("flux", () -> Flux.just("a", "b").doOnNext(effects::add));
+          return CompletableFuture.completedStage(Mono.fromCallable(() -> effects.add("handler")));
+        });
     assertEquals(true, task.result());
     assertEffects("mono", "a", "b", "handler");
     assertEquals(List.of(), task.view().warnings());
@@ -326,13 +312,12 @@ class OrdinaryCodeTest extends KitFixture {
   @SuppressWarnings("FutureReturnValueIgnored") // the mesh awaits it
   void aHandlersFutureIsAwaitedAndAStepsFutureGetsAWarning() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              steps.step("forgotten", () -> new FutureTask<>(() -> "never"));
-              FutureTask<String> result = new FutureTask<>(() -> "later");
-              new Thread(result).start();
-              return result;
-            });
+        start((none, steps) -> {
+          steps.step("forgotten", () -> new FutureTask<>(() -> "never"));
+          FutureTask<String> result = new FutureTask<>(() -> "later");
+          new Thread(result).start();
+          return result;
+        });
     assertEquals("later", task.result());
     assertContains("step 'forgotten' has returned a Future", task.view().warnings().toString());
   }
@@ -340,15 +325,14 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void workInAResultGetsAWarning() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              steps.step("monos", () -> List.of(Mono.just("never")));
-              steps.step("open", () -> Map.of("ada", new CompletableFuture<String>()));
-              steps.step("ended", () -> List.of(CompletableFuture.completedFuture("sent")));
-              Callable<String> work = () -> "never";
-              steps.step("lazy", () -> work);
-              return "done";
-            });
+        start((none, steps) -> {
+          steps.step("monos", () -> List.of(Mono.just("never")));
+          steps.step("open", () -> Map.of("ada", new CompletableFuture<String>()));
+          steps.step("ended", () -> List.of(CompletableFuture.completedFuture("sent")));
+          Callable<String> work = () -> "never";
+          steps.step("lazy", () -> work);
+          return "done";
+        });
     assertEquals("done", task.result());
     assertEquals(
         List.of(
@@ -361,17 +345,15 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aWaitGoesOnAlthoughReactorLosesOrRetriesItsError() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              Mono<String> waiting =
-                  Mono.fromCallable(
-                      () -> {
-                        steps.sleep(HOUR);
-                        steps.sleep(HOUR);
-                        return "awake";
-                      });
-              return runs.get() == 1 ? waiting.onErrorResume(e -> Mono.never()) : waiting.retry();
-            });
+        start((none, steps) -> {
+          Mono<String> waiting =
+              Mono.fromCallable(() -> {
+                steps.sleep(HOUR);
+                steps.sleep(HOUR);
+                return "awake";
+              });
+          return runs.get() == 1 ? waiting.onErrorResume(e -> Mono.never()) : waiting.retry();
+        });
     assertEquals("awake", task.result());
     assertEquals(3, runs.get());
   }
@@ -379,16 +361,14 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aFatalErrorOnAThreadOfReactorFailsTheAttempt() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) ->
-                Mono.delay(Duration.ofMillis(1))
-                    .map(
-                        tick -> {
-                          if (runs.get() == 1) {
-                            throw new NoClassDefFoundError("some/Library");
-                          }
-                          return "linked";
-                        }));
+        start((none, steps) ->
+            Mono.delay(Duration.ofMillis(1))
+                .map(tick -> {
+                  if (runs.get() == 1) {
+                    throw new NoClassDefFoundError("some/Library");
+                  }
+                  return "linked";
+                }));
     assertEquals("linked", task.result());
     assertEquals(2, runs.get());
   }
@@ -429,20 +409,19 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aSecondEntryThatAnEarlierRunHasMadeIsReplayed() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              effect(steps, "pay");
-              try {
-                steps.step(failing("ship", 1).retries(0));
-              } catch (IOException e) {
-                if (runs.get() > 1) { // the first run stands for a release without the check
-                  ((HandlerRun) steps).enterAgain(e);
-                }
-                effect(steps, "pay");
-              }
-              steps.sleep(HOUR);
-              return "done";
-            });
+        start((none, steps) -> {
+          effect(steps, "pay");
+          try {
+            steps.step(failing("ship", 1).retries(0));
+          } catch (IOException e) {
+            if (runs.get() > 1) { // the first run stands for a release without the check
+              ((HandlerRun) steps).enterAgain(e);
+            }
+            effect(steps, "pay");
+          }
+          steps.sleep(HOUR);
+          return "done";
+        });
     assertEquals("done", task.result());
     assertEquals(2, runs.get());
   }
@@ -452,20 +431,19 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aStepSeesTheContextOfItsStartAndTheNextTaskNone() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              steps.carry(TENANT);
-              TENANT.set("acme");
-              MDC.put("user", "ada");
-              Pending<String> seen =
-                  steps.start(
-                      Step.of(
-                          "look",
-                          String.class,
-                          () -> TENANT.get() + new TreeMap<>(MDC.getCopyOfContextMap())));
-              TENANT.set("other");
-              return seen.get() + TENANT.get();
-            });
+        start((none, steps) -> {
+          steps.carry(TENANT);
+          TENANT.set("acme");
+          MDC.put("user", "ada");
+          Pending<String> seen =
+              steps.start(
+                  Step.of(
+                      "look",
+                      String.class,
+                      () -> TENANT.get() + new TreeMap<>(MDC.getCopyOfContextMap())));
+          TENANT.set("other");
+          return seen.get() + TENANT.get();
+        });
     assertEquals("acme{mesh.kind=job, mesh.step=look, mesh.task=t, user=ada}other", task.result());
     assertNull(TENANT.get());
     assertEquals(Map.of(), MDC.getCopyOfContextMap());
@@ -482,14 +460,13 @@ class OrdinaryCodeTest extends KitFixture {
 
   @Test
   void aFinalFailureEndsTheTaskUntilItIsRetriedByHand() {
-    start(
-        (none, steps) -> {
-          try {
-            return steps.step(failing("pay", 1).finalFailure());
-          } catch (IOException e) {
-            throw new IllegalStateException("not paid", e);
-          }
-        });
+    start((none, steps) -> {
+      try {
+        return steps.step(failing("pay", 1).finalFailure());
+      } catch (IOException e) {
+        throw new IllegalStateException("not paid", e);
+      }
+    });
     assertEquals("not paid", error("t"));
     assertEffects("pay");
     kit.retry("t");
@@ -498,14 +475,13 @@ class OrdinaryCodeTest extends KitFixture {
 
   @Test
   void aFinalFailureOutlastsTheRetriesThatAnotherFailureCauses() {
-    start(
-        (none, steps) -> {
-          try {
-            return steps.step(failing("pay", 1).finalFailure());
-          } catch (IOException e) {
-            throw new IllegalStateException("without its cause");
-          }
-        });
+    start((none, steps) -> {
+      try {
+        return steps.step(failing("pay", 1).finalFailure());
+      } catch (IOException e) {
+        throw new IllegalStateException("without its cause");
+      }
+    });
     assertEquals("without its cause", error("t"));
     assertEquals(4, runs.get());
     assertEffects("pay");
@@ -539,9 +515,8 @@ class OrdinaryCodeTest extends KitFixture {
   void theKitsReplaysSpareAStepThatStartsAtMostOnce() {
     kit = WorkflowKit.replayingEveryStep();
     TaskHandle<Object> task =
-        start(
-            (none, steps) ->
-                effect(steps, "a") + steps.step(failing("b", 0).atMostOnce()) + effect(steps, "c"));
+        start((none, steps) ->
+            effect(steps, "a") + steps.step(failing("b", 0).atMostOnce()) + effect(steps, "c"));
     assertEquals("abc", task.result());
   }
 
@@ -567,17 +542,16 @@ class OrdinaryCodeTest extends KitFixture {
   @Test
   void aFailureKeepsItsClassItsCausesAndItsFramesUntilTheTaskCompletes() {
     TaskHandle<Object> task =
-        start(
-            (none, steps) -> {
-              try {
-                if (runs.get() < 5) {
-                  insertRow();
-                }
-                return "booked";
-              } catch (IOException e) {
-                throw new IllegalStateException("cannot book", e);
-              }
-            });
+        start((none, steps) -> {
+          try {
+            if (runs.get() < 5) {
+              insertRow();
+            }
+            return "booked";
+          } catch (IOException e) {
+            throw new IllegalStateException("cannot book", e);
+          }
+        });
     StringWriter printed = new StringWriter();
     assertThrows(TasksException.class, task::result).printStackTrace(new PrintWriter(printed));
     String stack = task.view().stack().orElseThrow();

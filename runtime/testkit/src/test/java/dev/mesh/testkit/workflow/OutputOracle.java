@@ -51,18 +51,16 @@ record OutputOracle(Story story, Promises promises) {
             .toList();
     screen
         .texts()
-        .forEach(
-            (step, text) ->
-                require(
-                    step.isEmpty()
-                        ? Set.copyOf(text).size() == text.size()
-                        : works.stream()
-                            .anyMatch(
-                                it ->
-                                    it.step.id().equals(step)
-                                        && Collections.indexOfSubList(it.text(), text) == 0),
-                    "a reader shows a text twice, or with a hole",
-                    screen));
+        .forEach((step, text) ->
+            require(
+                step.isEmpty()
+                    ? Set.copyOf(text).size() == text.size()
+                    : works.stream()
+                        .anyMatch(it ->
+                            it.step.id().equals(step)
+                                && Collections.indexOfSubList(it.text(), text) == 0),
+                "a reader shows a text twice, or with a hole",
+                screen));
     for (Work work : works) {
       List<String> text = screen.texts().getOrDefault(work.step.id(), List.of());
       boolean isOverruled =
@@ -105,14 +103,13 @@ record OutputOracle(Story story, Promises promises) {
   private static void checkFinalText(Screen screen, List<Work> works) {
     screen
         .texts()
-        .forEach(
-            (step, text) ->
-                require(
-                    step.isEmpty()
-                        || works.stream().anyMatch(it -> it.code == 0 && it.text().equals(text)),
-                    "a completed task shows the text of a step without a result",
-                    step,
-                    screen));
+        .forEach((step, text) ->
+            require(
+                step.isEmpty()
+                    || works.stream().anyMatch(it -> it.code == 0 && it.text().equals(text)),
+                "a completed task shows the text of a step without a result",
+                step,
+                screen));
   }
 
   private static boolean hasGoneOn(Run run, Screen screen) {
@@ -122,11 +119,10 @@ record OutputOracle(Story story, Promises promises) {
   /** Returns the runs that have completed the task, or continued it as new. */
   private List<Run> endsBefore(Screen screen) {
     return story.runs.stream()
-        .filter(
-            it ->
-                it.stream().equals(screen.stream())
-                    && it.hasEnded(End.COMPLETED, End.CONTINUED)
-                    && hasGoneOn(it, screen))
+        .filter(it ->
+            it.stream().equals(screen.stream())
+                && it.hasEnded(End.COMPLETED, End.CONTINUED)
+                && hasGoneOn(it, screen))
         .filter(it -> isAfterRerun(it.confirmed.orElseThrow()) == isAfterRerun(screen.at()))
         .toList();
   }
@@ -155,29 +151,24 @@ record OutputOracle(Story story, Promises promises) {
     Map<String, String> seen = new HashMap<>();
     run.all(Saw.class).forEach(it -> seen.put(it.call(), it.outcome()));
     run.all(Replied.class)
-        .forEach(
-            got ->
-                require(
-                    entered(run, Verb.REPLY, got.at())
-                        .anyMatch(
-                            it ->
-                                it.id().equals(got.reply())
-                                    && got.signal().equals(seen.get(it.name()))),
-                    "a caller has got the reply to another request",
-                    got));
+        .forEach(got ->
+            require(
+                entered(run, Verb.REPLY, got.at())
+                    .anyMatch(it ->
+                        it.id().equals(got.reply()) && got.signal().equals(seen.get(it.name()))),
+                "a caller has got the reply to another request",
+                got));
     run.all(Saw.class)
         .filter(it -> it.op().op() == Verb.REPLY && it.outcome().equals(Interpreter.REPLIED))
-        .forEach(
-            saw ->
-                require(
-                    story.runs.stream()
-                        .flatMap(it -> it.all(Replied.class))
-                        .anyMatch(
-                            it ->
-                                it.signal().equals(seen.get(saw.op().name()))
-                                    && it.at().isBefore(saw.at())),
-                    "a handler has gone on before its caller had the reply",
-                    saw.call()));
+        .forEach(saw ->
+            require(
+                story.runs.stream()
+                    .flatMap(it -> it.all(Replied.class))
+                    .anyMatch(it ->
+                        it.signal().equals(seen.get(saw.op().name()))
+                            && it.at().isBefore(saw.at())),
+                "a handler has gone on before its caller had the reply",
+                saw.call()));
   }
 
   // ---- tags
@@ -190,12 +181,11 @@ record OutputOracle(Story story, Promises promises) {
 
   private static boolean shows(Listed listed, Map<String, String> tags) {
     return tags.entrySet().stream()
-        .allMatch(
-            tag ->
-                listed.tags().stream()
-                    .filter(it -> it.startsWith(tag.getKey() + "="))
-                    .toList()
-                    .equals(List.of(tag.toString())));
+        .allMatch(tag ->
+            listed.tags().stream()
+                .filter(it -> it.startsWith(tag.getKey() + "="))
+                .toList()
+                .equals(List.of(tag.toString())));
   }
 
   private void checkTags(Run run, Listed listed) {
@@ -210,12 +200,11 @@ record OutputOracle(Story story, Promises promises) {
             .collect(Collectors.toSet());
     List<Map<String, String>> ofParent =
         story.runs.stream()
-            .flatMap(
-                parent ->
-                    parent
-                        .all(Started.class)
-                        .filter(it -> it.op().id().equals(run.part))
-                        .map(it -> tagsOf(parent, it.at())))
+            .flatMap(parent ->
+                parent
+                    .all(Started.class)
+                    .filter(it -> it.op().id().equals(run.part))
+                    .map(it -> tagsOf(parent, it.at())))
             .toList();
     ofParent.forEach(it -> it.keySet().removeAll(own));
     require(

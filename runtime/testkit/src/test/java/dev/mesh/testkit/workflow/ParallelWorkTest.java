@@ -38,13 +38,12 @@ class ParallelWorkTest extends KitFixture {
   @Test
   void allReturnsTheResultsInTheOrderOfTheList() {
     Instant start = kit.now();
-    deploy(
-        steps ->
-            steps.all(
-                List.of(
-                    steps.start("slow", nap(3)).as(Integer.class),
-                    steps.start(failing("step", 0)),
-                    steps.start("fast", nap(2)).as(Integer.class))));
+    deploy(steps ->
+        steps.all(
+            List.of(
+                steps.start("slow", nap(3)).as(Integer.class),
+                steps.start(failing("step", 0)),
+                steps.start("fast", nap(2)).as(Integer.class))));
     assertEquals("[3, step, 2]", run(ORDER));
     assertEquals(Duration.ofHours(3), since(start));
     assertEquals("2", result("t:fast"));
@@ -52,18 +51,17 @@ class ParallelWorkTest extends KitFixture {
 
   @Test
   void allWaitsForTheOthersBeforeItThrowsTheFirstFailure() {
-    deploy(
-        steps -> {
-          try {
-            return steps.all(
-                List.of(
-                    steps.start("nap", nap(1)),
-                    steps.start(failing("a", 1)),
-                    steps.start(failing("b", 1))));
-          } catch (IOException e) {
-            return kit.view("t:nap").status() + " " + e.getMessage() + " " + effect(steps, "undo");
-          }
-        });
+    deploy(steps -> {
+      try {
+        return steps.all(
+            List.of(
+                steps.start("nap", nap(1)),
+                steps.start(failing("a", 1)),
+                steps.start(failing("b", 1))));
+      } catch (IOException e) {
+        return kit.view("t:nap").status() + " " + e.getMessage() + " " + effect(steps, "undo");
+      }
+    });
     assertEquals("COMPLETED a is down undo", run(ORDER));
     assertEffects("a", "b", "undo");
   }
@@ -77,29 +75,26 @@ class ParallelWorkTest extends KitFixture {
 
   @Test
   void firstGoesByTimeAlsoWhenBothHaveEnded() {
-    deploy(
-        steps -> {
-          List<Pending<byte[]>> both =
-              List.of(steps.start("slow", nap(3)), steps.start("fast", nap(2)));
-          steps.sleep(DAY);
-          Pending<byte[]> first = steps.first("race", both);
-          steps.sleep(DAY);
-          return text(first.get());
-        });
+    deploy(steps -> {
+      List<Pending<byte[]>> both =
+          List.of(steps.start("slow", nap(3)), steps.start("fast", nap(2)));
+      steps.sleep(DAY);
+      Pending<byte[]> first = steps.first("race", both);
+      steps.sleep(DAY);
+      return text(first.get());
+    });
     assertEquals("2", run(ORDER));
   }
 
   @Test
   void aStepThatLosesAgainstATimerKeepsItsRetries() {
-    deploy(
-        steps -> {
-          Pending<String> call = steps.start(failing("call", 3).retries(99).backoff(HOUR, HOUR));
-          boolean isInTime =
-              steps.first("race", List.of(call, steps.timer("late", Duration.ofMinutes(90))))
-                  == call;
-          steps.sleep(DAY);
-          return isInTime;
-        });
+    deploy(steps -> {
+      Pending<String> call = steps.start(failing("call", 3).retries(99).backoff(HOUR, HOUR));
+      boolean isInTime =
+          steps.first("race", List.of(call, steps.timer("late", Duration.ofMinutes(90)))) == call;
+      steps.sleep(DAY);
+      return isInTime;
+    });
     assertEquals("false", run(ORDER));
     assertEffects("call", "call", "call", "call");
   }
@@ -113,14 +108,13 @@ class ParallelWorkTest extends KitFixture {
 
   @Test
   void aFailureThatWinsASecondRaceCountsInEveryRun() {
-    deploy(
-        steps -> {
-          Pending<String> audit = steps.start(failing("audit", 1));
-          steps.first("one", List.of(audit, steps.nextSignal("skip")));
-          steps.first("two", List.of(audit, steps.nextSignal("skip")));
-          steps.sleep(DAY);
-          return "done";
-        });
+    deploy(steps -> {
+      Pending<String> audit = steps.start(failing("audit", 1));
+      steps.first("one", List.of(audit, steps.nextSignal("skip")));
+      steps.first("two", List.of(audit, steps.nextSignal("skip")));
+      steps.sleep(DAY);
+      return "done";
+    });
     kit.submit(ORDER);
     kit.signal("t", "skip", bytes(""));
     assertEquals("audit is down", error("t"));
@@ -150,12 +144,11 @@ class ParallelWorkTest extends KitFixture {
         });
     kit.submit(nap(5).id("a"));
     kit.submit(Task.of("broken").id("b"));
-    deploy(
-        steps -> {
-          TasksException failure = assertThrows(TasksException.class, steps.resultOf("b")::get);
-          steps.sleep(DAY);
-          return steps.resultOf("a").as(Integer.class).get() + ", " + failure.getMessage();
-        });
+    deploy(steps -> {
+      TasksException failure = assertThrows(TasksException.class, steps.resultOf("b")::get);
+      steps.sleep(DAY);
+      return steps.resultOf("a").as(Integer.class).get() + ", " + failure.getMessage();
+    });
     assertEquals("5, task 'b' did not complete", run(ORDER.afterAny("a", "b")));
     assertContains("name it in 'after'", error(kit.submit(ORDER.id("alone"))));
   }
@@ -164,16 +157,14 @@ class ParallelWorkTest extends KitFixture {
 
   @Test
   void aHistoryMayBeLargerThanOnePage() {
-    deploy(
-        steps -> {
-          int bytes = 0;
-          for (int i = 0; i < 8; i++) {
-            bytes +=
-                steps.step("part-" + i, () -> new byte[effects.add("part") ? 200_000 : 0]).length;
-            steps.sleep(HOUR);
-          }
-          return bytes;
-        });
+    deploy(steps -> {
+      int bytes = 0;
+      for (int i = 0; i < 8; i++) {
+        bytes += steps.step("part-" + i, () -> new byte[effects.add("part") ? 200_000 : 0]).length;
+        steps.sleep(HOUR);
+      }
+      return bytes;
+    });
     assertEquals("1600000", run(ORDER));
     assertEquals(8, effects.size());
   }
@@ -181,14 +172,13 @@ class ParallelWorkTest extends KitFixture {
   @Test
   void aParentWaitsForTenThousandChildren() {
     kit.handle("echo", task -> CompletableFuture.completedStage(task.payload()));
-    deploy(
-        steps -> {
-          List<Pending<Integer>> children = new ArrayList<>();
-          for (int i = 1; i <= 10_000; i++) {
-            children.add(steps.start("part-" + i, Task.of("echo", i)).as(Integer.class));
-          }
-          return steps.all(children).stream().mapToInt(it -> it).sum();
-        });
+    deploy(steps -> {
+      List<Pending<Integer>> children = new ArrayList<>();
+      for (int i = 1; i <= 10_000; i++) {
+        children.add(steps.start("part-" + i, Task.of("echo", i)).as(Integer.class));
+      }
+      return steps.all(children).stream().mapToInt(it -> it).sum();
+    });
     assertEquals("50005000", run(ORDER));
     assertEquals(2, kit.view("t").attempt());
   }
@@ -204,18 +194,17 @@ class ParallelWorkTest extends KitFixture {
 
   @Test
   void stepsThatOverlapOnTheHandlersOwnThreadsFailTheTask() {
-    deploy(
-        steps -> {
-          FutureTask<String> other = new FutureTask<>(() -> effect(steps, "other"));
-          steps.step(
-              "one",
-              () -> {
-                Thread thread = new Thread(other);
-                thread.start();
-                thread.join();
-              });
-          return "done";
-        });
+    deploy(steps -> {
+      FutureTask<String> other = new FutureTask<>(() -> effect(steps, "other"));
+      steps.step(
+          "one",
+          () -> {
+            Thread thread = new Thread(other);
+            thread.start();
+            thread.join();
+          });
+      return "done";
+    });
     assertContains("on two threads at once", error(kit.submit(ORDER)));
     assertEffects();
   }
@@ -229,11 +218,10 @@ class ParallelWorkTest extends KitFixture {
   @Test
   void aPendingBelongsToItsRun() {
     List<Pending<Void>> timers = new ArrayList<>();
-    deploy(
-        steps -> {
-          timers.add(steps.timer("late", DAY));
-          return steps.all(timers);
-        });
+    deploy(steps -> {
+      timers.add(steps.timer("late", DAY));
+      return steps.all(timers);
+    });
     assertContains("a Pending that this run has not made", error(kit.submit(ORDER)));
   }
 
@@ -241,11 +229,10 @@ class ParallelWorkTest extends KitFixture {
   void aHandlerLearnsTheIdOfAChildThatHasGotASuffix() {
     handle("pay", steps -> steps.id());
     run(Task.of("pay").id("t:pay"));
-    deploy(
-        steps -> {
-          Pending<byte[]> child = steps.start("pay", Task.of("pay"));
-          return steps.childId("pay") + " " + text(child.get());
-        });
+    deploy(steps -> {
+      Pending<byte[]> child = steps.start("pay", Task.of("pay"));
+      return steps.childId("pay") + " " + text(child.get());
+    });
     List<String> ids = List.of(run(ORDER).split(" "));
     assertContains("t:pay.", ids.get(0));
     assertEquals(ids.get(1), ids.get(0));
@@ -253,15 +240,14 @@ class ParallelWorkTest extends KitFixture {
 
   @Test
   void aStepFailsWithTheStageThatItReturns() {
-    deploy(
-        steps -> {
-          try {
-            steps.step("send", () -> CompletableFuture.failedStage(new IOException("no route")));
-            return "sent";
-          } catch (IOException e) {
-            return e.getMessage();
-          }
-        });
+    deploy(steps -> {
+      try {
+        steps.step("send", () -> CompletableFuture.failedStage(new IOException("no route")));
+        return "sent";
+      } catch (IOException e) {
+        return e.getMessage();
+      }
+    });
     assertEquals("no route", run(ORDER));
   }
 }

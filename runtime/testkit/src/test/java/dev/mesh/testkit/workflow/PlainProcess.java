@@ -148,11 +148,10 @@ final class PlainProcess {
         && story.runsOf(run.part).stream()
             .filter(it -> !it.isDeployed)
             .flatMap(it -> it.all(Entered.class))
-            .flatMap(
-                it ->
-                    Stream.concat(
-                        Stream.of(it.op()),
-                        it.op().op() == Verb.FIRST ? it.op().body().stream() : Stream.of()))
+            .flatMap(it ->
+                Stream.concat(
+                    Stream.of(it.op()),
+                    it.op().op() == Verb.FIRST ? it.op().body().stream() : Stream.of()))
             .anyMatch(timer::equals);
   }
 
@@ -207,11 +206,10 @@ final class PlainProcess {
   private void seeAll(Saw saw) {
     List<Outcome> outcomes =
         saw.awaited().stream()
-            .map(
-                it ->
-                    hasSeenCancel && it.op() == Verb.STEP && outcomeOf(it, saw.at()).isEmpty()
-                        ? new Outcome(CANCELLED, 0)
-                        : take(it, saw.at()))
+            .map(it ->
+                hasSeenCancel && it.op() == Verb.STEP && outcomeOf(it, saw.at()).isEmpty()
+                    ? new Outcome(CANCELLED, 0)
+                    : take(it, saw.at()))
             .toList();
     String joined = outcomes.stream().map(Outcome::text).collect(Collectors.joining("+"));
     expect(
@@ -312,10 +310,9 @@ final class PlainProcess {
         step.flag() == Op.Flag.ONCE
             && works.stream().allMatch(it -> it.run.isStopped() && (it.isInDoubt || it.code > 0))
             && story.runsOf(run.part).stream()
-                .anyMatch(
-                    it ->
-                        it.isStopped()
-                            && it.all(Started.class).anyMatch(start -> start.op().equals(step)));
+                .anyMatch(it ->
+                    it.isStopped()
+                        && it.all(Started.class).anyMatch(start -> start.op().equals(step)));
     return mayBeLost
         && (works.isEmpty()
             || story.runs.stream()
@@ -386,20 +383,18 @@ final class PlainProcess {
 
   /** Returns what a handler has thrown, or else the failure of a step that it has only started. */
   private String exceptionOf(Run failed) {
-    return failed.thrown.orElseGet(
-        () ->
-            failed
-                .all(Started.class)
-                .map(
-                    it ->
-                        story.worksOf(failed.part, it.op()).stream()
-                            .filter(work -> work.at.isBefore(failed.confirmed.orElseThrow()))
-                            .reduce((one, later) -> later))
-                .flatMap(Optional::stream)
-                .filter(it -> it.code > 0)
-                .map(it -> "declined " + it.code)
-                .findFirst()
-                .orElseThrow());
+    return failed.thrown.orElseGet(() ->
+        failed
+            .all(Started.class)
+            .map(it ->
+                story.worksOf(failed.part, it.op()).stream()
+                    .filter(work -> work.at.isBefore(failed.confirmed.orElseThrow()))
+                    .reduce((one, later) -> later))
+            .flatMap(Optional::stream)
+            .filter(it -> it.code > 0)
+            .map(it -> "declined " + it.code)
+            .findFirst()
+            .orElseThrow());
   }
 
   // ---- the end of the run
@@ -428,24 +423,22 @@ final class PlainProcess {
   void checkStartedStepsHaveBegun() {
     steps()
         .filter(it -> !isUnknown(it, story.worksOf(run.part, it)))
-        .forEach(
-            it ->
-                require(
-                    story.worksOf(run.part, it).stream()
-                        .anyMatch(work -> work.at.isBefore(run.confirmed.orElseThrow())),
-                    "a task waits, and has not begun a step",
-                    it.id()));
+        .forEach(it ->
+            require(
+                story.worksOf(run.part, it).stream()
+                    .anyMatch(work -> work.at.isBefore(run.confirmed.orElseThrow())),
+                "a task waits, and has not begun a step",
+                it.id()));
   }
 
   void checkStartedStepsHaveEnded() {
     steps()
         .filter(it -> !run.isCleanup && !losers.contains(it.id()))
-        .forEach(
-            it ->
-                require(
-                    outcomeOf(it, run.confirmed.orElseThrow()).isPresent(),
-                    "a task has completed before its step",
-                    it.id()));
+        .forEach(it ->
+            require(
+                outcomeOf(it, run.confirmed.orElseThrow()).isPresent(),
+                "a task has completed before its step",
+                it.id()));
   }
 
   private Stream<Op> steps() {

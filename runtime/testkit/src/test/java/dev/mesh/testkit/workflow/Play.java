@@ -191,10 +191,9 @@ final class Play extends KitLedger {
         .map(caching::keeping)
         .map(
             it -> keepsHistories() ? it.retention(Duration.ofMillis(KindRetention.MAX_MILLIS)) : it)
-        .forEach(
-            kind ->
-                kit.workflows()
-                    .handle(kind, (part, steps) -> handle(new Api.Typed(steps, policy), part)));
+        .forEach(kind ->
+            kit.workflows()
+                .handle(kind, (part, steps) -> handle(new Api.Typed(steps, policy), part)));
   }
 
   private void begin() {
@@ -256,10 +255,9 @@ final class Play extends KitLedger {
     histories.put(run, held.history());
     replays.before(run, held);
     SuiteRun.largeValuesIn(held.history())
-        .forEach(
-            it ->
-                values.computeIfAbsent(
-                    it.name(), any -> getValue(it).asUtf8().replace(Interpreter.PADDING, "*")));
+        .forEach(it ->
+            values.computeIfAbsent(
+                it.name(), any -> getValue(it).asUtf8().replace(Interpreter.PADDING, "*")));
     tracker.noteStart(run, task.token());
     if (plan.typed().isPresent() && plan.disturbances().containsValue(Disturbance.TIME_OUT)) {
       statusOf(TASK); // a run that takes hours has long told the mesh its kind's time-out

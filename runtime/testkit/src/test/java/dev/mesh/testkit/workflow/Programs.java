@@ -375,9 +375,8 @@ final class Programs {
     return ops.equals(block)
         ? edited
         : ops.stream()
-            .map(
-                it ->
-                    it.with(replace(it.body(), block, edited), replace(it.other(), block, edited)))
+            .map(it ->
+                it.with(replace(it.body(), block, edited), replace(it.other(), block, edited)))
             .toList();
   }
 }

@@ -280,10 +280,9 @@ class RepairSimulationTest {
         String item = call.replace("child:", "");
         // The clean-up of a cancelled child undoes its own work.
         if (plan.cancels().stream().noneMatch(it -> it.matches(".*:" + item + "(\\.\\d+)?"))) {
-          books.undoByHand(
-              it ->
-                  it.order().equals(order)
-                      && (it.item().equals(item) || it.item().startsWith(item + "-")));
+          books.undoByHand(it ->
+              it.order().equals(order)
+                  && (it.item().equals(item) || it.item().startsWith(item + "-")));
         }
       }
     }

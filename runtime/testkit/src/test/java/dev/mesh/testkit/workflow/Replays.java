@@ -88,19 +88,18 @@ final class Replays {
 
   void check() {
     boolean isChanged = play.story.runs.stream().anyMatch(it -> it.isDeployed);
-    forecasts.forEach(
-        (run, verdict) -> {
-          if (run.hasEnded(End.WRONG_VERSION)) {
-            if (verdict.finding().filter(it -> it.stops() || !verdict.hasBegun()).isEmpty()) {
-              faults.add("a replay has missed a wrong version: " + run.result);
-            }
-          } else {
-            verdict
-                .stop()
-                .filter(why -> !isChanged || (run.end.isPresent() && !isBeyondNextRun(why)))
-                .ifPresent(why -> faults.add("a run has gone on despite its replay: " + why));
-          }
-        });
+    forecasts.forEach((run, verdict) -> {
+      if (run.hasEnded(End.WRONG_VERSION)) {
+        if (verdict.finding().filter(it -> it.stops() || !verdict.hasBegun()).isEmpty()) {
+          faults.add("a replay has missed a wrong version: " + run.result);
+        }
+      } else {
+        verdict
+            .stop()
+            .filter(why -> !isChanged || (run.end.isPresent() && !isBeyondNextRun(why)))
+            .ifPresent(why -> faults.add("a run has gone on despite its replay: " + why));
+      }
+    });
     assertEquals(List.of(), faults);
   }
 

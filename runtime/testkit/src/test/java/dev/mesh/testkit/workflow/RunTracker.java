@@ -149,12 +149,11 @@ final class RunTracker {
     if (result.outcome() == Outcome.STEP
         && run.all(Work.class).findAny().isEmpty()
         && result.commands().stream()
-            .allMatch(
-                it ->
-                    it.isChunk()
-                        || it.equals(StepCommand.Store.WORKING)
-                        || Set.of(EntryKind.POLICY.entry(), EntryKind.TYPES.entry())
-                            .contains(it.name()))) {
+            .allMatch(it ->
+                it.isChunk()
+                    || it.equals(StepCommand.Store.WORKING)
+                    || Set.of(EntryKind.POLICY.entry(), EntryKind.TYPES.entry())
+                        .contains(it.name()))) {
       return; // text outside steps, and notes about the code, leave no trace of the run
     }
     run.confirmed = Optional.of(play.now());
@@ -208,10 +207,9 @@ final class RunTracker {
     run.stopped = Optional.of(play.now());
     active.remove(run);
     run.all(Work.class)
-        .forEach(
-            it ->
-                it.isInDoubt =
-                    it.end.isEmpty()
-                        || (!hasHadTime && run.confirmed.filter(it.end.get()::isBefore).isEmpty()));
+        .forEach(it ->
+            it.isInDoubt =
+                it.end.isEmpty()
+                    || (!hasHadTime && run.confirmed.filter(it.end.get()::isBefore).isEmpty()));
   }
 }

@@ -149,14 +149,13 @@ record Saga(String order, String name, List<Leg> legs, boolean isQuiet, boolean 
 
   private void compensate(Leg leg, Undo undo, Steps steps, Books books) throws Exception {
     String call = "undo-" + leg.item();
-    steps.uncancellable(
-        () -> {
-          if (undoesByChildren) {
-            steps.start(call, UNDO.task(undo)).get();
-          } else {
-            steps.step(call, () -> undo(undo, books));
-          }
-        });
+    steps.uncancellable(() -> {
+      if (undoesByChildren) {
+        steps.start(call, UNDO.task(undo)).get();
+      } else {
+        steps.step(call, () -> undo(undo, books));
+      }
+    });
   }
 
   /** Returns the receipts of a leg. */

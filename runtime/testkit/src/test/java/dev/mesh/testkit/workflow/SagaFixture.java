@@ -29,10 +29,8 @@ abstract class SagaFixture extends KitFixture {
 
   Step<String> booking(Steps steps, String name, int failures) {
     return failing(name, failures)
-        .undo(
-            was ->
-                steps.step(
-                    "un" + name, () -> effects.add("un" + was.result().orElse("seen " + name))));
+        .undo(was ->
+            steps.step("un" + name, () -> effects.add("un" + was.result().orElse("seen " + name))));
   }
 
   TaskStatus cancel() {

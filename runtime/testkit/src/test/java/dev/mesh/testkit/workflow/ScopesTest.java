@@ -58,11 +58,10 @@ class ScopesTest extends SagaFixture {
                 .withId(i)
                 .step(
                     failing("pay", 0)
-                        .undo(
-                            was -> {
-                              steps.step("refund", () -> effects.add(TENANT.get()));
-                              TENANT.set("east");
-                            }));
+                        .undo(was -> {
+                          steps.step("refund", () -> effects.add(TENANT.get()));
+                          TENANT.set("east");
+                        }));
             TENANT.set("south");
           }
           return steps.signal(GO);
@@ -168,11 +167,9 @@ class ScopesTest extends SagaFixture {
         (it, steps) -> {
           steps.step(
               Step.of("charge", () -> {})
-                  .undo(
-                      was ->
-                          steps.step(
-                              "refund",
-                              () -> effects.add("open: " + open.contains(RESOURCE.get())))));
+                  .undo(was ->
+                      steps.step(
+                          "refund", () -> effects.add("open: " + open.contains(RESOURCE.get())))));
           return steps.signal(GO);
         });
     cancel();
@@ -225,13 +222,12 @@ class ScopesTest extends SagaFixture {
             EXACT,
             (it, steps) -> {
               steps.listen(ADD, item -> steps.start("item", FLIGHT.task(null)).get());
-              steps.uncancellable(
-                  () -> {
-                    Pending<String> own = steps.start("own", FLIGHT.task(null));
-                    steps.sleep(HOUR.dividedBy(2));
-                    own.signal(GO.name(), "on");
-                    own.get();
-                  });
+              steps.uncancellable(() -> {
+                Pending<String> own = steps.start("own", FLIGHT.task(null));
+                steps.sleep(HOUR.dividedBy(2));
+                own.signal(GO.name(), "on");
+                own.get();
+              });
               return steps.signal(GO);
             })
         .signal(ADD, "lamp");

@@ -52,15 +52,14 @@ class SignalsTest extends KitFixture {
 
   @Test
   void aSignalThatComesAsTheRunFailsGivesNoStepAnotherTry() {
-    deploy(
-        steps -> {
-          steps.start(failing("charge", 1));
-          String answer = within(HOUR, steps);
-          if (answer.equals("none")) {
-            kit.signal("t", "answer", bytes("yes"));
-          }
-          return answer;
-        });
+    deploy(steps -> {
+      steps.start(failing("charge", 1));
+      String answer = within(HOUR, steps);
+      if (answer.equals("none")) {
+        kit.signal("t", "answer", bytes("yes"));
+      }
+      return answer;
+    });
     kit.submit(ORDER.retries(0));
     assertContains("charge is down", error("t"));
     assertEffects("charge");
@@ -96,12 +95,11 @@ class SignalsTest extends KitFixture {
 
   @Test
   void aSignalThatLosesARaceIsNotTaken() {
-    deploy(
-        steps -> {
-          Pending<byte[]> first =
-              steps.first("race", List.of(steps.nextSignal("add"), steps.nextSignal("stop")));
-          return text(first.get()) + text(steps.signal("add"));
-        });
+    deploy(steps -> {
+      Pending<byte[]> first =
+          steps.first("race", List.of(steps.nextSignal("add"), steps.nextSignal("stop")));
+      return text(first.get()) + text(steps.signal("add"));
+    });
     kit.submit(ORDER);
     kit.signal("t", "stop", bytes("stop"));
     queue("a");
@@ -110,19 +108,18 @@ class SignalsTest extends KitFixture {
 
   @Test
   void theStateCanBeReadWhileTheWorkflowRuns() {
-    deploy(
-        steps -> {
-          steps.publish("paying");
-          steps.step(
-              "pay",
-              () -> {
-                effects.add(state());
-              });
-          steps.publish("waiting");
-          steps.sleep(DAY);
-          steps.publish("done");
-          return "";
-        });
+    deploy(steps -> {
+      steps.publish("paying");
+      steps.step(
+          "pay",
+          () -> {
+            effects.add(state());
+          });
+      steps.publish("waiting");
+      steps.sleep(DAY);
+      steps.publish("done");
+      return "";
+    });
     begin();
     assertEffects("\"paying\"");
     assertEquals("\"waiting\"", state());
@@ -172,26 +169,24 @@ class SignalsTest extends KitFixture {
     begin();
     kit.signal("t", "n", bytes("\"seven\""));
     kit.runUntilIdle();
-    deploy(
-        steps ->
-            steps.nextSignal("n").as(String.class).getOrSkip().orElse("skipped")
-                + text(steps.signal("go")));
+    deploy(steps ->
+        steps.nextSignal("n").as(String.class).getOrSkip().orElse("skipped")
+            + text(steps.signal("go")));
     kit.signal("t", "go", bytes("!"));
     assertEquals("skipped!", result("t"));
   }
 
   @Test
   void anUnreadableSignalStartsNoCompensation() {
-    deploy(
-        steps -> {
-          effect(steps, "charge");
-          try {
-            return steps.nextSignal("n").as(Integer.class).get();
-          } catch (Exception e) {
-            steps.uncancellable(() -> effect(steps, "refund"));
-            throw e;
-          }
-        });
+    deploy(steps -> {
+      effect(steps, "charge");
+      try {
+        return steps.nextSignal("n").as(Integer.class).get();
+      } catch (Exception e) {
+        steps.uncancellable(() -> effect(steps, "refund"));
+        throw e;
+      }
+    });
     begin();
     kit.signal("t", "n", bytes("\"seven\""));
     assertContains("cannot use 'signal:n'", error("t"));

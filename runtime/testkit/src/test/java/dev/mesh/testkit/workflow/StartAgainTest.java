@@ -63,10 +63,9 @@ class StartAgainTest {
             steps.sleep(Duration.ofHours(1));
             return order + effects;
           } catch (Cancelled e) {
-            steps.uncancellable(
-                () -> {
-                  steps.step("undo", Boolean.class, () -> effects.add(order));
-                });
+            steps.uncancellable(() -> {
+              steps.step("undo", Boolean.class, () -> effects.add(order));
+            });
             throw e;
           }
         });

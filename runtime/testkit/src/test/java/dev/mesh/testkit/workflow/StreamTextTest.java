@@ -63,15 +63,14 @@ class StreamTextTest extends KitFixture {
   @Test
   void aFailureThatIsTakenBackKeepsTheTextBeforeItsCheckpoint() {
     TaskHandle<String> task =
-        start(
-            (any, steps) -> {
-              try {
-                return steps.step(digits(steps));
-              } finally {
-                steps.publish("over");
-                steps.emit("!");
-              }
-            });
+        start((any, steps) -> {
+          try {
+            return steps.step(digits(steps));
+          } finally {
+            steps.publish("over");
+            steps.emit("!");
+          }
+        });
     assertThrows(TasksException.class, task::result);
     kit.retry(task.id());
     assertEquals("01234!", task.stream().readToEnd());
@@ -80,20 +79,19 @@ class StreamTextTest extends KitFixture {
   @Test
   void aCaughtFailureLeavesOnlyTheTextOfItsFallback() {
     TaskHandle<String> task =
-        start(
-            (any, steps) -> {
-              try {
-                return steps.step(digits(steps));
-              } catch (IOException e) {
-                return steps.step(
-                    "fallback",
-                    String.class,
-                    () -> {
-                      steps.emit("other");
-                      return "";
-                    });
-              }
-            });
+        start((any, steps) -> {
+          try {
+            return steps.step(digits(steps));
+          } catch (IOException e) {
+            return steps.step(
+                "fallback",
+                String.class,
+                () -> {
+                  steps.emit("other");
+                  return "";
+                });
+          }
+        });
     assertEquals("other", task.stream().readToEnd());
   }
 
@@ -109,18 +107,17 @@ class StreamTextTest extends KitFixture {
           return checkpoint.load(String.class).orElse("none");
         };
     TaskHandle<String> task =
-        start(
-            (any, steps) -> {
-              var step = steps.start(Step.resumable("a", String.class, work).retries(1));
-              steps.step(
-                  "late",
-                  String.class,
-                  () -> {
-                    tries.get(0).save("late");
-                    return "";
-                  });
-              return step.get();
-            });
+        start((any, steps) -> {
+          var step = steps.start(Step.resumable("a", String.class, work).retries(1));
+          steps.step(
+              "late",
+              String.class,
+              () -> {
+                tries.get(0).save("late");
+                return "";
+              });
+          return step.get();
+        });
     assertEquals("none", task.result());
   }
 
@@ -128,19 +125,18 @@ class StreamTextTest extends KitFixture {
   void aCharacterStaysWholeAcrossTheTextOfOtherSteps() {
     byte[] euro = bytes("\u20ac");
     TaskHandle<String> task =
-        start(
-            (any, steps) -> {
-              steps.emit(Arrays.copyOf(euro, 1));
-              steps.step(
-                  "smile",
-                  String.class,
-                  () -> {
-                    "\ud83d\ude00".chars().forEach(half -> steps.emit(String.valueOf((char) half)));
-                    return "";
-                  });
-              steps.emit(Arrays.copyOfRange(euro, 1, 3));
-              return "";
-            });
+        start((any, steps) -> {
+          steps.emit(Arrays.copyOf(euro, 1));
+          steps.step(
+              "smile",
+              String.class,
+              () -> {
+                "\ud83d\ude00".chars().forEach(half -> steps.emit(String.valueOf((char) half)));
+                return "";
+              });
+          steps.emit(Arrays.copyOfRange(euro, 1, 3));
+          return "";
+        });
     assertEquals("\ud83d\ude00\u20ac", task.stream().readToEnd());
   }
 }

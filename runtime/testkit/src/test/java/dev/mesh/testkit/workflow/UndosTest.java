@@ -222,12 +222,11 @@ class UndosTest extends SagaFixture {
             (it, steps) -> {
               steps.step(
                   failing("pay", 0)
-                      .undo(
-                          was -> {
-                            steps.setKeyState(2);
-                            steps.step(failing("refund", 2));
-                            steps.setKeyState(null);
-                          }));
+                      .undo(was -> {
+                        steps.setKeyState(2);
+                        steps.step(failing("refund", 2));
+                        steps.setKeyState(null);
+                      }));
               steps.setKeyState(1);
               return steps.signal(GO);
             });

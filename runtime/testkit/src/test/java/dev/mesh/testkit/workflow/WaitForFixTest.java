@@ -153,53 +153,51 @@ class WaitForFixTest {
       })
   void aDefectWaits(String defect) {
     TaskHandle<String> order =
-        start(
-            (none, steps) ->
-                switch (defect) {
-                  case "outage" ->
-                      steps.step("ship", String.class, () -> steps.tryNumber() > 0 ? typo() : "");
-                  case "parallel" ->
-                      steps
-                          .all(
-                              List.of(steps.withId(1).start(ship()), steps.withId(2).start(ship())))
-                          .get(0);
-                  case "pause" -> {
-                    try {
-                      yield steps.step(ship());
-                    } finally {
-                      steps.sleep(Duration.ofSeconds(1));
-                    }
-                  }
-                  case "name" -> steps.step(isBad ? "charge" : "mail", String.class, () -> "done");
-                  case "argument" -> Task.of(isBad ? "no kind" : "done").kind();
-                  case "argumentInStep" -> steps.step(invalidTask());
-                  case "error" -> steps.step(Step.of("ship", String.class, this::error).retries(2));
-                  case "unwritable" ->
-                      steps.step(
-                          Step.resumable(
-                                  "load",
-                                  String.class,
-                                  saved -> {
-                                    saved.save(isBad ? new Circle() : 1);
-                                    return "done";
-                                  })
-                              .retries(1));
-                  case "checkpoint" ->
-                      steps.step(
-                          Step.resumable(
+        start((none, steps) ->
+            switch (defect) {
+              case "outage" ->
+                  steps.step("ship", String.class, () -> steps.tryNumber() > 0 ? typo() : "");
+              case "parallel" ->
+                  steps
+                      .all(List.of(steps.withId(1).start(ship()), steps.withId(2).start(ship())))
+                      .get(0);
+              case "pause" -> {
+                try {
+                  yield steps.step(ship());
+                } finally {
+                  steps.sleep(Duration.ofSeconds(1));
+                }
+              }
+              case "name" -> steps.step(isBad ? "charge" : "mail", String.class, () -> "done");
+              case "argument" -> Task.of(isBad ? "no kind" : "done").kind();
+              case "argumentInStep" -> steps.step(invalidTask());
+              case "error" -> steps.step(Step.of("ship", String.class, this::error).retries(2));
+              case "unwritable" ->
+                  steps.step(
+                      Step.resumable(
                               "load",
                               String.class,
                               saved -> {
-                                saved.save("x".repeat(isBad ? 40_000 : 1));
+                                saved.save(isBad ? new Circle() : 1);
                                 return "done";
-                              }));
-                  default -> {
-                    if (isBad) {
-                      throw new WrongVersion("too old");
-                    }
-                    yield "done";
-                  }
-                });
+                              })
+                          .retries(1));
+              case "checkpoint" ->
+                  steps.step(
+                      Step.resumable(
+                          "load",
+                          String.class,
+                          saved -> {
+                            saved.save("x".repeat(isBad ? 40_000 : 1));
+                            return "done";
+                          }));
+              default -> {
+                if (isBad) {
+                  throw new WrongVersion("too old");
+                }
+                yield "done";
+              }
+            });
 
     assertWaits(order);
     assertGoesOn(order);
@@ -209,27 +207,25 @@ class WaitForFixTest {
   @ValueSource(strings = {"permanent", "wrapped", "final", "notRetried", "unwound"})
   void aDecisionUndoes(String decision) {
     assertUndone(
-        start(
-            (none, steps) -> {
-              try {
-                return steps.step(
-                    switch (decision) {
-                      case "final" -> ship().finalFailure();
-                      case "notRetried", "wrapped" ->
-                          ship().doNotRetry(IllegalStateException.class);
-                      default -> ship();
-                    });
-              } catch (IllegalStateException e) {
-                if (decision.equals("unwound")) {
-                  steps.unwind();
-                }
-                throw switch (decision) {
-                  case "permanent" -> new PermanentFailure("no carrier");
-                  case "wrapped" -> new RuntimeException(e);
-                  default -> e;
-                };
-              }
-            }));
+        start((none, steps) -> {
+          try {
+            return steps.step(
+                switch (decision) {
+                  case "final" -> ship().finalFailure();
+                  case "notRetried", "wrapped" -> ship().doNotRetry(IllegalStateException.class);
+                  default -> ship();
+                });
+          } catch (IllegalStateException e) {
+            if (decision.equals("unwound")) {
+              steps.unwind();
+            }
+            throw switch (decision) {
+              case "permanent" -> new PermanentFailure("no carrier");
+              case "wrapped" -> new RuntimeException(e);
+              default -> e;
+            };
+          }
+        }));
   }
 
   @ParameterizedTest
@@ -256,18 +252,17 @@ class WaitForFixTest {
       workflows.handle(PACK, (none, steps) -> typo());
     }
     TaskHandle<String> order =
-        start(
-            (none, steps) ->
-                switch (sort) {
-                  case "keyed" -> steps.run(PACK.task(null).key("k"));
-                  case "id" -> steps.run(PACK.task(null).id("own"));
-                  case "shielded" -> {
-                    List<String> results = new ArrayList<>();
-                    steps.uncancellable(() -> results.add(steps.run(PACK.task(null))));
-                    yield results.get(0);
-                  }
-                  default -> steps.run(PACK.task(null));
-                });
+        start((none, steps) ->
+            switch (sort) {
+              case "keyed" -> steps.run(PACK.task(null).key("k"));
+              case "id" -> steps.run(PACK.task(null).id("own"));
+              case "shielded" -> {
+                List<String> results = new ArrayList<>();
+                steps.uncancellable(() -> results.add(steps.run(PACK.task(null))));
+                yield results.get(0);
+              }
+              default -> steps.run(PACK.task(null));
+            });
 
     assertWaits(order);
     assertGoesOn(order);
@@ -299,10 +294,8 @@ class WaitForFixTest {
       workflows.handle(kind, (none, steps) -> work.call());
     }
     TaskHandle<String> order =
-        start(
-            (none, steps) ->
-                steps.run(
-                    sort.equals("ownRetries") ? kind.task(null).retries(1) : kind.task(null)));
+        start((none, steps) ->
+            steps.run(sort.equals("ownRetries") ? kind.task(null).retries(1) : kind.task(null)));
 
     assertWaits(order);
     assertGoesOn(order);
@@ -366,16 +359,15 @@ class WaitForFixTest {
   @Test
   void aTypoAfterTheCancelDoesNotSkipTheCleanup() {
     TaskHandle<String> order =
-        start(
-            (none, steps) -> {
-              try {
-                return steps.signal(GO);
-              } catch (Cancelled e) {
-                typo();
-                steps.uncancellable(() -> steps.step("release", () -> bank.add("release")));
-                throw e;
-              }
-            });
+        start((none, steps) -> {
+          try {
+            return steps.signal(GO);
+          } catch (Cancelled e) {
+            typo();
+            steps.uncancellable(() -> steps.step("release", () -> bank.add("release")));
+            throw e;
+          }
+        });
     kit.runUntilIdle();
     order.cancel();
 
@@ -390,15 +382,14 @@ class WaitForFixTest {
   @ValueSource(strings = {"step", "typo", "refusal", "cancel"})
   void aRollbackRemovesANewStepThatHasOnlyFailed(String sort) {
     TaskHandle<String> order =
-        start(
-            (none, steps) ->
-                !steps.version("v2")
-                    ? "old"
-                    : switch (sort) {
-                      case "typo" -> typo();
-                      case "refusal" -> Task.of("no kind").kind();
-                      default -> steps.step(ship());
-                    });
+        start((none, steps) ->
+            !steps.version("v2")
+                ? "old"
+                : switch (sort) {
+                  case "typo" -> typo();
+                  case "refusal" -> Task.of("no kind").kind();
+                  default -> steps.step(ship());
+                });
     assertWaits(order);
     deploy(ORDER, (none, steps) -> steps.step("mail", String.class, () -> "done"));
     if (!sort.equals("refusal")) { // the first try meets the entries of the bad code
@@ -431,13 +422,12 @@ class WaitForFixTest {
   private String chargeWithTypoIn(String place, Steps steps) throws Exception {
     steps.step(
         Step.of("charge", () -> bank.add("charge"))
-            .undo(
-                was -> {
-                  if (place.equals("undo")) {
-                    typo();
-                  }
-                  steps.step("ask", String.class, this::typo);
-                }));
+            .undo(was -> {
+              if (place.equals("undo")) {
+                typo();
+              }
+              steps.step("ask", String.class, this::typo);
+            }));
     try {
       return steps.version("v2") ? steps.step(ship()) : "old";
     } catch (Cancelled e) {
@@ -464,14 +454,13 @@ class WaitForFixTest {
   @Test
   void aStoredRefusalIsNoDecision() {
     TaskHandle<String> order =
-        start(
-            (none, steps) -> {
-              try {
-                return "sent " + steps.signalTask("tell", "no id", GO, "");
-              } finally {
-                steps.step("unlock", () -> {});
-              }
-            });
+        start((none, steps) -> {
+          try {
+            return "sent " + steps.signalTask("tell", "no id", GO, "");
+          } finally {
+            steps.step("unlock", () -> {});
+          }
+        });
 
     assertWaits(order);
     order.cancel();
@@ -481,14 +470,13 @@ class WaitForFixTest {
   @Test
   void aCancelEndsATaskThatReplaysItsFailure() {
     TaskHandle<String> order =
-        start(
-            (none, steps) -> {
-              try {
-                return steps.step(ship());
-              } finally {
-                steps.step("unlock", () -> {});
-              }
-            });
+        start((none, steps) -> {
+          try {
+            return steps.step(ship());
+          } finally {
+            steps.step("unlock", () -> {});
+          }
+        });
 
     assertTrue(assertWaits(order).getMessage().contains("each try replays this failure of 'ship'"));
     order.cancel();
@@ -498,11 +486,10 @@ class WaitForFixTest {
   @Test
   void aTypoInAnUndoWaits() {
     TaskHandle<String> order =
-        start(
-            (none, steps) -> {
-              steps.step(Step.of("stock", () -> {}).undo(was -> steps.step(ship())));
-              throw new PermanentFailure("sold out");
-            });
+        start((none, steps) -> {
+          steps.step(Step.of("stock", () -> {}).undo(was -> steps.step(ship())));
+          throw new PermanentFailure("sold out");
+        });
 
     assertWaits(order);
     isBad = false;

@@ -17,11 +17,10 @@ import org.junit.jupiter.api.Test;
 class WorkflowKitTest extends KitFixture {
   @Test
   void skipsASleepOfThirtyDays() {
-    deploy(
-        steps -> {
-          steps.sleep(Duration.ofDays(30));
-          return effect(steps, "remind");
-        });
+    deploy(steps -> {
+      steps.sleep(Duration.ofDays(30));
+      return effect(steps, "remind");
+    });
     Instant start = kit.now();
     kit.submit(ORDER);
     kit.runFor(Duration.ofDays(30).minusMillis(1));
@@ -57,11 +56,10 @@ class WorkflowKitTest extends KitFixture {
 
   @Test
   void aSlowStepMeetsTheTimeoutOfItsAttempt() {
-    deploy(
-        steps -> {
-          steps.step("slow", () -> kit.runFor(steps.attempt() == 1 ? DAY : Duration.ZERO));
-          return steps.attempt();
-        });
+    deploy(steps -> {
+      steps.step("slow", () -> kit.runFor(steps.attempt() == 1 ? DAY : Duration.ZERO));
+      return steps.attempt();
+    });
     assertEquals("2", run(ORDER.timeout(HOUR).retries(1)));
   }
 
@@ -83,11 +81,10 @@ class WorkflowKitTest extends KitFixture {
   @Test
   void givesUpOnAWorkflowWithoutEnd() {
     kit = new WorkflowKit(WorkflowKit.newLedger(), false, 10_000);
-    deploy(
-        steps -> {
-          steps.sleep(DAY);
-          return steps.continueAsNew("again");
-        });
+    deploy(steps -> {
+      steps.sleep(DAY);
+      return steps.continueAsNew("again");
+    });
     kit.submit(ORDER);
     assertContains(
         "still go on", assertThrows(AssertionError.class, kit::runUntilIdle).getMessage());
@@ -125,11 +122,10 @@ class WorkflowKitTest extends KitFixture {
   @Test
   void aReplayRunsTheHandlerAgainButNoStep() {
     kit = WorkflowKit.replayingEveryStep();
-    deploy(
-        steps -> {
-          effects.add("top");
-          return effect(steps, "a") + effect(steps, "b");
-        });
+    deploy(steps -> {
+      effects.add("top");
+      return effect(steps, "a") + effect(steps, "b");
+    });
     assertEquals("ab", run(ORDER));
     assertEffects("top", "a", "top", "b", "top");
   }
@@ -191,15 +187,14 @@ class WorkflowKitTest extends KitFixture {
   @Test
   void aReplayAcceptsASignalThatCameDuringTheStep() {
     kit = WorkflowKit.replayingEveryStep();
-    deploy(
-        steps -> {
-          steps.step(
-              "ask",
-              () -> {
-                kit.signal("t", "answer", bytes("yes"));
-              });
-          return text(steps.signal("answer"));
-        });
+    deploy(steps -> {
+      steps.step(
+          "ask",
+          () -> {
+            kit.signal("t", "answer", bytes("yes"));
+          });
+      return text(steps.signal("answer"));
+    });
     assertEquals("yes", run(ORDER));
   }
 }

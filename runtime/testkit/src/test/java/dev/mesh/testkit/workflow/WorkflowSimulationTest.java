@@ -197,11 +197,10 @@ class WorkflowSimulationTest {
                 : random.nextInt(plays.get(0).disturber.points());
         disturbances.put(point, Programs.oneOf(ACCIDENTS, random));
       }
-      deploy.ifPresent(
-          any ->
-              disturbances.put(
-                  random.nextInt(plays.get(0).disturber.points()),
-                  random.nextBoolean() ? Disturbance.DEPLOY : Disturbance.CRASH_AND_DEPLOY));
+      deploy.ifPresent(any ->
+          disturbances.put(
+              random.nextInt(plays.get(0).disturber.points()),
+              random.nextBoolean() ? Disturbance.DEPLOY : Disturbance.CRASH_AND_DEPLOY));
       if (i >= FIRST_RERUN) { // the last point comes after the end of the task
         int points = plays.get(0).disturber.points();
         disturbances.put(

@@ -90,13 +90,12 @@ record DetectionReport(DetectionFigures figures) {
   }
 
   private static void add(ObjectNode json, String name, Optional<Times> times) {
-    times.ifPresent(
-        it -> {
-          ObjectNode node = json.putObject(name);
-          node.put("median", it.median().toMillis() / 1e3);
-          node.put("p99", it.percentile99().toMillis() / 1e3);
-          node.put("longest", it.longest().toMillis() / 1e3);
-        });
+    times.ifPresent(it -> {
+      ObjectNode node = json.putObject(name);
+      node.put("median", it.median().toMillis() / 1e3);
+      node.put("p99", it.percentile99().toMillis() / 1e3);
+      node.put("longest", it.longest().toMillis() / 1e3);
+    });
   }
 
   /** Adds a row, with dashes if the event never happened. */

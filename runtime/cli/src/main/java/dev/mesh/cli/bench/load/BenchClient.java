@@ -66,13 +66,12 @@ public final class BenchClient implements BenchLoad {
     Runnable attempt =
         () ->
             connect(next)
-                .addListener(
-                    done -> {
-                      if (!done.isSuccess()) {
-                        tally.addError();
-                        moveOn(next);
-                      }
-                    });
+                .addListener(done -> {
+                  if (!done.isSuccess()) {
+                    tally.addError();
+                    moveOn(next);
+                  }
+                });
     if (!loop.isShuttingDown()) {
       loop.schedule(attempt, MOVE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }

@@ -96,15 +96,14 @@ public final class BenchServer {
     private void handle(ChannelHandlerContext context, long number, Bytes body) {
       service
           .handle(body)
-          .whenComplete(
-              (result, failure) -> {
-                long answer = failure == null ? result : FAILED;
-                if (context.executor().inEventLoop()) {
-                  answer(context, number, answer);
-                } else {
-                  context.executor().execute(() -> answer(context, number, answer));
-                }
-              });
+          .whenComplete((result, failure) -> {
+            long answer = failure == null ? result : FAILED;
+            if (context.executor().inEventLoop()) {
+              answer(context, number, answer);
+            } else {
+              context.executor().execute(() -> answer(context, number, answer));
+            }
+          });
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // a client that has disconnected needs no answer

@@ -228,14 +228,13 @@ public final class HttpLoad implements BenchLoad {
                   })
               .connect(peer.getHost(), peer.getPort());
       channel = connecting.channel();
-      connecting.addListener(
-          done -> {
-            if (done.isSuccess()) {
-              send();
-            } else {
-              fail(connecting.channel(), Failures.describe(done.cause()));
-            }
-          });
+      connecting.addListener(done -> {
+        if (done.isSuccess()) {
+          send();
+        } else {
+          fail(connecting.channel(), Failures.describe(done.cause()));
+        }
+      });
     }
 
     private void addHandlers(Channel opened) {

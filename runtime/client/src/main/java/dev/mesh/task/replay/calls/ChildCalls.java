@@ -77,11 +77,10 @@ public final class ChildCalls {
   public byte[] run(Task child) {
     return calls
         .gate()
-        .quietCall(
-            () -> {
-              String entry = calls.names().next(EntryKind.RUN);
-              return calls.valueOf(start(entry, ChildChecks.ofContent(child), ownedBond(), child));
-            });
+        .quietCall(() -> {
+          String entry = calls.names().next(EntryKind.RUN);
+          return calls.valueOf(start(entry, ChildChecks.ofContent(child), ownedBond(), child));
+        });
   }
 
   public void keepId(String id) {
@@ -103,17 +102,16 @@ public final class ChildCalls {
     calls.checkMayGiveUndo("gives child '%s' an undo".formatted(name));
     return calls
         .gate()
-        .quietCall(
-            () -> {
-              String entry = calls.names().ofChild(name, id, child);
-              if (request(entry, child.kind(), ownedBond(), child) && history.hasExactMark()) {
-                history.announce(entry, Announcement.ofChild(jobKinds.contains(child.kind())));
-              }
-              StartedCall started = new StartedCall.Child(entry, cancels.isShielded());
-              Handles.Handle<R> handle = calls.handles().typed(started.outcome(), type);
-              calls.register(started, id, Optional.of(() -> undo.run(undone(entry, handle))));
-              return handle;
-            });
+        .quietCall(() -> {
+          String entry = calls.names().ofChild(name, id, child);
+          if (request(entry, child.kind(), ownedBond(), child) && history.hasExactMark()) {
+            history.announce(entry, Announcement.ofChild(jobKinds.contains(child.kind())));
+          }
+          StartedCall started = new StartedCall.Child(entry, cancels.isShielded());
+          Handles.Handle<R> handle = calls.handles().typed(started.outcome(), type);
+          calls.register(started, id, Optional.of(() -> undo.run(undone(entry, handle))));
+          return handle;
+        });
   }
 
   private <R> Undo.Was<R> undone(String entry, Handles.Handle<R> handle) {
@@ -144,13 +142,12 @@ public final class ChildCalls {
   private Awaitable startNamed(String name, CallId id, boolean isDetached, Task child) {
     return calls
         .gate()
-        .quietCall(
-            () ->
-                start(
-                    calls.names().ofChild(name, id, child),
-                    child.kind(),
-                    isDetached ? Bond.DETACHED : ownedBond(),
-                    child));
+        .quietCall(() ->
+            start(
+                calls.names().ofChild(name, id, child),
+                child.kind(),
+                isDetached ? Bond.DETACHED : ownedBond(),
+                child));
   }
 
   private Awaitable start(String entry, String check, Bond bond, Task child)
@@ -222,21 +219,20 @@ public final class ChildCalls {
         calls.names().latestUse(EntryKind.CHILD, name, id).map(EntryKind.START::entry);
     return calls
         .gate()
-        .quietCall(
-            () -> {
-              if (start.filter(history::has).isEmpty()) {
-                throw calls
-                    .end()
-                    .refuse(
-                        "the handler asks for the id of child '%s'; start that child first"
-                            .formatted(name + id.suffix()));
-              } else if (!ownIdsByEntry.containsKey(EntryKind.START.subjectOf(start.get()))
-                  && history.find(start.get()).orElseThrow().value().isEmpty()) {
-                history.flush();
-                history.refresh();
-              }
-              return idOf(EntryKind.START.subjectOf(start.get()));
-            });
+        .quietCall(() -> {
+          if (start.filter(history::has).isEmpty()) {
+            throw calls
+                .end()
+                .refuse(
+                    "the handler asks for the id of child '%s'; start that child first"
+                        .formatted(name + id.suffix()));
+          } else if (!ownIdsByEntry.containsKey(EntryKind.START.subjectOf(start.get()))
+              && history.find(start.get()).orElseThrow().value().isEmpty()) {
+            history.flush();
+            history.refresh();
+          }
+          return idOf(EntryKind.START.subjectOf(start.get()));
+        });
   }
 
   private String idOf(String entry) {
@@ -249,17 +245,16 @@ public final class ChildCalls {
     String entry = EntryKind.AFTER.entry(id);
     return calls
         .gate()
-        .quietCall(
-            () -> {
-              if (!history.has(entry) && !history.has(EntryKind.ENDED.entry(entry))) {
-                throw calls
-                    .end()
-                    .refuse(
-                        "the handler asks for the result of task '%s', which its task has not waited for; name it in 'after'"
-                            .formatted(id));
-              }
-              history.replay(entry);
-              return calls.handles().of(new Awaitable.Event(entry), Bytes::toArray);
-            });
+        .quietCall(() -> {
+          if (!history.has(entry) && !history.has(EntryKind.ENDED.entry(entry))) {
+            throw calls
+                .end()
+                .refuse(
+                    "the handler asks for the result of task '%s', which its task has not waited for; name it in 'after'"
+                        .formatted(id));
+          }
+          history.replay(entry);
+          return calls.handles().of(new Awaitable.Event(entry), Bytes::toArray);
+        });
   }
 }

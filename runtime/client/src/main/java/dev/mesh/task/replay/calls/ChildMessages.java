@@ -53,14 +53,13 @@ public record ChildMessages(
         call instanceof StepWork || EntryKind.of(call.entry()).isChild(),
         "cancels",
         "child or step");
-    gate.quietRun(
-        () -> {
-          flow.tell(EntryKind.STOP.entry(call.entry()), Bytes.EMPTY);
-          started.markLoser(call);
-          if (call instanceof StepWork step) {
-            steps.stop(step);
-          }
-        });
+    gate.quietRun(() -> {
+      flow.tell(EntryKind.STOP.entry(call.entry()), Bytes.EMPTY);
+      started.markLoser(call);
+      if (call instanceof StepWork step) {
+        steps.stop(step);
+      }
+    });
   }
 
   private void check(Awaitable call, boolean fits, String verb, String sort) {

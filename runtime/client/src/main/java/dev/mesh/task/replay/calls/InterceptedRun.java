@@ -82,11 +82,10 @@ public final class InterceptedRun implements Interceptor.Run {
     }
     AtomicReference<Runnable> outcome = new AtomicReference<>();
     try {
-      callHandler(
-          () -> {
-            outcome.set(outcomeOf(undos));
-            throw new UndosEnded();
-          });
+      callHandler(() -> {
+        outcome.set(outcomeOf(undos));
+        throw new UndosEnded();
+      });
     } catch (Exception | Error thrown) {
       if (outcome.get() == null) {
         throw end.workerFailed("pass its interceptors for the undos", thrown);

@@ -74,10 +74,9 @@ public final class KeyState {
   private Bytes stored() {
     return history
         .find(EntryKind.KEY)
-        .orElseThrow(
-            () ->
-                end.refuse(
-                    "the handler uses the state of a key, but its task has no key; submit the task with one"))
+        .orElseThrow(() ->
+            end.refuse(
+                "the handler uses the state of a key, but its task has no key; submit the task with one"))
         .value();
   }
 
@@ -108,13 +107,12 @@ public final class KeyState {
 
   /** Sets the next state; null removes it. */
   public void write(Object value) {
-    gate.quietRun(
-        () -> {
-          next = Optional.of(bytesOf(value, next.orElse(stored())));
-          history.setKeyState(next.get());
-          isSetAfterCancel = cancels.isSeen();
-          despiteCancel = isSetAfterCancel || cancels.isShielded() ? next : despiteCancel;
-        });
+    gate.quietRun(() -> {
+      next = Optional.of(bytesOf(value, next.orElse(stored())));
+      history.setKeyState(next.get());
+      isSetAfterCancel = cancels.isSeen();
+      despiteCancel = isSetAfterCancel || cancels.isShielded() ? next : despiteCancel;
+    });
   }
 
   private Bytes bytesOf(Object value, Bytes present) {

@@ -81,11 +81,10 @@ public final class MailboxCalls {
     calls.scopes().checkInMainFlow("calls until()");
     return calls
         .gate()
-        .quietCall(
-            () -> {
-              String call = calls.names().next("until:");
-              return holds(condition) || await(call, () -> holds(condition), timeout);
-            });
+        .quietCall(() -> {
+          String call = calls.names().next("until:");
+          return holds(condition) || await(call, () -> holds(condition), timeout);
+        });
   }
 
   /** Tests a condition outside the gate, so that it may read the state of the key. */
@@ -128,13 +127,12 @@ public final class MailboxCalls {
   private <Q, A> Handles.Handle<Request.Taken<Q, A>> handleOf(
       Request<Q, A> request, Awaitable next) {
     Handles.Handle<Q> signal = calls.handles().typed(next, request.signal().type().getType());
-    return signal.map(
-        value ->
-            new Asked<>(
-                value,
-                answer -> reply(request, signal, answer),
-                new LinkedHashMap<>(history.signals.headersOf(next.entry())),
-                reason -> reject(next, reason)));
+    return signal.map(value ->
+        new Asked<>(
+            value,
+            answer -> reply(request, signal, answer),
+            new LinkedHashMap<>(history.signals.headersOf(next.entry())),
+            reason -> reject(next, reason)));
   }
 
   /**
@@ -186,16 +184,15 @@ public final class MailboxCalls {
   private void answer(EntryKind kind, Awaitable asked, Bytes value) {
     calls
         .gate()
-        .quietRun(
-            () -> {
-              if (!(asked instanceof Awaitable.Signal it) || !it.claimReply()) {
-                throw calls
-                    .end()
-                    .refuse(
-                        "the handler cannot reply to '%s'; reply once, and only to a signal that it has taken"
-                            .formatted(asked.entry()));
-              }
-              calls.flow().reply(kind.entry(asked.entry()), value);
-            });
+        .quietRun(() -> {
+          if (!(asked instanceof Awaitable.Signal it) || !it.claimReply()) {
+            throw calls
+                .end()
+                .refuse(
+                    "the handler cannot reply to '%s'; reply once, and only to a signal that it has taken"
+                        .formatted(asked.entry()));
+          }
+          calls.flow().reply(kind.entry(asked.entry()), value);
+        });
   }
 }

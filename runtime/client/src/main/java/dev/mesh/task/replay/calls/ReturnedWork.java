@@ -85,12 +85,11 @@ public final class ReturnedWork {
     CountDownLatch ended = new CountDownLatch(1);
     AtomicReference<byte[]> result = new AtomicReference<>();
     AtomicReference<Throwable> error = new AtomicReference<>();
-    stage.whenComplete(
-        (value, failure) -> {
-          result.set(value);
-          error.set(failure);
-          ended.countDown();
-        });
+    stage.whenComplete((value, failure) -> {
+      result.set(value);
+      error.set(failure);
+      ended.countDown();
+    });
     HandlerWatcher watcher = new HandlerWatcher();
     while (ended.getCount() > 0 && !ended.await(Returned.CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
       watcher.check();
@@ -140,10 +139,9 @@ public final class ReturnedWork {
   /** Warns if a result has work in it. */
   public void checkNoneIsLost(String who, Object result) {
     LostWork.in(result)
-        .ifPresent(
-            it ->
-                warnings.add(
-                    "%s has returned %s, which the mesh neither runs nor awaits; finish that work before the return"
-                        .formatted(who, it)));
+        .ifPresent(it ->
+            warnings.add(
+                "%s has returned %s, which the mesh neither runs nor awaits; finish that work before the return"
+                    .formatted(who, it)));
   }
 }

@@ -73,13 +73,9 @@ public final class StepCalls {
     }
     return calls
         .gate()
-        .call(
-            () ->
-                calls.valueOf(
-                    add(
-                        Step.of(name, byte[].class, work),
-                        id,
-                        (entry, checkpoint) -> work.call())));
+        .call(() ->
+            calls.valueOf(
+                add(Step.of(name, byte[].class, work), id, (entry, checkpoint) -> work.call())));
   }
 
   public <T> Pending<T> start(Step<T> given, CallId id) {

@@ -39,16 +39,15 @@ public record UndoCalls(Calls calls, RunHistory history, Border border) {
     calls.checks().requireStandingWork(CALL);
     calls
         .gate()
-        .quietRun(
-            () -> {
-              List<String> dropped =
-                  calls.undos().drop(names.get().stream().filter(this::mayDrop).toList());
-              if (calls.checks().isExact() && !dropped.isEmpty()) {
-                border.marks.addStanding(dropped);
-                if (history.isReplayed() && !history.hasWaitAhead()) {
-                  border.enter(() -> CALL);
-                }
-              }
-            });
+        .quietRun(() -> {
+          List<String> dropped =
+              calls.undos().drop(names.get().stream().filter(this::mayDrop).toList());
+          if (calls.checks().isExact() && !dropped.isEmpty()) {
+            border.marks.addStanding(dropped);
+            if (history.isReplayed() && !history.hasWaitAhead()) {
+              border.enter(() -> CALL);
+            }
+          }
+        });
   }
 }

@@ -44,13 +44,12 @@ public final class WaitCalls {
   // ---- timers
 
   public void sleep(Duration duration) {
-    gate.quietRun(
-        () -> {
-          String timer = names.next(EntryKind.SLEEP);
-          boolean isLate = flow.isLateTimer(timer);
-          flow.get(startTimer(timer, duration));
-          flow.checkPlace(timer, isLate);
-        });
+    gate.quietRun(() -> {
+      String timer = names.next(EntryKind.SLEEP);
+      boolean isLate = flow.isLateTimer(timer);
+      flow.get(startTimer(timer, duration));
+      flow.checkPlace(timer, isLate);
+    });
   }
 
   public Pending<Void> timer(String name, CallId id, Duration duration) {
@@ -99,23 +98,22 @@ public final class WaitCalls {
   }
 
   private Optional<Bytes> signalWithin(String name, Awaitable signal, Duration timeout) {
-    return gate.quietCall(
-        () -> {
-          String timer = names.next(EntryKind.TIMER.entry(name + ":"));
-          boolean isLate = flow.isLateTimer(timer);
-          List<Awaitable> both = List.of(signal, startTimer(timer, timeout));
-          String first = names.next(EntryKind.FIRST.entry(name + ":"));
-          if (isLate && history.has(timer) && !history.has(first)) {
-            // The decision would cross the border, and a wrong version must store nothing.
-            history.replayWait(both);
-            flow.checkPlace(timer, true);
-          }
-          if (flow.first(first, both) == 0) {
-            return Optional.of(flow.get(signal));
-          }
-          flow.checkPlace(timer, isLate);
-          return Optional.empty();
-        });
+    return gate.quietCall(() -> {
+      String timer = names.next(EntryKind.TIMER.entry(name + ":"));
+      boolean isLate = flow.isLateTimer(timer);
+      List<Awaitable> both = List.of(signal, startTimer(timer, timeout));
+      String first = names.next(EntryKind.FIRST.entry(name + ":"));
+      if (isLate && history.has(timer) && !history.has(first)) {
+        // The decision would cross the border, and a wrong version must store nothing.
+        history.replayWait(both);
+        flow.checkPlace(timer, true);
+      }
+      if (flow.first(first, both) == 0) {
+        return Optional.of(flow.get(signal));
+      }
+      flow.checkPlace(timer, isLate);
+      return Optional.empty();
+    });
   }
 
   public Pending<byte[]> nextSignal(String name) {
@@ -148,10 +146,8 @@ public final class WaitCalls {
               .formatted(name, pending.size(), Wait.MAX_ENTRIES));
     }
     return pending.get(
-        gate.quietCall(
-            () ->
-                flow.first(
-                    names.ofWait(EntryKind.FIRST, name, CallId.NONE),
-                    handles.awaitablesOf(pending))));
+        gate.quietCall(() ->
+            flow.first(
+                names.ofWait(EntryKind.FIRST, name, CallId.NONE), handles.awaitablesOf(pending))));
   }
 }

@@ -56,11 +56,10 @@ public final class ExactEndings implements Endings {
   @Override
   public void beforeContinuation() throws Exception {
     Scope main = parts.mainFlow();
-    main.muted(
-        () -> {
-          parts.gate().run(() -> main.unshielded(this::reachContinuation));
-          endWithReturn();
-        });
+    main.muted(() -> {
+      parts.gate().run(() -> main.unshielded(this::reachContinuation));
+      endWithReturn();
+    });
   }
 
   private void reachContinuation() throws Exception {

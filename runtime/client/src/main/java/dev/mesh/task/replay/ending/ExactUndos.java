@@ -49,11 +49,10 @@ final class ExactUndos {
   void run(boolean isReturn) {
     parts
         .gate()
-        .quietRun(
-            () -> {
-              settle(isReturn);
-              parts.settling().close();
-            });
+        .quietRun(() -> {
+          settle(isReturn);
+          parts.settling().close();
+        });
     List<Undos.Registered> due = parts.undos().take(isReturn);
     due.sort(Comparator.comparingInt(it -> -positionOf(it.call())));
     due.removeIf(it -> !hasBegun(it.call()));
@@ -99,13 +98,12 @@ final class ExactUndos {
       parts.end().withdrawDecision();
       parts
           .gate()
-          .quietRun(
-              () -> {
-                for (Undos.Registered it : rest.stream().takeWhile(this::isAdded).toList()) {
-                  history.store(EntryKind.STANDS.entry(it.call().name), Bytes.EMPTY);
-                }
-                history.flush();
-              });
+          .quietRun(() -> {
+            for (Undos.Registered it : rest.stream().takeWhile(this::isAdded).toList()) {
+              history.store(EntryKind.STANDS.entry(it.call().name), Bytes.EMPTY);
+            }
+            history.flush();
+          });
       throw parts.end().leave(Outcome.STEP, Bytes.EMPTY);
     }
   }

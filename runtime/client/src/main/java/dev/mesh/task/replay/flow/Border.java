@@ -128,10 +128,9 @@ public final class Border {
         history
             .firstUnreplayed()
             .map(it -> "has left out '%s' of an earlier run".formatted(RunTexts.plain(it)))
-            .orElseGet(
-                () ->
-                    "takes the signal '%s' at another point than an earlier run did"
-                        .formatted(history.movedSignal()));
+            .orElseGet(() ->
+                "takes the signal '%s' at another point than an earlier run did"
+                    .formatted(history.movedSignal()));
     return "the handler %s, but %s; let older tasks take their old way (steps.version tells them apart), and retry this task"
         .formatted(what, difference);
   }

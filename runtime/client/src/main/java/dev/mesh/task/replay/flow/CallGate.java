@@ -98,11 +98,10 @@ public final class CallGate {
 
   /** Works like {@link #call} for a call without a result. */
   public void run(Action body) throws Exception {
-    call(
-        () -> {
-          body.run();
-          return body;
-        });
+    call(() -> {
+      body.run();
+      return body;
+    });
   }
 
   /** Runs a call that gives the handler no failure of a step. */
@@ -118,11 +117,10 @@ public final class CallGate {
 
   /** Works like {@link #quietCall} for a call without a result. */
   public void quietRun(Action body) {
-    quietCall(
-        () -> {
-          body.run();
-          return body;
-        });
+    quietCall(() -> {
+      body.run();
+      return body;
+    });
   }
 
   /** Lets handler code run inside a call, and make calls of its own. */

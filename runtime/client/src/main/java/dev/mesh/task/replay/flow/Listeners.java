@@ -135,11 +135,10 @@ public final class Listeners {
 
   private static Stream<String> namesIn(List<Awaitable> awaited) {
     return awaited.stream()
-        .flatMap(
-            it ->
-                it instanceof Awaitable.Signal signal && !signal.isTaken()
-                    ? Stream.of(signal.name())
-                    : Stream.empty());
+        .flatMap(it ->
+            it instanceof Awaitable.Signal signal && !signal.isTaken()
+                ? Stream.of(signal.name())
+                : Stream.empty());
   }
 
   /** Refuses a wait for a signal that a listener or the paused wait gets. */

@@ -65,10 +65,7 @@ public final class Outcomes {
   Optional<RunHistory.Entry> errorOf(Awaitable task) {
     return history
         .suppliedFailure(task.entry())
-        .or(
-            () ->
-                history
-                    .find(EntryKind.ENDED.entry(task.entry()))
-                    .filter(it -> !it.value().isEmpty()));
+        .or(() ->
+            history.find(EntryKind.ENDED.entry(task.entry())).filter(it -> !it.value().isEmpty()));
   }
 }

@@ -323,14 +323,13 @@ public final class StepRunner {
 
   void runInParallel(StepWork step) {
     try {
-      host.execute(
-          () -> {
-            if (enter()) {
-              Done end = attempt(step);
-              leave();
-              done.add(Optional.of(end));
-            }
-          });
+      host.execute(() -> {
+        if (enter()) {
+          Done end = attempt(step);
+          leave();
+          done.add(Optional.of(end));
+        }
+      });
     } catch (RejectedExecutionException e) {
       // This is no failure of the step, so the handler must not catch it.
       String why = "the worker has no thread for step '%s'; it may be stopping";
@@ -409,19 +408,18 @@ public final class StepRunner {
       throws Throwable {
     AtomicReference<Interrupter> worker = new AtomicReference<>();
     CountDownLatch ended = new CountDownLatch(1);
-    host.execute(
-        () -> {
-          if (isOnStepThread()) {
-            work.run(); // a host that has no other thread
-          } else if (enter()) {
-            worker.set(Interrupter.ofThisThread());
-            work.run();
-            release(worker);
-          } else {
-            work.cancel(false);
-          }
-          ended.countDown();
-        });
+    host.execute(() -> {
+      if (isOnStepThread()) {
+        work.run(); // a host that has no other thread
+      } else if (enter()) {
+        worker.set(Interrupter.ofThisThread());
+        work.run();
+        release(worker);
+      } else {
+        work.cancel(false);
+      }
+      ended.countDown();
+    });
     try {
       return new TryClock(step, source).await(work);
     } catch (ExecutionException e) {

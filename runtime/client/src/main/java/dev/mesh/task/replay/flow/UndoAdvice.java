@@ -68,10 +68,9 @@ record UndoAdvice(RunHistory history, StartedCalls started, StartedCall undone, 
     }
     return history
         .find(EntryKind.START.entry(failed.name))
-        .map(
-            it ->
-                "fix the cause, and retry its child %s and then this task; if that child cannot go on, run this task again from '%s'"
-                    .formatted(Started.Child.of(it.value()).id(), name))
+        .map(it ->
+            "fix the cause, and retry its child %s and then this task; if that child cannot go on, run this task again from '%s'"
+                .formatted(Started.Child.of(it.value()).id(), name))
         .orElse(RETRY);
   }
 

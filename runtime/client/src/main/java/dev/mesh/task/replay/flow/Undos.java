@@ -131,11 +131,10 @@ public final class Undos {
           undo.scope(),
           () -> {
             undo.code().run();
-            gate.run(
-                () -> {
-                  flow.getStarted(before, any -> true);
-                  whenDone.run();
-                });
+            gate.run(() -> {
+              flow.getStarted(before, any -> true);
+              whenDone.run();
+            });
           });
     } catch (Throwable failure) {
       end.checkGoesOn();

@@ -286,11 +286,10 @@ public final class Waits {
         awaited.stream().filter(it -> !(it instanceof StepWork)).map(Awaitable::entry);
     Stream<String> ownRetries =
         awaited.stream()
-            .flatMap(
-                it ->
-                    it instanceof StepWork step
-                        ? Stream.of(step.retryTimer(step.retried))
-                        : Stream.of());
+            .flatMap(it ->
+                it instanceof StepWork step
+                    ? Stream.of(step.retryTimer(step.retried))
+                    : Stream.of());
     return Stream.of(
             events,
             ownRetries,
@@ -315,10 +314,9 @@ public final class Waits {
 
   private void suspend(List<String> events) throws InterruptedException {
     host.obstacleToWait()
-        .ifPresent(
-            why -> {
-              throw end.refuse(why);
-            });
+        .ifPresent(why -> {
+          throw end.refuse(why);
+        });
     Bytes wait = waitFor(events).toBytes();
     if (!keeper.park(wait)) {
       throw end.leave(Outcome.SUSPENDED, wait);

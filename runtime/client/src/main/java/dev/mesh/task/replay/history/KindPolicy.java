@@ -122,10 +122,8 @@ public record KindPolicy(Kind<?, ?> kind) {
     Stream<StepRequest> failure =
         thrown.stream()
             .filter(it -> it instanceof Exception && (isForAll || mayHaveParent))
-            .flatMap(
-                it ->
-                    entriesOf(
-                        it, isForAll && kind.isExact(), mayHaveParent && !kind.isExact(), level))
+            .flatMap(it ->
+                entriesOf(it, isForAll && kind.isExact(), mayHaveParent && !kind.isExact(), level))
             .map(it -> FailureNote.write(task.token(), it))
             .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
             .limit(1)

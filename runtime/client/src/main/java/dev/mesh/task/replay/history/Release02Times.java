@@ -32,13 +32,11 @@ public final class Release02Times {
     withSeconds(json.deepCopy(), "", field -> !fields.contains(field) && fields.add(field));
     // Bit N of a choice stands for field N. The last bit stands for all further fields, too.
     return IntStream.range(0, 1 << Math.min(fields.size(), MAX_TIME_FIELDS))
-        .mapToObj(
-            choice -> {
-              Predicate<String> isTime =
-                  field ->
-                      (choice >> Math.min(fields.indexOf(field), MAX_TIME_FIELDS - 1) & 1) == 1;
-              return withSeconds(json.deepCopy(), "", isTime);
-            });
+        .mapToObj(choice -> {
+          Predicate<String> isTime =
+              field -> (choice >> Math.min(fields.indexOf(field), MAX_TIME_FIELDS - 1) & 1) == 1;
+          return withSeconds(json.deepCopy(), "", isTime);
+        });
   }
 
   private static JsonNode withSeconds(JsonNode json, String field, Predicate<String> isTime) {

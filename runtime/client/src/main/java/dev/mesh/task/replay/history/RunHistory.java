@@ -335,11 +335,10 @@ public final class RunHistory {
           .keySet()
           .retainAll(
               awaitables.stream()
-                  .flatMap(
-                      it ->
-                          it instanceof Awaitable.Signal signal
-                              ? Stream.of(signal.name())
-                              : Stream.of())
+                  .flatMap(it ->
+                      it instanceof Awaitable.Signal signal
+                          ? Stream.of(signal.name())
+                          : Stream.of())
                   .toList());
     }
   }

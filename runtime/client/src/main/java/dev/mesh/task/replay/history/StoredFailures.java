@@ -87,11 +87,10 @@ public final class StoredFailures {
         rules.get().passesExceptions()
             ? rules.get().policy().orElseThrow().causeOf(name, history, loader)
             : Optional.empty();
-    return cause.orElseGet(
-        () ->
-            KindPolicy.storedCauseOf(name, history)
-                .map(it -> TasksException.ofFailedChild(why, it))
-                .orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why)));
+    return cause.orElseGet(() ->
+        KindPolicy.storedCauseOf(name, history)
+            .map(it -> TasksException.ofFailedChild(why, it))
+            .orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why)));
   }
 
   /** Returns the exception that the handler gets from a step that has just failed. */
@@ -140,10 +139,9 @@ public final class StoredFailures {
   /** Returns those of these calls whose own failure is or has an unknown outcome. */
   public Stream<String> sourcesOfUnknown(Throwable failure) {
     return sourcesOf(failure).stream()
-        .filter(
-            it ->
-                withCauses(stored.getOrDefault(it, seen.get(it)))
-                    .anyMatch(OutcomeUnknown.class::isInstance));
+        .filter(it ->
+            withCauses(stored.getOrDefault(it, seen.get(it)))
+                .anyMatch(OutcomeUnknown.class::isInstance));
   }
 
   public void storeSeen(RunHistory history) throws InterruptedException {

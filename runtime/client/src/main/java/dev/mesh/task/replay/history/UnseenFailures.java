@@ -40,9 +40,8 @@ public final class UnseenFailures {
     step.failure =
         history
             .suppliedFailure(step.name)
-            .map(
-                it ->
-                    new StepWork.Failure(new PermanentFailure(it.value().asUtf8()), it.position()))
+            .map(it ->
+                new StepWork.Failure(new PermanentFailure(it.value().asUtf8()), it.position()))
             .or(() -> find(step).map(it -> read(step, it)));
   }
 

@@ -269,13 +269,12 @@ public final class UnsentRequests {
 
   /** Returns when the ledger has all that leaves by itself. Any thread may call this. */
   public void sendResults() throws InterruptedException {
-    whenSent(
-        () -> {
-          if (isClosed) {
-            throw new CancellationException("the run of this step has ended");
-          }
-          beginSending();
-        });
+    whenSent(() -> {
+      if (isClosed) {
+        throw new CancellationException("the run of this step has ended");
+      }
+      beginSending();
+    });
     send(false);
   }
 
@@ -446,11 +445,10 @@ public final class UnsentRequests {
    */
   public List<StepRequest> takeRest(int outputBytes, boolean mayRunAgain)
       throws InterruptedException {
-    whenSent(
-        () -> {
-          isClosed = true;
-          releaseChunks();
-        });
+    whenSent(() -> {
+      isClosed = true;
+      releaseChunks();
+    });
     if (wouldExceed(outputBytes, 2 * BATCH_BYTES)) {
       flush();
     }

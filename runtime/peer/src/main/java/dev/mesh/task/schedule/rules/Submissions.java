@@ -59,10 +59,9 @@ public final class Submissions {
     Optional<String> unlessOpen =
         entry
             .lastTask()
-            .filter(
-                last ->
-                    oldest.definition().skipsOverlap()
-                        && !(Serial.MARK + last).endsWith(Serial.MARK + own));
+            .filter(last ->
+                oldest.definition().skipsOverlap()
+                    && !(Serial.MARK + last).endsWith(Serial.MARK + own));
     Attempt attempt = new Attempt(entry.name(), oldest.run(), oldest.definition(), unlessOpen);
     underWay.put(entry.name(), attempt);
     bytesUnderWay += attempt.definition().size();

@@ -45,22 +45,20 @@ public final class Times {
     return DurationText.parse(when.substring(EVERY.length()))
         .filter(interval -> interval.compareTo(SHORTEST) >= 0)
         .filter(interval -> interval.compareTo(LONGEST) <= 0)
-        .orElseThrow(
-            () ->
-                new InvalidTaskException(
-                    "'%s' is no interval; write it like 'every 5m', from 1s".formatted(when)));
+        .orElseThrow(() ->
+            new InvalidTaskException(
+                "'%s' is no interval; write it like 'every 5m', from 1s".formatted(when)));
   }
 
   /** Counts from the start of 1970: whole days by the zone's calendar, other intervals in UTC. */
   private static Times every(Duration interval, ZoneId zone) {
     long days = interval.toDays();
     long millis = interval.toMillis();
-    return new Times(
-        time ->
-            Optional.of(
-                interval.equals(Duration.ofDays(days))
-                    ? midnightAfter(time, days, zone)
-                    : Instant.ofEpochMilli(multipleAfter(time.toEpochMilli(), millis))));
+    return new Times(time ->
+        Optional.of(
+            interval.equals(Duration.ofDays(days))
+                ? midnightAfter(time, days, zone)
+                : Instant.ofEpochMilli(multipleAfter(time.toEpochMilli(), millis))));
   }
 
   private static Instant midnightAfter(Instant time, long days, ZoneId zone) {

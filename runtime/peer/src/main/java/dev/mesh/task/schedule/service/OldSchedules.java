@@ -83,11 +83,10 @@ public final class OldSchedules {
   /** Reads the memory last: that read fails if a peer without a majority has listed the tasks. */
   CompletionStage<Found> read() {
     return openTasks(LINK_KIND + ":", this::isOwnLink)
-        .thenCompose(
-            links ->
-                entriesAfter("", new ArrayList<>())
-                    .thenCompose(entries -> inChunks(entries, old -> adoption(old, links)))
-                    .thenApply(schedules -> new Found(schedules, links)));
+        .thenCompose(links ->
+            entriesAfter("", new ArrayList<>())
+                .thenCompose(entries -> inChunks(entries, old -> adoption(old, links)))
+                .thenApply(schedules -> new Found(schedules, links)));
   }
 
   /** Deletes the old form. Call this only after the adoptions are stored. */
@@ -100,11 +99,10 @@ public final class OldSchedules {
     return peer.tasks()
         .cancel(link)
         .thenApply(cancelled -> true)
-        .exceptionallyCompose(
-            failure ->
-                Submitter.isUnknownTask(failure)
-                    ? CompletableFuture.completedStage(false)
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            Submitter.isUnknownTask(failure)
+                ? CompletableFuture.completedStage(false)
+                : CompletableFuture.failedStage(failure));
   }
 
   private boolean isOwnLink(TaskView task) {
@@ -117,15 +115,14 @@ public final class OldSchedules {
   private CompletionStage<List<Old>> entriesAfter(String after, List<Old> found) {
     return peer.oldMemory()
         .list(new Listing.Query("", after, Memory.MAX_LIST, Consistency.LINEARIZABLE))
-        .thenCompose(
-            page -> {
-              page.entries().stream()
-                  .filter(it -> ScheduleClient.shardOf(it.key()) == shard)
-                  .forEach(it -> parse(it).ifPresent(found::add));
-              return page.more()
-                  ? entriesAfter(page.entries().get(page.entries().size() - 1).key(), found)
-                  : CompletableFuture.completedStage(found);
-            });
+        .thenCompose(page -> {
+          page.entries().stream()
+              .filter(it -> ScheduleClient.shardOf(it.key()) == shard)
+              .forEach(it -> parse(it).ifPresent(found::add));
+          return page.more()
+              ? entriesAfter(page.entries().get(page.entries().size() - 1).key(), found)
+              : CompletableFuture.completedStage(found);
+        });
   }
 
   /** Returns empty for a value that an application has stored under this namespace's name. */
@@ -154,9 +151,8 @@ public final class OldSchedules {
         timesAfter(chain, links.subSet(chain, chain + Character.MAX_VALUE)).stream()
             .min(Comparator.naturalOrder());
     return openRun(old)
-        .thenApply(
-            open ->
-                Changes.adopt(old.name(), old.definition(), next, open, peer.readClock().now()));
+        .thenApply(open ->
+            Changes.adopt(old.name(), old.definition(), next, open, peer.readClock().now()));
   }
 
   /** Returns the latest run whose task is open, if the schedule's overlap rule needs it. */
@@ -166,11 +162,10 @@ public final class OldSchedules {
     }
     String prefix = old.name() + ":";
     return openTasks(prefix, task -> true)
-        .thenApply(
-            ids ->
-                timesAfter(prefix, ids).stream()
-                    .max(Comparator.naturalOrder())
-                    .map(time -> new Run(time, "", Run.Outcome.SUBMITTED, "")));
+        .thenApply(ids ->
+            timesAfter(prefix, ids).stream()
+                .max(Comparator.naturalOrder())
+                .map(time -> new Run(time, "", Run.Outcome.SUBMITTED, "")));
   }
 
   /** Returns the times of those ids that consist of the prefix and a time. */
@@ -205,18 +200,17 @@ public final class OldSchedules {
     int limit = after.equals(prefix) ? 1 : Tasks.MAX_LIST;
     return peer.tasks()
         .list(new Tasks.Query(Optional.of(status), limit, Optional.of(after)))
-        .thenCompose(
-            page -> {
-              List<TaskView> matching =
-                  page.stream()
-                      .map(Submitter::current)
-                      .takeWhile(task -> task.id().startsWith(prefix))
-                      .toList();
-              matching.stream().filter(isWanted).forEach(task -> found.add(task.id()));
-              return page.isEmpty() || matching.size() < page.size()
-                  ? CompletableFuture.completedStage(found)
-                  : list(status, prefix, page.get(page.size() - 1).id(), isWanted, found);
-            });
+        .thenCompose(page -> {
+          List<TaskView> matching =
+              page.stream()
+                  .map(Submitter::current)
+                  .takeWhile(task -> task.id().startsWith(prefix))
+                  .toList();
+          matching.stream().filter(isWanted).forEach(task -> found.add(task.id()));
+          return page.isEmpty() || matching.size() < page.size()
+              ? CompletableFuture.completedStage(found)
+              : list(status, prefix, page.get(page.size() - 1).id(), isWanted, found);
+        });
   }
 
   private static <T, R> CompletionStage<List<R>> inChunks(

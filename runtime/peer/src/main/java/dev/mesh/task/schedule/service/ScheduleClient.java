@@ -77,11 +77,10 @@ public final class ScheduleClient implements Extension {
   public CompletionStage<Overview> put(
       String name, Definition definition, int payloadBytes, boolean pauses) {
     Optional<TasksException> refusal =
-        connection.flatMap(
-            it ->
-                sizeRefusal(it.peer(), name, definition, payloadBytes)
-                    .or(() -> levelRefusal(it.peer(), name, definition))
-                    .or(() -> pauses ? pauseRefusal(it.peer()) : Optional.empty()));
+        connection.flatMap(it ->
+            sizeRefusal(it.peer(), name, definition, payloadBytes)
+                .or(() -> levelRefusal(it.peer(), name, definition))
+                .or(() -> pauses ? pauseRefusal(it.peer()) : Optional.empty()));
     return refusal.isPresent()
         ? CompletableFuture.failedStage(refusal.get())
         : find(
@@ -110,11 +109,10 @@ public final class ScheduleClient implements Extension {
     }
     return job.metadata()
         .filter(any -> !Behaviour.TASK_METADATA.isAt(level))
-        .map(
-            it ->
-                new InvalidTaskException(
-                    "the task of schedule '%s' has %s, which peers of 0.3 cannot store; finish the upgrade first"
-                        .formatted(name, it)));
+        .map(it ->
+            new InvalidTaskException(
+                "the task of schedule '%s' has %s, which peers of 0.3 cannot store; finish the upgrade first"
+                    .formatted(name, it)));
   }
 
   private Optional<TasksException> pauseRefusal(Environment peer) {
@@ -180,23 +178,20 @@ public final class ScheduleClient implements Extension {
     return connection
         .map(it -> it.used().find())
         .orElseGet(() -> CompletableFuture.completedStage(UsedShards.ALL))
-        .thenCompose(
-            shards ->
-                Stages.each(
-                    shards,
-                    shard ->
-                        call(shard, Access.READ, read).thenApply(it -> type.cast(it.reply()))));
+        .thenCompose(shards ->
+            Stages.each(
+                shards,
+                shard -> call(shard, Access.READ, read).thenApply(it -> type.cast(it.reply()))));
   }
 
   /** Submits the tasks of past times, and returns their ids. */
   public CompletionStage<List<String>> backfill(Backfill asked) {
     return read(asked.name())
-        .thenCompose(
-            found -> {
-              Overview schedule = found.orElseThrow(() -> Changes.notFound(asked.name()));
-              List<Run> runs = asked.runs(schedule.definition(), schedule.nextMillis(), now());
-              return Submitter.submitAll(connection.orElseThrow().peer(), schedule, runs);
-            });
+        .thenCompose(found -> {
+          Overview schedule = found.orElseThrow(() -> Changes.notFound(asked.name()));
+          List<Run> runs = asked.runs(schedule.definition(), schedule.nextMillis(), now());
+          return Submitter.submitAll(connection.orElseThrow().peer(), schedule, runs);
+        });
   }
 
   /** Begins a run, and returns the id of its task once the ledger has the task. */
@@ -254,10 +249,9 @@ public final class ScheduleClient implements Extension {
       int shard, Access access, Function<ActorRef<Reply>, Call> call) {
     return connection
         .map(it -> it.shards().call(shard, access, call))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedStage(
-                    new TasksException(
-                        Code.UNAVAILABLE, "this peer is not ready; wait for Mesh.ready()")));
+        .orElseGet(() ->
+            CompletableFuture.failedStage(
+                new TasksException(
+                    Code.UNAVAILABLE, "this peer is not ready; wait for Mesh.ready()")));
   }
 }

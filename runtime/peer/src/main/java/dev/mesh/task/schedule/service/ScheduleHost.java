@@ -124,11 +124,10 @@ public final class ScheduleHost extends AbstractBehavior<ScheduleHost.Command> {
     boolean looksForOld = mayHaveOldSchedules;
     return peer.journal()
         .highestSeqNr(ScheduleShard.persistenceIdOf(number))
-        .thenCompose(
-            highest ->
-                highest == 0 && looksForOld
-                    ? new OldSchedules(peer, number).read().thenApply(found -> !found.isEmpty())
-                    : CompletableFuture.completedStage(highest > 0));
+        .thenCompose(highest ->
+            highest == 0 && looksForOld
+                ? new OldSchedules(peer, number).read().thenApply(found -> !found.isEmpty())
+                : CompletableFuture.completedStage(highest > 0));
   }
 
   private Behavior<Command> onChecked(Checked checked) {

@@ -91,10 +91,8 @@ final class ScheduleShard
    * @param onReady is called once the shard takes calls
    */
   static Behavior<Command> create(int number, Environment peer, Runnable onReady) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> new ScheduleShard(context, timers, number, peer, onReady)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new ScheduleShard(context, timers, number, peer, onReady)));
   }
 
   static String persistenceIdOf(int number) {

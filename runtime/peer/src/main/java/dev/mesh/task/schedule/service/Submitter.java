@@ -31,19 +31,15 @@ final class Submitter {
         .unlessOpen()
         .map(id -> isOpen(tasks, id))
         .orElse(CompletableFuture.completedStage(false))
-        .thenCompose(
-            isOpen ->
-                isOpen
-                    ? CompletableFuture.completedStage(run.with(Outcome.SKIPPED))
-                    : tasks
-                        .enqueue(taskOf(attempt, now))
-                        .thenApply(it -> run.with(Outcome.SUBMITTED)))
+        .thenCompose(isOpen ->
+            isOpen
+                ? CompletableFuture.completedStage(run.with(Outcome.SKIPPED))
+                : tasks.enqueue(taskOf(attempt, now)).thenApply(it -> run.with(Outcome.SUBMITTED)))
         .exceptionally(failure -> after(Failures.unwrap(failure), run))
-        .thenApply(
-            it ->
-                it.outcome() == Outcome.SUBMITTED
-                    ? it.withKey(Job.decode(attempt.definition().job()).key())
-                    : it)
+        .thenApply(it ->
+            it.outcome() == Outcome.SUBMITTED
+                ? it.withKey(Job.decode(attempt.definition().job()).key())
+                : it)
         .thenApply(outcome -> new Result(attempt.name(), outcome));
   }
 
@@ -56,13 +52,12 @@ final class Submitter {
         run ->
             peer.tasks()
                 .enqueue(job.task(run.taskId(schedule.name()), peer.meshTime().instant()))
-                .handle(
-                    (submitted, failure) -> {
-                      if (failure != null && !isTakenId(Failures.unwrap(failure))) {
-                        throw stoppedAt(run, Failures.unwrap(failure));
-                      }
-                      return run.withKey(key).taskId(schedule.name());
-                    });
+                .handle((submitted, failure) -> {
+                  if (failure != null && !isTakenId(Failures.unwrap(failure))) {
+                    throw stoppedAt(run, Failures.unwrap(failure));
+                  }
+                  return run.withKey(key).taskId(schedule.name());
+                });
     int atOnce = key.isPresent() ? 1 : AT_ONCE; // a key runs its tasks as they arrive
     return Stages.inLots(runs, atOnce, lot -> Stages.each(lot, submit))
         .thenApply(lots -> lots.stream().flatMap(List::stream).toList());
@@ -84,11 +79,10 @@ final class Submitter {
     return tasks
         .get(id)
         .thenApply(Submitter::isOpen)
-        .exceptionallyCompose(
-            failure ->
-                isUnknownTask(failure)
-                    ? CompletableFuture.completedStage(false)
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            isUnknownTask(failure)
+                ? CompletableFuture.completedStage(false)
+                : CompletableFuture.failedStage(failure));
   }
 
   private static boolean isOpen(TaskView task) {

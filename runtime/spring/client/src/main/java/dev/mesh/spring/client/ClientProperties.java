@@ -68,10 +68,9 @@ record ClientProperties(
         in.one("mesh.keys", String.class, it -> Credentials.of(Path.of(it)))
             .orElse(Credentials.NONE);
     return in.list("mesh.url", urls -> client(urls, new Credentials(token, keys.tls())))
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "the client starter needs the address of a mesh; set mesh.url or MESH_URL, like http://127.0.0.1:7070"));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "the client starter needs the address of a mesh; set mesh.url or MESH_URL, like http://127.0.0.1:7070"));
   }
 
   private static MeshClient client(List<String> urls, Credentials credentials) {

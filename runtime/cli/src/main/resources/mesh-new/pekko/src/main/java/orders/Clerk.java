@@ -31,15 +31,14 @@ final class Clerk {
   }
 
   static Behavior<Command> create() {
-    return Behaviors.setup(
-        context -> {
-          Clerk clerk = new Clerk(context);
-          return Behaviors.receive(Command.class)
-              .onMessage(Take.class, clerk::submit)
-              .onMessage(Stored.class, clerk::await)
-              .onMessage(Failed.class, Clerk::report)
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      Clerk clerk = new Clerk(context);
+      return Behaviors.receive(Command.class)
+          .onMessage(Take.class, clerk::submit)
+          .onMessage(Stored.class, clerk::await)
+          .onMessage(Failed.class, Clerk::report)
+          .build();
+    });
   }
 
   private Behavior<Command> submit(Take request) {

@@ -11,12 +11,11 @@ class OrdersTest {
   @Test
   void shipsAnOrder() throws Exception {
     // Runs twice: straight through, and with a replay after each step.
-    WorkflowKit.bothWays(
-        kit -> {
-          MeshHandlers.register(kit, new Orders());
-          TaskHandle<String> order =
-              kit.workflows().start(Orders.ORDER.task(new Orders.Order("Ada", 1)));
-          assertEquals("shipped with a receipt for Ada", order.result());
-        });
+    WorkflowKit.bothWays(kit -> {
+      MeshHandlers.register(kit, new Orders());
+      TaskHandle<String> order =
+          kit.workflows().start(Orders.ORDER.task(new Orders.Order("Ada", 1)));
+      assertEquals("shipped with a receipt for Ada", order.result());
+    });
   }
 }
