@@ -30,16 +30,12 @@ install_environments() {
       { echo "run: cannot install ${words[*]:1}; set ${words[0]} to an installation of your own" >&2; return 1; }
   done
 }
-provide MESH_TEST_JDK lib/jvm openjdk=21 # there, a wait inside a monitor still pins a virtual thread
-provide MESH_TEST_NEWEST_JDK lib/jvm openjdk
 provide MESH_TEST_MYSQLD bin/mysqld mysql-server # Debian has only MariaDB
 provide MESH_TEST_OLDEST_PYTHON bin python=3.9
 provide MESH_TEST_EXACT_PYTHON bin python=3.10 # the oldest for exact kinds
 provide MESH_TEST_NEWEST_PYTHON bin python=3.14 'pydantic>=2' requests httpx opentelemetry-sdk pytest aiohttp sqlalchemy anthropic openai
-provide MESH_TEST_OLDEST_NODE bin "nodejs=$(jq -r '.engines.node | ltrimstr(">=")' runtime/typescript/package.json)"
-provide MESH_TEST_NEWEST_NODE bin nodejs
 if [[ -z ${MESH_TEST_BUN:-} || -z ${MESH_TEST_DENO:-} ]]; then # those of conda-forge are older
-  npm install --silent --no-audit --prefix target/runtimes bun@1.5.0 deno@2.9.6
+  npm install --silent --no-audit --prefix target/runtimes bun@1.5.0 deno@2.9.10
   programs=$PWD/target/runtimes/node_modules/.bin
   export MESH_TEST_BUN=${MESH_TEST_BUN:-$programs} MESH_TEST_DENO=${MESH_TEST_DENO:-$programs}
 fi

@@ -82,7 +82,7 @@
             <!-- Users' class paths name only these two jars of the package, so each also gets the classes of its common module. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.1.0</version>
+            <version>3.2.0</version>
             <executions>
               <execution>
                 <phase>package</phase>

@@ -1,5 +1,5 @@
 # Builds an image from the unpacked package. In its folder: docker build -f config/deploy/Dockerfile -t mesh .
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 COPY . /opt/mesh
 ENV PATH=/opt/mesh/bin:$PATH MESH_JAVA_OPTS=-XX:MaxRAMPercentage=50
 # The archive of classes lets peers start faster, and the demo tests the image.

@@ -137,7 +137,7 @@ def main() -> None:
     with builds.work_folder() as work, contextlib.ExitStack() as peers:
         print(f"{os.cpu_count()} processors, with a load of {os.getloadavg()[0]:.1f} before the start")
         (work / "manifest").write_text("Premain-Class: Meter\n")
-        run([*JAVAC, "-d", ".", PROGRAMS / "Meter.java"], work, "Use a current update of JDK 17, or JDK 21 or later.")
+        run([*JAVAC, "-d", ".", PROGRAMS / "Meter.java"], work)
         run(["jar", "-cfm", "meter.jar", "manifest", "Meter.class"], work)
         sides = [Side(peers, release, work / "release"), Side(peers, options.build, work / "build")]
         print(f"{'release':>52}{'build':>10}{'ratio':>8}  spread")

@@ -17,7 +17,7 @@
 
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-open-ai</artifactId><version>${langchain4j.version}</version><scope>test</scope></dependency>
     <dependency>
-      <groupId>dev.langchain4j</groupId><artifactId>langchain4j-mcp</artifactId><version>1.18.1-beta28</version><scope>test</scope>
+      <groupId>dev.langchain4j</groupId><artifactId>langchain4j-mcp</artifactId><version>1.24.0-beta34</version><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId><scope>test</scope></dependency>

@@ -13,7 +13,7 @@
   <dependencies>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-client</artifactId></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-spring</artifactId></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.17</version></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.20</version></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-api</artifactId><scope>provided</scope></dependency>
 
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-server</artifactId><scope>test</scope></dependency>

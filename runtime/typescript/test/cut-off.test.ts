@@ -14,7 +14,7 @@ async function clientOf(test: TestContext, ...peers: RequestListener[]): Promise
   for (const peer of peers) {
     const server = createServer(peer).listen(0, "127.0.0.1");
     test.after(() => {
-      server.close(); // returns nothing in Node 20.5
+      server.close();
       server.closeAllConnections();
     });
     await once(server, "listening");

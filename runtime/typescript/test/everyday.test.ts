@@ -20,7 +20,6 @@ function runOnce(handler: ExactHandler): ReturnType<Ledger["run"]> {
 }
 
 test("a try times out once its heartbeats, checkpoints and chunks have stopped", async (t) => {
-  // The mock timers of Node 20.5 cannot clear a timer reliably.
   const timers = new Set<{ action: () => void; leftMillis: number }>();
   t.mock.method(globalThis, "setTimeout", (action: () => void, leftMillis: number) => [...timers.add({ action, leftMillis })].at(-1));
   t.mock.method(globalThis, "clearTimeout", (it: never) => timers.delete(it));

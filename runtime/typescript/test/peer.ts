@@ -31,9 +31,9 @@ export async function until(condition: () => unknown): Promise<void> {
   }
 }
 
-/** Replaces setTimeout for one test. Node 20.5 takes a list of functions, and later releases take the option `apis`. */
+/** Replaces setTimeout for one test. */
 export function mockTimeouts(t: TestContext): void {
-  t.mock.timers.enable(Object.assign(["setTimeout"], { apis: ["setTimeout" as const] }));
+  t.mock.timers.enable({ apis: ["setTimeout"] });
 }
 
 export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
@@ -77,7 +77,7 @@ export async function through(t: TestContext, faultOf: (line: string) => Fault |
   const server = http.createServer((request, response) => void forward(request, response).catch(() => response.destroy()));
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => {
-    server.close(); // returns nothing in Node 20.5
+    server.close();
     server.closeAllConnections();
   });
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -14,7 +14,7 @@ const TESTS = {
   histories: "^exact run",
   concurrent: "of an exact kind",
   "exact-drawn": "exact",
-  ...(parseInt(process.versions.node) >= 22 && { "ai-sdk/exact": "^callbacks" }), // the SDK asks for that release
+  "ai-sdk/exact": "^callbacks",
 };
 
 test("exact runs need nothing of release05", (t) => {

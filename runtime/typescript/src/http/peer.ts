@@ -55,8 +55,7 @@ export class Peer {
 
   #exchange({ method, path, body, headers, signal, streamed, timeoutMillis = ANSWER_MILLIS }: Call): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      // In Node 20, an object that begins with a spread and then grows is several times slower to make and to read.
-      const request = http.request({ method, path: this.#prefix + path, headers: Object.assign({}, this.#headers, headers), ...this.#target });
+      const request = http.request({ method, path: this.#prefix + path, headers: { ...this.#headers, ...headers }, ...this.#target });
       let isConnected = request.reusedSocket;
       const silence = new Silence((millis) => request.destroy(new Error(`silent for ${millis} ms`)));
       const fail = (cause: Error): void => reject(this.#failure(cause, request.socket as TLSSocket | null, isConnected));

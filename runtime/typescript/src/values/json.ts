@@ -33,7 +33,7 @@ export class ExactNumber {
  */
 export function parseJson(text: string, keepsText = false): unknown {
   const rounded: unknown = JSON.parse(text);
-  // Node 20 shows a reviver no source text. So a second copy has each inexact number in quotes.
+  // A reviver would slow down every value. So a second copy has each inexact number in quotes.
   const quoted = quoteNumbers(text, keepsText ? isWrittenAlike : isExact);
   return quoted.length === text.length ? rounded : restore(rounded, JSON.parse(quoted));
 }

@@ -280,7 +280,7 @@ public final class OpenCalls implements Extension {
   }
 
   private void open(Call<?> call, int checks) {
-    int thread = (int) Thread.currentThread().getId();
+    int thread = (int) Thread.currentThread().threadId();
     if (!shards[thread & (SHARDS - 1)].add(call, checks)) {
       call.giveUp("this peer has ended");
     }

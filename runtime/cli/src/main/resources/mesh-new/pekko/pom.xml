@@ -7,10 +7,10 @@
 
   <properties>
     <mesh.version>@VERSION@</mesh.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Without these options, JDK 24 and later warn of libraries. .mvn/jvm.config has them for Maven's own JVM and for ./start. -->
+    <!-- Without these options, the JDK warns of libraries. .mvn/jvm.config has them for Maven's own JVM and for ./start. -->
     <jvm.options>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</jvm.options>
     <!-- Only the tests have the multi-node testkit, which is older than the rest of Pekko. -->
     <argLine>${jvm.options} -Dpekko.fail-mixed-versions=off</argLine>
@@ -47,7 +47,7 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-      <version>1.5.38</version>
+      <version>1.6.10</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -75,10 +75,10 @@
 
   <build>
     <plugins>
-      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version></plugin>
-      <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.0</version></plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
+      <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
     </plugins>
   </build>
 </project>

@@ -40,7 +40,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.pattern.Patterns;
 
@@ -231,17 +230,6 @@ class LayersTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("dev.mesh.peer..", "dev.mesh.groups..", "dev.mesh.protocols.raft..");
-
-  /**
-   * These factories need the module {@code jdk.random}, which many runtime images of Java 17 lack.
-   */
-  @ArchTest
-  static final ArchRule randomNumbersNeedNoOptionalModule =
-      noClasses()
-          .should()
-          .callMethod(RandomGenerator.class, "getDefault")
-          .orShould()
-          .callMethod(RandomGenerator.class, "of", String.class);
 
   /**
    * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes

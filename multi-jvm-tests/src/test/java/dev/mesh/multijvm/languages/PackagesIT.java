@@ -28,10 +28,6 @@ class PackagesIT {
       test_{connections,processes.Connections,kinds}\
       """;
 
-  /** Besides the histories, these tests depend on promise hooks, JSON, modules or HTTP. */
-  private static final String FOR_OLDEST_NODE =
-      "{histories,recordings,calls,exact,values,errors,package,cut-off,senders}";
-
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void theOldestPythonPassesWhatDependsOnItsVersion(MeshCluster cluster) throws Exception {
     unittest(cluster, Runtimes.OLDEST_PYTHON.orSkip(), FOR_OLDEST_PYTHON);
@@ -70,25 +66,14 @@ class PackagesIT {
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
-  void theOldestNodePassesWhatDependsOnItsVersion(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), FOR_OLDEST_NODE, 0);
-  }
-
-  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
-  @Tag("long")
-  void theOldestNodePassesTheTests(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), "*", 1); // its fake timers lack unref
-  }
-
-  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   @Timed(minutes = 10)
-  void theNewestNodePassesTheTests(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "*", 0);
+  void nodePassesTheTests(MeshCluster cluster) throws Exception {
+    nodeTest(cluster, "*");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfTheAiSdkAreDurable(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "ai-sdk/*", 0);
+    nodeTest(cluster, "ai-sdk/*");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -104,7 +89,7 @@ class PackagesIT {
     String script = "MESH_URL=$1 node --test-reporter=tap dist/test/manual.js";
     assertHas(
         "# fail 0\n# cancelled 0\n# skipped 0\n",
-        shell(Languages.TYPESCRIPT, Runtimes.NEWEST_NODE.orDefault() + script, cluster.urls()));
+        shell(Languages.TYPESCRIPT, script, cluster.urls()));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -159,9 +144,8 @@ class PackagesIT {
         "\nOK", shell(Languages.PYTHON, setUp + script, cluster.urls(), Languages.SEED_FACTOR));
   }
 
-  /** Runs one file at a time, for which {@code node --test} has no option in Node 20.5. */
-  private static void nodeTest(MeshCluster cluster, String setUp, String files, int skipped)
-      throws Exception {
+  /** Runs one file at a time, and names each. */
+  private static void nodeTest(MeshCluster cluster, String files) throws Exception {
     Languages.buildTypeScript();
     String script =
         """
@@ -173,9 +157,8 @@ class PackagesIT {
         exit $status
         """
             .formatted(files);
-    String output =
-        shell(Languages.TYPESCRIPT, setUp + script, cluster.urls(), Languages.SEED_FACTOR);
+    String output = shell(Languages.TYPESCRIPT, script, cluster.urls(), Languages.SEED_FACTOR);
     assertEquals(0, output.lines().filter(it -> it.matches(" *not ok .*")).count(), output);
-    assertEquals(skipped, output.lines().filter(it -> it.contains(" # SKIP")).count(), output);
+    assertEquals(0, output.lines().filter(it -> it.contains(" # SKIP")).count(), output);
   }
 }

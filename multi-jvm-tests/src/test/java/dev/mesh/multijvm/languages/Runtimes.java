@@ -8,14 +8,12 @@ import java.nio.file.Path;
 
 /**
  * The oldest and the newest runtimes that the libraries support. A variable such as {@code
- * MESH_TEST_OLDEST_NODE} names the folder of each one's program; {@code .ci/run} sets them all.
+ * MESH_TEST_OLDEST_PYTHON} names the folder of each one's program; {@code .ci/run} sets them all.
  */
 enum Runtimes {
   OLDEST_PYTHON("python3"),
   EXACT_PYTHON("python3"), // the oldest for exact kinds
   NEWEST_PYTHON("python3"),
-  OLDEST_NODE("node"),
-  NEWEST_NODE("node"),
   BUN("bun"),
   DENO("deno");
 

@@ -193,7 +193,7 @@ class TutorialsIT {
     Languages.assumeNode();
     create("typescript", "start/tutorial-typescript");
     assertPageQuotes("src/orders.ts");
-    String node = Runtimes.OLDEST_NODE.orDefault() + "unset NODE_PATH\n";
+    String node = "unset NODE_PATH\n";
     shell(project, node + shown("npm install") + " --prefer-offline --no-audit");
     assertEquals("", shell(project, "find . -name ai -o -name @opentelemetry"));
     assertHas("pass 1", shell(project, node + shown("npm test")));

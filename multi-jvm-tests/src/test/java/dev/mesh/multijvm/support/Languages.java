@@ -34,11 +34,10 @@ public final class Languages {
   }
 
   public static void assumeNode() throws IOException, InterruptedException {
-    String check =
-        "assert(process.versions.node.localeCompare('20.5', 'en', {numeric: true}) >= 0)";
+    String check = "assert(parseInt(process.versions.node) >= 26)";
     assumeTrue(
         Programs.find("npm").isPresent() && succeeds("node", "-e", check),
-        "Node 20.5 or later with npm is not installed");
+        "Node 26 or later with npm is not installed");
   }
 
   /** Compiles the TypeScript package, once in this JVM. */

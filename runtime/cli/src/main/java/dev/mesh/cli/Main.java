@@ -182,7 +182,7 @@ public final class Main implements Runnable {
 
   /**
    * Ends the process. The JVM would wait 300 ms for the thread of an HTTP client, which is blocked
-   * in native code, and JDK 17 cannot close such a client.
+   * in native code.
    */
   private static void exit(int code) {
     if (!OnSignal.isProcessEnding()) { // after a signal, a hook may still send requests

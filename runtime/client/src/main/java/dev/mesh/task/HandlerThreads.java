@@ -5,13 +5,11 @@ public enum HandlerThreads {
   /** Threads of the operating system. The default. */
   PLATFORM,
 
-  /** Virtual threads, for thousands of steps that block at once. They need JDK 21 or later. */
+  /** Virtual threads, for thousands of steps that block at once. */
   VIRTUAL;
 
-  private static final int FIRST_JDK_WITH_VIRTUAL = 21;
-
-  /** Returns whether this JVM has such threads. */
+  /** Returns true, because each JVM that runs the mesh has both kinds. */
   public boolean isAvailable() {
-    return this == PLATFORM || Runtime.version().feature() >= FIRST_JDK_WITH_VIRTUAL;
+    return true;
   }
 }

@@ -4,7 +4,6 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.task.HandlerRegistry;
-import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.Interceptor;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.replay.HandlerRun;
@@ -40,10 +39,9 @@ public abstract class MeshLifecycle implements InitializingBean, SmartLifecycle 
     this.interceptors = context.getBeanProvider(Interceptor.class).orderedStream().toList();
   }
 
-  /** Reads Spring's switch for virtual threads, which Spring ignores before JDK 21. */
+  /** Reads Spring's switch for virtual threads. */
   public static boolean usesVirtualThreads(Environment environment) {
-    return HandlerThreads.VIRTUAL.isAvailable()
-        && !ProcessCompat.isRelease04()
+    return !ProcessCompat.isRelease04()
         && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false);
   }
 

@@ -55,10 +55,10 @@ class MeshPropertiesTest {
   }
 
   @Test
-  void followsSpringsSwitchForVirtualThreadsWhereTheJdkHasThem() {
+  void followsSpringsSwitchForVirtualThreads() {
     String key = "mesh.tasks.virtual-threads";
     Map<String, Object> on = Map.of("SPRING_THREADS_VIRTUAL_ENABLED", "true");
-    assertEquals(Runtime.version().feature() >= 21, read(on, Map.of()).getBoolean(key));
+    assertTrue(read(on, Map.of()).getBoolean(key));
     assertFalse(read(on, Map.of(key, "false")).getBoolean(key));
     assertFalse(read(Map.of(), Map.of()).getBoolean(key));
   }

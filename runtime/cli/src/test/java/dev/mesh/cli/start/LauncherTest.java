@@ -25,8 +25,7 @@ class LauncherTest {
   private static final String ASKED = "-Dmesh.archive=";
   private static final String READ = "-XX:SharedArchiveFile=";
   private static final String WRITTEN = "-XX:ArchiveClassesAtExit=";
-  private static final String PROCESSORS = "-XX:ActiveProcessorCount=";
-  private static final String MEMORY = "-XX:MaxRAM=";
+  private static final String SMALL_CACHE = "-Dmesh.store.block-cache=";
 
   @TempDir Path folder;
   private final Map<String, String> variables = new HashMap<>();
@@ -37,7 +36,7 @@ class LauncherTest {
     Path jdk = folder.resolve("jdk");
     Scripts.write(
         jdk.resolve("bin/java"),
-        "printf '%s\\n' 'java.vm.version = 17.0.1' \"java.home = $JAVA_HOME\" \"$@\"");
+        "printf '%s\\n' 'java.vm.version = 25.0.1' \"java.home = $JAVA_HOME\" \"$@\"");
     Files.createFile(Files.createDirectories(jdk.resolve("lib/server")).resolve("classes.jsa"));
     variables.put("JAVA_HOME", jdk.toString());
     Path home = folder.resolve("my mesh");
@@ -159,21 +158,27 @@ class LauncherTest {
   }
 
   @Test
-  void passesNoLimitThatIsAbsentOrThatTheUserOverrides() throws Exception {
+  void obeysNoLimitThatIsAbsentOrThatTheUserTurnsOff() throws Exception {
     write("memberships", "2:memory:/\n1:cpu:/");
     write("cgroups/cpu/cpu.cfs_quota_us", "-1");
     write("cgroups/cpu/cpu.cfs_period_us", "100000");
     write("cgroups/memory/memory.limit_in_bytes", "9223372036854771712");
-    assertEquals(Optional.empty(), option("up", PROCESSORS));
-    assertEquals(Optional.empty(), option("up", MEMORY));
+    assertEquals(Optional.empty(), option("up", SMALL_CACHE));
 
     write("cgroups/cpu/cpu.cfs_quota_us", "25000");
     write("cgroups/memory/memory.limit_in_bytes", "536870912");
-    variables.put("JAVA_TOOL_OPTIONS", PROCESSORS + "3 " + MEMORY + "1g");
-    assertEquals(Optional.empty(), option("up", PROCESSORS));
-    assertEquals(Optional.empty(), option("up", MEMORY));
     variables.put("JAVA_TOOL_OPTIONS", "-XX:-UseContainerSupport");
-    assertEquals(Optional.empty(), option("up", MEMORY));
+    assertEquals(Optional.empty(), option("up", SMALL_CACHE));
+  }
+
+  @Test
+  void refusesAnOlderJdkWithTheRemedy() throws Exception {
+    Scripts.write(folder.resolve("jdk/bin/java"), "echo 'java.vm.version = 21.0.4'");
+    String launch = "bash \"$0\" up 2>&1 || echo code $?";
+    String output =
+        Scripts.run(variables, List.of("bash", "-c", launch, folder + "/my mesh/bin/mesh"));
+    assertTrue(output.contains("version 21.0.4; set JAVA_HOME to a JDK 25 or later"), output);
+    assertTrue(output.contains("code 1"), output);
   }
 
   @Test
@@ -207,10 +212,8 @@ class LauncherTest {
   private void assertSmallPeer() throws Exception {
     Scripts.write(folder.resolve("bin/nproc"), "echo 64");
     variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
-    assertEquals(Optional.of("1"), option("up", PROCESSORS));
-    assertEquals(Optional.of("536870912"), option("up", MEMORY));
     assertEquals(Optional.of("1"), option("up", "-XX:TieredStopAtLevel="));
-    assertEquals(Optional.of("8MiB"), option("up", "-Dmesh.store.block-cache="));
+    assertEquals(Optional.of("8MiB"), option("up", SMALL_CACHE));
     assertEquals(Optional.of("SerialGC"), option("up", "-XX:+Use"));
     assertEquals(Optional.empty(), option("up", ASKED));
     assertEquals(Optional.empty(), option("submit", WRITTEN));

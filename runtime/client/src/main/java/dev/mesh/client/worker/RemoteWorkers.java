@@ -5,12 +5,12 @@ import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.telemetry.RunCounts;
-import dev.mesh.task.usercode.WorkerThreads;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Workflows;
 import io.opentelemetry.api.OpenTelemetry;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,7 +50,7 @@ public final class RemoteWorkers implements HandlerRegistry {
       Supplier<Optional<OpenTelemetry>> telemetry) {
     this.mesh = mesh;
     this.options = options;
-    this.threads = WorkerThreads.checkAvailable(threads);
+    this.threads = Objects.requireNonNull(threads, "threads");
     this.instruments = new Instruments(telemetry);
   }
 

@@ -172,7 +172,7 @@ public final class StartWindow {
     if (thread.getState() != Thread.State.RUNNABLE || !HAS_THREAD_INFO) {
       return true;
     }
-    ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+    ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
     return info != null && info.isInNative();
   }
 

@@ -8,7 +8,6 @@ public final class Interrupter {
   private static final ThreadLocal<Interrupter> OWN = ThreadLocal.withInitial(Interrupter::new);
 
   private final Thread thread = Thread.currentThread();
-  private final boolean isVirtual = VirtualThreads.isCurrent();
   private long count;
 
   private Interrupter() {}
@@ -24,7 +23,7 @@ public final class Interrupter {
 
   /** Returns whether an interrupt closes any socket on which the thread blocks. */
   public boolean closesSockets() {
-    return isVirtual;
+    return thread.isVirtual();
   }
 
   public synchronized void interrupt() {

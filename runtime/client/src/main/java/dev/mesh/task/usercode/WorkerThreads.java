@@ -14,10 +14,6 @@ import java.util.stream.Stream;
 /**
  * Makes the daemon threads of a worker. They inherit each {@code InheritableThreadLocal} from the
  * thread that has created this factory, and never from a handler that makes a pool grow.
- *
- * <p>Before JDK 24, a virtual thread keeps its carrier while it holds a monitor or waits for one.
- * So code that handlers reach must not wait inside a monitor for anything that a virtual thread
- * provides. That includes a {@code Lock} which other virtual threads take outside a monitor.
  */
 public final class WorkerThreads implements ThreadFactory {
   /** Virtual threads are made ahead, because their parent costs far more than one of them. */
@@ -46,27 +42,15 @@ public final class WorkerThreads implements ThreadFactory {
 
   public WorkerThreads(HandlerThreads kind, Supplier<String> names) {
     this.names = names;
-    this.isVirtual = checkAvailable(kind) == HandlerThreads.VIRTUAL;
-    this.factory = isVirtual ? VirtualThreads.factory() : Thread::new;
+    this.isVirtual = kind == HandlerThreads.VIRTUAL;
+    this.factory = isVirtual ? Thread.ofVirtual().factory() : Thread::new;
   }
 
-  /**
-   * Returns its argument.
-   *
-   * @throws IllegalArgumentException if this JVM has no such threads
-   */
-  public static HandlerThreads checkAvailable(HandlerThreads kind) {
-    if (!kind.isAvailable()) {
-      throw new IllegalArgumentException(
-          "virtual threads need JDK 21 or later, and this is JDK %d; use a later JDK, or platform threads"
-              .formatted(Runtime.version().feature()));
-    }
-    return kind;
-  }
-
-  /** Returns an executor that starts all work at once. It takes no lock for a virtual thread. */
+  /** Returns an executor that starts all work at once. */
   public ExecutorService newExecutor() {
-    return isVirtual ? VirtualThreads.perTask(this) : Executors.newCachedThreadPool(this);
+    return isVirtual
+        ? Executors.newThreadPerTaskExecutor(this)
+        : Executors.newCachedThreadPool(this);
   }
 
   @Override

@@ -1,7 +1,6 @@
 package dev.mesh.task.usercode;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mesh.task.HandlerThreads;
 import java.util.concurrent.FutureTask;
@@ -14,7 +13,6 @@ class WorkerThreadsTest {
   @ParameterizedTest
   @EnumSource(HandlerThreads.class)
   void aThreadInheritsFromTheApplicationAndNotFromAHandler(HandlerThreads kind) throws Exception {
-    assumeTrue(kind.isAvailable());
     try {
       TENANT.set("application");
       WorkerThreads threads = new WorkerThreads(kind, () -> "worker");

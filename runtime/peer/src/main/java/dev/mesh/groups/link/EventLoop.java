@@ -40,7 +40,7 @@ public final class EventLoop extends AbstractExecutorService {
     group = NettyLoops.create(1, new DefaultThreadFactory(threadName, true, Thread.MAX_PRIORITY));
     group.execute(() -> {
       CURRENT.set(this);
-      threadId = Thread.currentThread().getId();
+      threadId = Thread.currentThread().threadId();
     });
   }
 

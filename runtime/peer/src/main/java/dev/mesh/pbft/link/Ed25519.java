@@ -154,7 +154,7 @@ public final class Ed25519 implements PublicKeys {
     } catch (NoClassDefFoundError missing) {
       LOG.warn(
           "Conscrypt is not on the class path, so pBFT uses the JDK's slow signatures; add the"
-              + " dependency org.conscrypt:conscrypt-openjdk-uber:2.9.0 at all replicas");
+              + " dependency org.conscrypt:conscrypt-openjdk-uber:2.10.0 at all replicas");
     }
     return jdkProvider();
   }

@@ -125,6 +125,7 @@ public final class ApplicationConfig {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // URL.of refuses a handler for the protocol "file"
     public Enumeration<URL> getResources(String name) throws IOException {
       List<URL> all = new ArrayList<>();
       for (URL url : Collections.list(getParent().getResources(name))) {

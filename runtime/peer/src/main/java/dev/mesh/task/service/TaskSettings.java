@@ -14,7 +14,6 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.ledger.TaskContents;
-import dev.mesh.task.usercode.WorkerThreads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -153,8 +152,7 @@ public record TaskSettings(
 
   private static HandlerThreads threads(CheckedConfig tasks) {
     return tasks.config().getBoolean("virtual-threads")
-        ? tasks.parsed(
-            "virtual-threads", on -> WorkerThreads.checkAvailable(HandlerThreads.VIRTUAL))
+        ? HandlerThreads.VIRTUAL
         : HandlerThreads.PLATFORM;
   }
 

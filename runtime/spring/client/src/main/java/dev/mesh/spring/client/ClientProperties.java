@@ -6,7 +6,6 @@ import dev.mesh.client.TextFile;
 import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.spring.MeshLifecycle;
 import dev.mesh.task.HandlerThreads;
-import dev.mesh.task.usercode.WorkerThreads;
 import dev.mesh.wire.JsonFields;
 import java.net.URI;
 import java.nio.file.Path;
@@ -120,8 +119,7 @@ record ClientProperties(
   }
 
   private static HandlerThreads threads(boolean isVirtual) {
-    return WorkerThreads.checkAvailable(
-        isVirtual ? HandlerThreads.VIRTUAL : HandlerThreads.PLATFORM);
+    return isVirtual ? HandlerThreads.VIRTUAL : HandlerThreads.PLATFORM;
   }
 
   private static Duration grace(String text) {

@@ -59,9 +59,7 @@ class ClientPropertiesTest {
   @Test
   void followsSpringsSwitchForVirtualThreadsUnlessOverridden() {
     String spring = "spring.threads.virtual.enabled";
-    assertEquals(
-        HandlerThreads.VIRTUAL.isAvailable() ? HandlerThreads.VIRTUAL : HandlerThreads.PLATFORM,
-        read(Map.of(spring, "true"), URL).threads());
+    assertEquals(HandlerThreads.VIRTUAL, read(Map.of(spring, "true"), URL).threads());
     assertEquals(
         HandlerThreads.PLATFORM,
         read(Map.of(spring, "true", "mesh.tasks.virtual-threads", "false"), URL).threads());
